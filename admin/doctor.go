@@ -21,7 +21,11 @@ func Doctor(ctx context.Context, opt client.Options) (api.Diagnosis, error) {
 	if err != nil {
 		return api.Diagnosis{}, err
 	}
-	return api.Diagnosis{URL: info.URL, Findings: diagnose(&info, opt.AllowEviction)}, nil
+	d := api.Diagnosis{URL: info.URL, Findings: diagnose(&info, opt.AllowEviction)}
+	if d.Err() == nil {
+		d.Findings = append(d.Findings, fenceFindings(ctx, opt)...)
+	}
+	return d, nil
 }
 
 // MinimumACL returns the permissions that the user of opt.URL needs for opt.Namespace. It does not connect.
@@ -46,7 +50,7 @@ const (
 func diagnose(s *redisbroker.ServerInfo, allowEviction bool) []api.Finding {
 	return append([]api.Finding{
 		versionFinding(s), evictionFinding(s, allowEviction), rightsFinding(s), memoryFinding(s), persistenceFinding(s), diskFinding(s),
-		clusterFinding(s), roleFinding(s), clockFinding(s), latencyFinding(s), streamFinding(s), commandsFinding(s),
+		clusterFinding(s), roleFinding(s), clockFinding(s), latencyFinding(s), streamFinding(s), commandsFinding(s), functionsFinding(s),
 	}, formatFindings(s)...)
 }
 
@@ -100,10 +104,24 @@ func commandsFinding(s *redisbroker.ServerInfo) api.Finding {
 			}
 		}
 	}
+	isInfoNamed := slices.ContainsFunc(causes, func(cause string) bool { return strings.HasPrefix(cause, "info ") })
+	if s.ScriptsLackInfo && !isInfoNamed {
+		causes = append(causes, "scripts cannot call info")
+		advice = append(advice, "with a database, the recovery fence rises only when a host reconnects: see parley docs failover")
+	}
 	if len(causes) == 0 {
-		return api.Finding{Check: "commands", Level: api.LevelOK, Value: "all supported", Advice: ""}
+		return api.Finding{Check: "commands", Level: api.LevelOK, Value: "all that Parley needs are supported", Advice: ""}
 	}
 	return api.Finding{Check: "commands", Level: api.LevelWarning, Value: strings.Join(causes, "; "), Advice: strings.Join(advice, "; ")}
+}
+
+// functionsFinding is no warning, since functions only save CPU time.
+func functionsFinding(s *redisbroker.ServerInfo) api.Finding {
+	f := api.Finding{Check: "functions", Level: api.LevelOK, Value: "busy hosts can use Redis Functions"}
+	if s.FunctionsProblem != "" {
+		f.Value = "off, so jobs cost Redis more CPU: " + s.FunctionsProblem
+	}
+	return f
 }
 
 // evictionFinding: a server that evicts keys loses messages without a word.
@@ -170,6 +188,9 @@ func persistenceFinding(s *redisbroker.ServerInfo) api.Finding {
 	case len(s.NeedAOFRewrite) > 0:
 		f.Value, f.Level = "append-only file, not rewritten since a restart of "+strings.Join(s.NeedAOFRewrite, ", "), api.LevelWarning
 		f.Advice = "after a power loss, the next restart can lose or repeat messages: run BGREWRITEAOF, or grant the hosts' user +bgrewriteaof"
+		if s.LacksAOFRewrite {
+			f.Advice = "this server has no BGREWRITEAOF: if the restart followed a power loss, run parley audit now and after the next restart"
+		}
 	case s.AppendSync == "no":
 		f.Level, f.Advice = api.LevelWarning, "a machine crash may lose 30 seconds of messages: set appendfsync everysec or always"
 	}

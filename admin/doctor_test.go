@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -33,6 +34,7 @@ func TestDoctor(t *testing.T) {
 		"no AOF":        {func(s *redisbroker.ServerInfo) { s.AppendOnly = "no" }, "persistence", api.LevelWarning},
 		"never syncs":   {func(s *redisbroker.ServerInfo) { s.AppendSync = "no" }, "persistence", api.LevelWarning},
 		"restarted":     {func(s *redisbroker.ServerInfo) { s.NeedAOFRewrite = []string{"127.0.0.1:1"} }, "persistence", api.LevelWarning},
+		"blind scripts": {func(s *redisbroker.ServerInfo) { s.ScriptsLackInfo = true }, "commands", api.LevelWarning},
 		"disk broken":   {func(s *redisbroker.ServerInfo) { s.LastWriteFailed = true }, "disk", api.LevelError},
 		"cluster down": {func(s *redisbroker.ServerInfo) {
 			s.Mode, s.ClusterState, s.URL = "cluster", "fail", "redis-cluster://h:1"
@@ -56,5 +58,12 @@ func TestDoctor(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+func TestDoctorAdvisesNoCommandThatTheServerLacks(t *testing.T) {
+	f := persistenceFinding(&redisbroker.ServerInfo{AppendOnly: "yes", NeedAOFRewrite: []string{"127.0.0.1:1"}, LacksAOFRewrite: true})
+	if strings.Contains(f.Advice, "run BGREWRITEAOF") || !strings.Contains(f.Advice, "parley audit") {
+		t.Errorf("the advice is %q", f.Advice)
 	}
 }

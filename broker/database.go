@@ -36,8 +36,8 @@ type Receipts interface {
 	QueueClock(ctx context.Context, queue string) (time.Time, error)
 }
 
-// Recovery is the sweep of one database's receipts after the broker has restarted or failed over. Until it ends, job queues and queues with
-// database readers are behind the recovery fence: they deliver nothing, and calls that depend on their state return ErrUnreachable.
+// Recovery is the sweep of one database's receipts after the broker has restarted or failed over. Until it ends, the queues that
+// they can change are behind the recovery fence: they deliver nothing, and calls that depend on their state return ErrUnreachable.
 // Both methods return ErrUnreachable if the broker has changed again.
 type Recovery interface {
 	// ApplyReceipts passes the fence, applies one or more of the first receipts in order, and returns how many. If it returns 0, the first
@@ -59,6 +59,8 @@ type DatabaseReport struct {
 	Time  time.Time     `json:"time"` // of the report, set by the broker
 	Age   time.Duration `json:"-"`    // when it was read
 	Error string        `json:"error,omitempty"`
+
+	FenceIsLate bool `json:"fence_is_late,omitempty"` // the recovery fence rises only when a host reconnects; set by the broker
 
 	PendingReceipts int64         `json:"pending_receipts"` // committed, and not yet applied
 	OutboxLag       time.Duration `json:"outbox_lag"`       // age of the oldest unsent row

@@ -25,6 +25,7 @@ type SendOptions struct {
 	// duplicate. It needs IdempotencyKey and AnyContent. It is a pointer to keep SendOptions comparable.
 	MessageKeys *[]string
 	// StoreWhileOff stores the messages in a queue that is off, where they wait. A queue that is disabled for sends still rejects them.
+	// Behind the recovery fence they wait too, and their receipts have the sequence number 0.
 	StoreWhileOff bool
 	// JobOwner is recorded in the jobs that the send starts and the messages that it schedules, for access checks.
 	// A send with an owner debounces only that owner's jobs.

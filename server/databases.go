@@ -5,11 +5,14 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"strings"
 	"time"
 
 	"parley/broker"
 	"parley/host"
+	"parley/host/config"
 	"parley/host/deploy"
+	"parley/host/guest"
 	"parley/host/postgres"
 )
 
@@ -19,6 +22,7 @@ const pingTimeout = 5 * time.Second
 // openDatabases gives each plugin and handler its database. A wrong schema stops the start, but an outage does not.
 func (s *Server) openDatabases(ctx context.Context) error {
 	f := s.opt.Config
+	s.tasks = append(s.tasks, s.reviewFences) // also without a database, since the last one may have been removed
 	for i := range f.Databases {
 		db, err := s.openDatabase(ctx, i)
 		if err != nil {
@@ -34,7 +38,8 @@ func (s *Server) openDatabases(ctx context.Context) error {
 		if h.Database == "" {
 			continue
 		}
-		inbox, err := s.openInbox(h.name(), h.Database, postgres.InboxOptions{Connections: h.Concurrency, TimeLimit: h.Timeout, Native: true})
+		opt := postgres.InboxOptions{Connections: h.Concurrency, TimeLimit: h.Timeout, Native: true}
+		inbox, err := s.openInbox(h.name(), h.Database, opt, h.Queue, []string{"*"}) // Go code needs no grant
 		if err != nil {
 			return err
 		}
@@ -54,7 +59,7 @@ func (s *Server) openInboxes(set *resourceSet, byPlugin map[string]host.Database
 		if own == nil || p.Database() == "" {
 			continue
 		}
-		if own.inbox, err = s.openInbox(p.Name, p.Database(), deploy.InboxOptions(p)); err != nil {
+		if own.inbox, err = s.openInbox(p.Name, p.Database(), deploy.InboxOptions(p), p.Queue, grantedTargets(p)); err != nil {
 			return err
 		}
 		byPlugin[p.Name] = own.inbox
@@ -62,12 +67,28 @@ func (s *Server) openInboxes(set *resourceSet, byPlugin map[string]host.Database
 	return nil
 }
 
-func (s *Server) openInbox(plugin, database string, opt postgres.InboxOptions) (*postgres.Inbox, error) {
+// grantedTargets returns the queues and topics that a plugin may send or signal to. Its manifest is no bound, since a deploy can widen that.
+func grantedTargets(p *config.Plugin) (targets []string) {
+	granted := make([]guest.Capability, len(p.Capabilities))
+	for i, c := range p.Capabilities {
+		granted[i] = guest.Capability(c)
+	}
+	for _, c := range guest.Unlisted(granted) {
+		for _, kind := range []guest.Capability{guest.ToQueue, guest.ToTopic, guest.ToSignal} {
+			if target, isOfKind := strings.CutPrefix(string(c), string(kind)); isOfKind {
+				targets = append(targets, target)
+			}
+		}
+	}
+	return targets
+}
+
+func (s *Server) openInbox(plugin, database string, opt postgres.InboxOptions, path string, targets []string) (*postgres.Inbox, error) {
 	i, err := s.opt.Config.FindDatabase(database)
 	if err != nil {
 		return nil, invalid("handler %s: %v", plugin, err)
 	}
-	return s.databases[i].Inbox(opt)
+	return s.databases[i].ConfinedInbox(opt, broker.ParsePath(path).Entity, targets), nil
 }
 
 func (s *Server) openDatabase(ctx context.Context, i int) (*postgres.Database, error) {

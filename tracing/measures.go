@@ -47,6 +47,7 @@ func makeQueueGauges(k *maker) queueGauges {
 type storeGauges struct {
 	up, masterUp, hosts, memory, memoryLimit metric.Int64ObservableGauge
 	databaseUp, receipts, stuckRows, rewound metric.Int64ObservableGauge
+	fenceIsLate                              metric.Int64ObservableGauge
 	outboxLag                                metric.Float64ObservableGauge
 }
 
@@ -61,6 +62,7 @@ func makeStoreGauges(k *maker) storeGauges {
 		receipts:    k.gauge(metricNames.PendingReceipts, "Committed transactions whose effects the last sweep could not apply"),
 		outboxLag:   k.seconds(metricNames.OutboxLag, "Age of the oldest unsent outbox row, 0 without one"),
 		rewound:     k.gauge(metricNames.RewoundQueues, "Queues for which Redis was found, in the last day, to have lost more than the horizon"),
+		fenceIsLate: k.gauge(metricNames.FenceIsLate, "1 if the database's recovery fence rises only when a host reconnects, because scripts cannot call INFO"),
 		stuckRows:   k.gauge(metricNames.OutboxStuck, "Outbox rows that the broker rejected"),
 	}
 }
@@ -157,6 +159,7 @@ func (g *storeGauges) readStore(m *reading, o metric.Observer) {
 		o.ObserveFloat64(g.outboxLag, d.OutboxLag.Seconds(), set)
 		o.ObserveInt64(g.stuckRows, d.StuckRows, set)
 		o.ObserveInt64(g.rewound, d.RewoundQueues, set)
+		o.ObserveInt64(g.fenceIsLate, oneIf(d.FenceIsLate), set)
 	}
 	for _, s := range m.Servers {
 		set := metric.WithAttributes(attr.Server.String(label(s.Addr)))

@@ -16,7 +16,7 @@ var metricNames = struct {
 	QueueReady, Readers, ReadersMax, ReadersStarted, ReadersLimited, Running                   string
 	Turns, Activation, Instances, Spares, CompileDuration                                      string
 	Hosts, RedisUp, RedisMasterUp, RedisMemory, RedisLimit, ScriptDuration, Dropped, Build     string
-	DatabaseUp, PendingReceipts, OutboxLag, OutboxStuck, RewoundQueues                         string
+	DatabaseUp, PendingReceipts, OutboxLag, OutboxStuck, RewoundQueues, FenceIsLate            string
 	RequestDuration, WebhookRejections, QueueJobs, JobDuration                                 string
 	QueueRateLimit, ReloadFailed                                                               string
 	CallDuration, StatementDuration, WorkflowSteps, JobsEvicted                                string
@@ -72,6 +72,7 @@ var metricNames = struct {
 	Dropped:            "parley.telemetry.dropped",
 	DatabaseUp:         "parley.database.up",
 	RewoundQueues:      "parley.database.queues.rewound",
+	FenceIsLate:        "parley.database.fence.late",
 	PendingReceipts:    "parley.database.receipts.pending",
 	OutboxLag:          "parley.outbox.lag",
 	OutboxStuck:        "parley.outbox.stuck",

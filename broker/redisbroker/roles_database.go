@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/broker/redisbroker/internal/recovery"
+	"parley/internal/fence"
 )
 
 var _ broker.Receipts = (*Broker)(nil)
@@ -45,10 +47,18 @@ func (b *Broker) QueueClock(ctx context.Context, queue string) (time.Time, error
 }
 
 // Recovery returns the recovery that a database must run after a restart or failover of Redis, or nil if none is due. The first call registers
-// the database, so that each later change raises the recovery fence. Hosts call it twice a second.
+// the database with all queues, so that each later change raises their recovery fence. Call it twice a second.
 func (b *Broker) Recovery(ctx context.Context, database string) (broker.Recovery, error) {
-	return b.fences.Recovery(ctx, database)
+	return b.RecoveryOf(ctx, &fence.Database{Name: database, Scope: fence.Everything()})
 }
+
+// RecoveryOf is Recovery for package postgres, which knows the database's identity and the queues that it reaches. The type of d is internal.
+func (b *Broker) RecoveryOf(ctx context.Context, d *fence.Database) (broker.Recovery, error) {
+	return b.fences.Recovery(ctx, d)
+}
+
+// Fences returns the recovery fence, for the packages admin and server. Its type is internal.
+func (b *Broker) Fences() *recovery.Fences { return b.fences }
 
 // LiftFence stops the queues from waiting for a database, until one of its hosts registers it again. It returns how many queues knew the database.
 func (b *Broker) LiftFence(ctx context.Context, database string) (queues int, err error) {
@@ -57,6 +67,7 @@ func (b *Broker) LiftFence(ctx context.Context, database string) (queues int, er
 
 // ReportDatabase stores the latest report about a database, for metrics and operators.
 func (b *Broker) ReportDatabase(ctx context.Context, r broker.DatabaseReport) error {
+	r.FenceIsLate = b.fences.IsBlind(r.Name)
 	return b.hosts.ReportDatabase(ctx, r)
 }
 

@@ -96,6 +96,7 @@ func (d *Database) newPool(size int) (*pgxpool.Pool, error) {
 			err = installed.check(d.opt.Namespace)
 		}
 		if err == nil {
+			d.scopes.setSource(installed.source)
 			conn.PgConn().CustomData()[sessionKey], err = newSession(ctx, conn, installed.source)
 		}
 		return err

@@ -64,6 +64,7 @@ type Database struct {
 
 	history   *history
 	owner     ownership
+	scopes    scopes
 	login     login
 	unapplied sync.Map // by queue, the receiptName of the last outbox rows if it is not applied
 

@@ -20,6 +20,7 @@ import (
 
 	"parley/broker"
 	"parley/host"
+	"parley/internal/fence"
 )
 
 // InboxOptions describes the plugin that an Inbox serves.
@@ -42,19 +43,25 @@ type Inbox struct {
 	isRefused atomic.Bool               // that was so for the last attempt
 }
 
-// Inbox returns a new Inbox. Closing d closes it.
+// Inbox returns a new Inbox, whose handler may serve and send to any queue. Closing d closes it.
 func (d *Database) Inbox(opt InboxOptions) (*Inbox, error) {
+	return d.openInbox(opt, fence.Everything()), nil
+}
+
+func (d *Database) openInbox(opt InboxOptions, scope fence.Scope) *Inbox {
 	in := &Inbox{db: d, share: d.shares.open(cmp.Or(max(opt.Connections, 0), host.DefaultMaxReaders)), timeLimit: cmp.Or(opt.TimeLimit, 30*time.Second)}
 	if !opt.Native {
 		in.maxRow = host.MaxSQLResult
 	}
 	in.forgetStatements()
-	return in, nil
+	d.scopes.add(in, scope)
+	return in
 }
 
 // Close leaves the share of an Inbox that is no longer needed to the others. It waits for open transactions.
 func (in *Inbox) Close() {
 	in.open.Wait()
+	in.db.scopes.remove(in)
 	if isLast := in.db.shares.close(in.share); isLast {
 		in.db.attemptPool.Reset()
 	}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/fence"
 )
 
 // fenceCheckInterval is how soon a host notices that Redis has changed. The scripts notice it at once.
@@ -13,7 +14,7 @@ const fenceCheckInterval = 500 * time.Millisecond
 
 // fencer is a Broker with a recovery fence.
 type fencer interface {
-	Recovery(ctx context.Context, database string) (broker.Recovery, error)
+	RecoveryOf(ctx context.Context, d *fence.Database) (broker.Recovery, error)
 }
 
 // owedRecovery returns nil unless queues wait for a sweep of this database.
@@ -24,7 +25,7 @@ func (d *Database) owedRecovery(ctx context.Context) (broker.Recovery, error) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
-	return b.Recovery(ctx, d.opt.Name)
+	return b.RecoveryOf(ctx, d.fenceRole())
 }
 
 // watchFence needs no connection to the database, so new queues are registered during its outages too.

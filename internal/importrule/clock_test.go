@@ -32,7 +32,6 @@ var timeOfDay = map[string]string{
 	"broker/redisbroker/internal/server/outage.go":     "how long an outage lasts",
 	"broker/redisbroker/internal/conn/recovering.go":   "how long a call may wait",
 	"broker/redisbroker/internal/recovery/fence.go":    "how long ago all queues were checked, and a database was swept",
-	"broker/redisbroker/internal/recovery/recovery.go": "how long a sweep waits for transmissions",
 	"broker/redisbroker/internal/transmit/drain.go":    "how long a sweep waits for transmissions",
 	"broker/redisbroker/internal/conn/times.go":        "how long calls take, to be shown",
 	"broker/redisbroker/internal/dialog/dialog.go":     "how long a call may wait",

@@ -142,6 +142,12 @@ groups:
         annotations:
           summary: "Redis has lost effects of transactions that database {{ $labels.parley_database }} committed"
           runbook: docs/operations/runbook.md#a-database-is-in-trouble
+      - alert: ParleyFenceIsLate
+        expr: max by (service_namespace, parley_database) (parley_database_fence_late) > 0
+        labels: {severity: info}
+        annotations:
+          summary: "Scripts cannot call INFO, so after a failover jobs can run before the commits of database {{ $labels.parley_database }} are restored"
+          runbook: docs/operations/runbook.md#a-queue-is-fenced
       - alert: ParleyOutboxLag
         expr: max by (service_namespace, parley_database) (parley_outbox_lag_seconds) > 60
         for: 2m

@@ -298,6 +298,24 @@ tests:
       - {series: 'parley_database_queues_rewound{service_namespace="live",parley_database="shop"}', values: '0x10'}
     alert_rule_test:
       - {eval_time: 8m, alertname: ParleyReceiptsLost, exp_alerts: []}
+  - name: ParleyFenceIsLate fires
+    interval: 1m
+    input_series:
+      - {series: 'parley_database_fence_late{service_namespace="live",parley_database="shop"}', values: '1x5'}
+    alert_rule_test:
+      - eval_time: 3m
+        alertname: ParleyFenceIsLate
+        exp_alerts:
+          - exp_labels: {service_namespace: live, parley_database: shop, severity: info}
+            exp_annotations:
+              summary: "Scripts cannot call INFO, so after a failover jobs can run before the commits of database shop are restored"
+              runbook: docs/operations/runbook.md#a-queue-is-fenced
+  - name: "ParleyFenceIsLate is silent: scripts notice a change"
+    interval: 1m
+    input_series:
+      - {series: 'parley_database_fence_late{service_namespace="live",parley_database="shop"}', values: '0x10'}
+    alert_rule_test:
+      - {eval_time: 8m, alertname: ParleyFenceIsLate, exp_alerts: []}
   - name: ParleyOutboxLag fires
     interval: 1m
     input_series:

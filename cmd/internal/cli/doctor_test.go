@@ -21,8 +21,9 @@ func TestDoctorNamesWhatIsUnavailable(t *testing.T) {
 	t.Parallel()
 	server := redistest.Start(t, redistest.Persistent(), redistest.Config(`rename-command XSETID ""`))
 	for url, wants := range map[string][]string{
-		server.URL() + "/1": {"appendfsync always", "xsetid is not supported"},
-		server.User(t, "app", "+@all", "-@dangerous", "-wait", "~*", "&*"): {"info is denied", "durable queues do not work", "ACL SETUSER app +wait"},
+		server.URL() + "/1": {"appendfsync always", "xsetid is not supported", "busy hosts can use Redis Functions"},
+		server.User(t, "app", "+@all", "-@dangerous", "-wait", "~*", "&*"): {"info is denied", "durable queues do not work", "ACL SETUSER app +wait", "rises only when a host reconnects"},
+		server.User(t, "nofunctions", "+@all", "-function", "~*", "&*"):    {"FUNCTION or FCALL is denied"},
 	} {
 		out := cli{t, url, "shop"}.must("doctor").out
 		for _, want := range wants {

@@ -24,7 +24,7 @@ type Definer struct {
 	retirer   *Retirer
 
 	// RaisedFence returns the meta.swept of a queue that waits for this client's databases. It must be set before the first use.
-	RaisedFence func() string
+	RaisedFence func(queue string) string
 }
 
 // NewDefiner returns a Definer that records what it applies in applied.
@@ -111,11 +111,7 @@ func (df *Definer) carryOut(ctx context.Context, p *plan, only []string) error {
 			}
 		}
 	}
-	fence := ""
-	if !p.isApply {
-		fence = df.RaisedFence()
-	}
-	if err := df.configureQueues(ctx, only, fence); err != nil {
+	if err := df.configureQueues(ctx, only, !p.isApply); err != nil {
 		return err
 	}
 	if err := df.schedules.armSchedules(ctx, len(p.gone) > 0, only); err != nil {
@@ -133,14 +129,14 @@ func (df *Definer) carryOut(ctx context.Context, p *plan, only []string) error {
 
 // configureQueues writes every queue's settings, services and priority rules into its own slot, or only those of some. It is repeated whole,
 // so an apply that was cut short is completed by the next.
-func (df *Definer) configureQueues(ctx context.Context, only []string, fence string) error {
+func (df *Definer) configureQueues(ctx context.Context, only []string, isRestore bool) error {
 	known := df.dir.Now()
 	services := known.ServicesByQueue()
 	for _, n := range topicsLast(known) {
 		if only != nil && !slices.Contains(only, n) {
 			continue
 		}
-		if err := df.configure(ctx, n, known, services[n], fence); err != nil {
+		if err := df.configure(ctx, n, known, services[n], isRestore); err != nil {
 			return err
 		}
 	}

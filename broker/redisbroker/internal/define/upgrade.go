@@ -22,5 +22,5 @@ func (df *Definer) UpgradeFormat(ctx context.Context, dryRun bool) ([]broker.Cha
 	if dryRun {
 		return p.changes, nil
 	}
-	return p.changes, df.configureQueues(ctx, nil, df.RaisedFence())
+	return p.changes, df.configureQueues(ctx, nil, true)
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"parley/broker"
 	"parley/broker/redisbroker/internal/record"
@@ -43,6 +44,9 @@ func (en *Encoder) EncodeReceipt(ctx context.Context, queue string, unit *broker
 	args := list.Effects
 	for range count { // only the limit on the state can follow them, and a receipt is never rejected
 		end := 2 + storedArity[args[1].(string)]
+		if err := en.dateSignal(ctx, queue, args[1:end]); err != nil {
+			return nil, err
+		}
 		for _, arg := range args[1:end] {
 			text, isBytes := arg.([]byte)
 			if !isBytes {
@@ -53,6 +57,21 @@ func (en *Encoder) EncodeReceipt(ctx context.Context, queue string, unit *broker
 		args = args[end:]
 	}
 	return stored, nil
+}
+
+// dateSignal gives an effect that is a signal the time of its commit. If Redis loses it, it can then still win against a later timeout.
+func (en *Encoder) dateSignal(ctx context.Context, queue string, effect []any) error {
+	const restOfSend = 5
+	if effect[0] != "Q" {
+		return nil
+	}
+	rest, _ := effect[restOfSend].(string)
+	if !record.IsSignal(rest) {
+		return nil
+	}
+	now, err := en.conn.TimeWithin(ctx, en.conn.Keys().Prefix(queue), time.Minute)
+	effect[restOfSend] = record.WithCommitTime(rest, now)
+	return err
 }
 
 // checkStateSize enforces max_state_size before the database commits, as the effect L of lazy/effects.lua does in Redis.

@@ -103,7 +103,7 @@ const (
 
 	FieldInbox    = "inbox"    // an attempt may have committed in a database
 	FieldFiled    = "filed"    // the journal's page count when its message was queued; cleared when a commit writes to the journal
-	FieldApplied  = "applied"  // a receipt was applied while it had a dead letter, so its next delivery catches up
+	FieldApplied  = "applied"  // a receipt has ended it; or was applied while it had a dead letter, so its next delivery catches up
 	FieldAdopted  = "adopted"  // the uid of the lost job whose receipts are applied to this one
 	FieldRepeats  = "repeats"  // its start was a duplicate of that lost job's start
 	FieldRestored = "restored" // the starts of its id that receipts have restored
@@ -167,6 +167,7 @@ const (
 	PropertyPriority = "parley.priority" // the job's lane
 	PropertySignal   = "parley.signal"   // the name of a signal
 	PropertyAwaited  = "parley.awaited"  // the words with which FieldWaits would name that signal
+	PropertySent     = "parley.sent"     // when a database committed that signal
 	PropertyCancel   = "parley.cancel"   // the message cancels its job
 	PropertyFamily   = "parley.family"   // a request or answer between a workflow and its child
 	PropertySince    = "parley.since"    // when a repeated start of a child was first recorded; the engine writes it

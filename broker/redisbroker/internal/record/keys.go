@@ -95,6 +95,9 @@ func (ns Namespace) Channel() string { return "parley:" + string(ns) + ":wake" }
 // CensusChannel carries no messages. Releases after 0.5 subscribe to it along with Channel, so that older ones can be counted.
 func (ns Namespace) CensusChannel() string { return "parley:" + string(ns) + ":census" }
 
+// ClaimsChannel is CensusChannel for the releases after 0.6, whose hosts claim the recovery fence's marks that they need.
+func (ns Namespace) ClaimsChannel() string { return "parley:" + string(ns) + ":claims" }
+
 // QueueOf returns the name of the queue whose keys have that prefix, also when it is one of its sub-queues; "" when it is none.
 func (ns Namespace) QueueOf(prefix string) string {
 	s, ok := strings.CutPrefix(prefix, ns.Queues())

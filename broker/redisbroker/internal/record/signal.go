@@ -3,6 +3,9 @@ package record
 import (
 	"cmp"
 	"fmt"
+	"strconv"
+	"strings"
+	"time"
 
 	"parley/broker"
 	"parley/broker/redisbroker/internal/layout"
@@ -18,6 +21,14 @@ func WithSignal(rest, name string) string {
 		return rest + layout.PropertyCancel + "=true"
 	}
 	return rest + layout.PropertySignal + "=" + Escape(name) + "&" + layout.PropertyAwaited + "=" + Escape(fmt.Sprintf("signal %q", name))
+}
+
+// IsSignal reports whether the rest of a header is that of a signal, and not of a cancel or another message.
+func IsSignal(rest string) bool { return strings.Contains(rest, "&"+layout.PropertyAwaited+"=") }
+
+// WithCommitTime adds the time of its commit to the rest of a signal's header.
+func WithCommitTime(rest string, at time.Time) string {
+	return rest + "&" + layout.PropertySent + "=" + strconv.FormatInt(at.UnixMilli(), 10)
 }
 
 // SignalKey is the uid of a signal with an idempotency key. It is short, and one key may serve several names.

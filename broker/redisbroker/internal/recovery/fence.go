@@ -1,9 +1,8 @@
 // Package recovery raises and lifts the recovery fence: after a restart or failover of Redis, the queues that receipts can change wait
-// until each database has swept. The scripts notice the change by themselves (scripts/lazy/recovery.lua).
+// until their databases have swept. The scripts notice the change by themselves (scripts/lazy/recovery.lua), if they can call INFO.
 package recovery
 
 import (
-	"cmp"
 	"context"
 	"maps"
 	"sync"
@@ -15,25 +14,16 @@ import (
 	"parley/broker/redisbroker/internal/receipts"
 	"parley/broker/redisbroker/internal/record"
 	"parley/broker/redisbroker/internal/transmit"
+	"parley/internal/fence"
 )
 
-// The verbs of the script recovery_mark.
-const (
-	ask     = "ask"
-	watch   = "watch"
-	raise   = "raise"
-	applied = "applied"
-	swept   = "swept"
-	forget  = "forget"
-)
-
-// recheckInterval is how often all queues are checked although nothing seems to have changed, as after an operator removed the marks.
+// recheckInterval is how often all queues are checked although nothing seems to have changed. That renews the database's claims.
 const recheckInterval = 10 * time.Second
 
 // sweptFor is how long after its last Recovery this client is taken to sweep a database. It outlasts a call that times out.
 const sweptFor = time.Minute
 
-// Fences keeps the marks of this client's databases on all queues.
+// Fences keeps the marks of this client's databases on the queues that they can change.
 type Fences struct {
 	conn        *conn.Client
 	dir         *catalog.Directory
@@ -41,56 +31,90 @@ type Fences struct {
 	transmitter *transmit.Transmitter
 	published   func(topic string)
 
-	mu      sync.Mutex
-	checked map[string]check     // by database
-	askedAt map[string]time.Time // by database: when Recovery was last called, even in vain
+	mu        sync.Mutex
+	databases map[string]*watched // by name
+}
+
+// watched is a database that this client sweeps.
+type watched struct {
+	database fence.Database
+	askedAt  time.Time // when Recovery was last called, even in vain
+	last     check
+
+	held    map[string]bool // a cache of heldBy, since a restore asks for each queue
+	heldFor *catalog.Known
+}
+
+func (w *watched) holds(known *catalog.Known, queue string) bool {
+	if w.heldFor != known {
+		w.held, w.heldFor = heldBy(w.database.Scope, known), known
+	}
+	return w.held[queue]
 }
 
 // check is the result of checking all queues.
 type check struct {
-	at      time.Time
-	servers map[string]string // key prefix → replication id of its node
-	known   *catalog.Known
-	isClear bool // every queue existed, and none waited for the database
+	at       time.Time
+	database fence.Database
+	servers  map[string]string // by key prefix; see Fences.servers
+	known    *catalog.Known
+	isClear  bool // every queue existed, and none waited for the database
+	isBlind  bool // it has a mark on a server whose scripts cannot notice a change
 }
 
 // New returns the fences of the namespace of conn. published is called when a receipt has left messages at a topic.
 func New(conn *conn.Client, dir *catalog.Directory, receipts *receipts.Receipts, transmitter *transmit.Transmitter, published func(topic string)) *Fences {
-	return &Fences{
-		conn: conn, dir: dir, receipts: receipts, transmitter: transmitter, published: published,
-		checked: map[string]check{}, askedAt: map[string]time.Time{},
-	}
+	return &Fences{conn: conn, dir: dir, receipts: receipts, transmitter: transmitter, published: published, databases: map[string]*watched{}}
 }
 
-// Raised returns the meta.swept of a queue that waits for each database that this client sweeps. A queue that Redis has lost has no marks
-// left from which a script could tell that. The next Recovery checks all queues.
-func (f *Fences) Raised() (marks string) {
+// Raised returns the meta.swept with which a queue waits for those of this client's databases that can change it. A queue that Redis has
+// lost has no marks left from which a script could tell that.
+func (f *Fences) Raised(queue string) (marks string) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	for database, at := range f.askedAt {
-		if time.Since(at) > sweptFor {
-			continue
+	for name, w := range f.databases {
+		if time.Since(w.askedAt) <= sweptFor && w.holds(f.dir.Now(), queue) {
+			marks += record.Escape(name) + "=" + raisedMark + ","
+			w.last.isClear = false // so that the next Recovery finds the mark
 		}
-		marks += record.Escape(database) + "=,"
-		last := f.checked[database]
-		last.isClear = false
-		f.checked[database] = last
 	}
 	return marks
 }
 
-// mark is an answer of recovery_mark.
-type mark struct {
-	server   string
-	isBehind bool // the database has yet to sweep
-	hasInbox bool
+// IsBlind reports whether the fence of a database rises only when a host reconnects, because scripts cannot call INFO.
+func (f *Fences) IsBlind(database string) bool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	w := f.databases[database]
+	return w != nil && w.last.isBlind
 }
 
-// Recovery implements the method of that name of redisbroker.Broker. While nothing changes it makes one call per node.
-func (f *Fences) Recovery(ctx context.Context, database string) (broker.Recovery, error) {
+// noteAsked records that this client sweeps d, and returns its last check.
+func (f *Fences) noteAsked(d *fence.Database) check {
 	f.mu.Lock()
-	f.askedAt[database] = time.Now()
-	f.mu.Unlock()
+	defer f.mu.Unlock()
+	if f.databases[d.Name] == nil {
+		f.databases[d.Name] = &watched{}
+	}
+	w := f.databases[d.Name]
+	w.database, w.askedAt, w.heldFor = *d, time.Now(), nil
+	return w.last
+}
+
+func (f *Fences) noteChecked(c *check) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	w := f.databases[c.database.Name]
+	if c.isBlind && !w.last.isBlind {
+		f.conn.Log("scripts cannot call INFO, so the recovery fence rises only when a host reconnects or starts; "+
+			"until then, jobs can act on a state that a lost commit had replaced", "database", c.database.Name)
+	}
+	w.last = *c
+}
+
+// Recovery returns the recovery that d owes, or nil. While nothing changes it makes one call per node, or two if scripts cannot call INFO.
+func (f *Fences) Recovery(ctx context.Context, d *fence.Database) (broker.Recovery, error) {
+	last := f.noteAsked(d)
 	if err := f.dir.Fresh(ctx); err != nil {
 		return nil, err
 	}
@@ -100,39 +124,58 @@ func (f *Fences) Recovery(ctx context.Context, database string) (broker.Recovery
 	if err != nil {
 		return nil, err
 	}
-	f.mu.Lock()
-	last := f.checked[database]
-	f.mu.Unlock()
-	isUnchanged := known == last.known && maps.Equal(servers, last.servers)
+	isUnchanged := known == last.known && maps.Equal(servers, last.servers) && d.Equal(&last.database)
 	if last.isClear && isUnchanged && time.Since(last.at) < recheckInterval {
 		return nil, nil
 	}
-	verb := watch
-	if hasChanged(last.servers, servers) { // Redis may have gone back to before a queue got its mark
-		verb = raise
-	}
-	marks, err := f.mark(ctx, database, verb, "", prefixes)
+	marks, err := f.claim(ctx, d, known, changeSince(last.servers, servers))
 	if err != nil {
 		return nil, err
 	}
-	r := &recovery{Fences: f, database: database, marks: marks}
-	isBehind := r.isBehind()
-	f.mu.Lock()
-	f.checked[database] = check{at: time.Now(), servers: servers, known: known, isClear: !isBehind && len(marks) == len(prefixes)}
-	f.mu.Unlock()
-	if !isBehind {
+	now := check{at: time.Now(), database: *d, servers: servers, known: known}
+	var isBehind bool
+	for _, m := range marks {
+		isBehind = isBehind || m.state == stateBehind
+		now.isBlind = now.isBlind || m.state != stateNone && m.server == unknownServer && !f.conn.Emulated()
+	}
+	now.isClear = !isBehind && len(marks) == len(prefixes)
+	if f.noteChecked(&now); !isBehind {
 		return nil, nil
 	}
-	return r, nil
+	return &recovery{Fences: f, database: d, marks: marks, servers: servers}, nil
 }
 
-func hasChanged(before, now map[string]string) bool {
-	for prefix, server := range now {
-		if earlier, known := before[prefix]; known && earlier != server {
-			return true
+// claim gives d a mark on the queues of its scope. It returns the marks of all queues, since other hosts may give d another scope.
+func (f *Fences) claim(ctx context.Context, d *fence.Database, known *catalog.Known, change string) (map[string]mark, error) {
+	held := heldBy(d.Scope, known)
+	var inScope, others []string
+	for _, queue := range known.QueueNames() {
+		if held[queue] {
+			inScope = append(inScope, queue)
+		} else {
+			others = append(others, queue)
 		}
 	}
-	return false
+	marks, err := f.mark(ctx, d, watch, change, f.prefixes(inScope))
+	if err != nil {
+		return nil, err
+	}
+	ofOthers, err := f.mark(ctx, d, look, change, f.prefixes(others))
+	maps.Copy(marks, ofOthers)
+	return marks, err
+}
+
+// changeSince compares two results of Fences.servers, and returns what recovery_mark is to be told.
+func changeSince(before, now map[string]string) string {
+	if before == nil {
+		return "started"
+	}
+	for prefix, server := range now {
+		if earlier, known := before[prefix]; known && earlier != server {
+			return "changed"
+		}
+	}
+	return ""
 }
 
 func (f *Fences) prefixes(queues []string) []string {
@@ -143,57 +186,28 @@ func (f *Fences) prefixes(queues []string) []string {
 	return prefixes
 }
 
-// servers asks each node once for its replication id.
+// servers returns, by prefix, a name that changes when its node restarts or fails over: the replication id, or else that of a connection.
 func (f *Fences) servers(ctx context.Context, prefixes []string) (map[string]string, error) {
 	servers := make(map[string]string, len(prefixes))
 	for _, onNode := range f.conn.ByNode(ctx, prefixes) {
 		if len(onNode) == 0 {
 			continue
 		}
-		reply, err := f.conn.RepeatStrings(ctx, "recovery_mark", onNode[0]+"meta", "", "", ask, "")
+		reply, err := f.conn.RepeatStrings(ctx, "recovery_mark", onNode[0]+"meta", "", "", ask, "", "")
 		if err != nil {
 			return nil, err
 		}
+		server := reply[0]
+		if server == unknownServer {
+			connection, err := f.conn.ConnectionID(ctx, onNode[0])
+			if err != nil {
+				return nil, err
+			}
+			server = connection
+		}
 		for _, prefix := range onNode {
-			servers[prefix] = reply[0]
+			servers[prefix] = server
 		}
 	}
 	return servers, nil
-}
-
-// mark calls recovery_mark for each prefix, and returns the answers of the queues that exist.
-func (f *Fences) mark(ctx context.Context, database, verb, server string, prefixes []string) (map[string]mark, error) {
-	marks := make(map[string]mark, len(prefixes))
-	var failed error
-	for _, onNode := range f.conn.ByNode(ctx, prefixes) {
-		for i, answer := range f.conn.CallMany(ctx, "recovery_mark", onNode, f.conn.Now(), record.Escape(database), verb, server) {
-			switch reply := conn.ToStrings(answer.Value); {
-			case answer.Err != nil:
-				failed = cmp.Or(failed, f.conn.Fault("check the recovery fence", answer.Err))
-			case reply[0] == "CHANGED":
-				failed = receipts.ErrServerChanged
-			case reply[0] != "NOENT":
-				marks[onNode[i]] = mark{server: reply[0], isBehind: reply[1] == "1", hasInbox: reply[2] == "1"}
-			}
-		}
-	}
-	return marks, failed
-}
-
-// Forget removes the marks of a database, and returns how many queues had one.
-func (f *Fences) Forget(ctx context.Context, database string) (queues int, err error) {
-	names, err := f.dir.QueueNames(ctx)
-	if err != nil {
-		return 0, err
-	}
-	marks, err := f.mark(ctx, database, forget, "", f.prefixes(names))
-	for _, m := range marks {
-		if m.isBehind {
-			queues++
-		}
-	}
-	if err != nil || queues == 0 {
-		return queues, err
-	}
-	return queues, f.conn.NamespaceEvent(ctx, "type", "fence_lifted", "queue", "", "database", record.Escape(database), "client", record.Escape(f.conn.Actor(ctx)))
 }

@@ -2,30 +2,20 @@ package recovery
 
 import (
 	"context"
-	"time"
+	"maps"
+	"slices"
 
 	"parley/broker"
-	"parley/broker/redisbroker/internal/transmit"
+	"parley/broker/redisbroker/internal/receipts"
+	"parley/internal/fence"
 )
-
-// drainLimit lets the lease of a dead transmitter end. It keeps a stream that never empties from holding the fence.
-const drainLimit = transmit.TransmitLease + time.Second
 
 // recovery implements broker.Recovery for the servers that ran when it began.
 type recovery struct {
 	*Fences
-	database string
+	database *fence.Database
 	marks    map[string]mark // by key prefix
-}
-
-// isBehind reports whether some queue has not been swept on its current server.
-func (r *recovery) isBehind() bool {
-	for _, m := range r.marks {
-		if m.isBehind {
-			return true
-		}
-	}
-	return false
+	servers  map[string]string
 }
 
 // ApplyReceipts implements broker.Recovery.
@@ -39,33 +29,50 @@ func (r *recovery) ApplyReceipts(ctx context.Context, receipts []broker.QueueRec
 	return applied, locked, err
 }
 
-// End implements broker.Recovery. On a Cluster, a receipt's cancel must reach its job before that job's timer may fire.
+// End implements broker.Recovery. The signals and cancels that wait in transmission must reach their jobs before any timer may fire.
 func (r *recovery) End(ctx context.Context) error {
-	if err := r.advance(ctx, applied); err != nil {
+	// Scripts that cannot call INFO do not notice a change during the sweep.
+	servers, err := r.Fences.servers(ctx, slices.Collect(maps.Keys(r.servers)))
+	if err != nil {
+		return err
+	} else if !maps.Equal(servers, r.servers) {
+		return receipts.ErrServerChanged
+	}
+	marks, err := r.advance(ctx, applied)
+	if err != nil {
 		return err
 	}
-	giveUp := time.Now().Add(drainLimit)
-	for prefix, m := range r.marks {
-		if !m.hasInbox {
+	for prefix, source := range marks {
+		if !source.isTransmitting {
 			continue
 		}
-		if err := r.transmitter.Drain(ctx, prefix, giveUp); err != nil {
+		mayHaveReceiptSends := source.hasInbox && source.state == stateBehind
+		isAwaited := func(queue string) bool {
+			target := marks[r.conn.Keys().Prefix(queue)]
+			// A target that lacks another database's receipts takes nothing yet, and that database's sweep drains the stream.
+			return !target.lacksReceipts && (target.state == stateBehind || mayHaveReceiptSends)
+		}
+		if err := r.transmitter.Drain(ctx, prefix, isAwaited); err != nil {
 			return err
 		}
 	}
-	return r.advance(ctx, swept)
+	_, err = r.advance(ctx, swept)
+	return err
 }
 
-// advance records the sweep's progress on all queues. It fails if one of their servers has changed again.
-func (r *recovery) advance(ctx context.Context, verb string) error {
+// advance records the sweep's progress on all queues, and returns their new marks. It fails if one of their servers has changed again.
+func (r *recovery) advance(ctx context.Context, verb string) (map[string]mark, error) {
 	byServer := map[string][]string{}
 	for prefix, m := range r.marks {
 		byServer[m.server] = append(byServer[m.server], prefix)
 	}
+	marks := make(map[string]mark, len(r.marks))
 	for server, prefixes := range byServer {
-		if _, err := r.mark(ctx, r.database, verb, server, prefixes); err != nil {
-			return err
+		onServer, err := r.mark(ctx, r.database, verb, server, prefixes)
+		if err != nil {
+			return nil, err
 		}
+		maps.Copy(marks, onServer)
 	}
-	return nil
+	return marks, nil
 }

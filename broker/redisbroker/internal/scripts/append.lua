@@ -2,7 +2,7 @@
 -- lib: chunks budget idempotency
 -- KEYS 1: meta of the queue.
 -- ARGV 1: now in ms, '' for the server's  2: producer name  3: counter of the first message of this call  4: number of messages
---   5: size of the senders' own properties of all  6: t when a message has times, o to store while the queue is off, else '';
+--   5: size of the senders' own properties of all  6: t when a message has times, o to store while the queue is off or fenced, else '';
 --   then for each: owner ('' or s:<session>), rest, body, and with t or o also ttl ms or '', delay ms or '', absolute due ms or ''. Then for each
 --   send with an idempotency key: its digest, window ms, a note to keep with it, place of its first message (from 0), number of its messages.
 -- RETURNS OK and the sequence number of the first that is stored, behind it a comma and the place (from 0) of each that was dropped as a duplicate,
@@ -10,6 +10,7 @@
 --   and 'behind' when a queue that forwards has kept them behind its backlog; for a
 --   repeat SAME and the same again; OFF; FULL, a text and the size of the messages; NOENT; DUP when the counter
 --   is older than the last call of this producer.
+-- Messages that wait for the recovery fence have no sequence numbers yet, and the answer has 0.
 -- In a call with times, the last message may be a signal (job/jobsignal.lua), alone or after the start of its job. It counts as dropped.
 -- Such a call can also return REJECTED and a code.
 -- The counter of a producer unused for an hour is dropped when a new one comes.
@@ -20,6 +21,28 @@ local P, producer, first, n = string.sub(KEYS[1], 1, -5), ARGV[2], tonumber(ARGV
 -- anything does any call.
 local function anything()
   -- parts here: names base entry lock producers stored scheduled foreign waits notify park giveback dialog transmit reach gate fairindex
+  -- hold puts the messages of a sender that does not retry into the queue's own transmission stream, which the sweep drains before it lifts the fence.
+  local function hold(c, now, dropped, keyed)
+    local size, places, numbers = 0, '', {}
+    for i = 1, n do size = size + (dropped[i] and 0 or bytes_of(ARGV[2 + 6 * i], ARGV[3 + 6 * i])) end
+    local full = size > 0 and no_room(c, now, size)
+    if full then return {'FULL', full, int(size)} end
+    for i = 1, n do
+      local owner, rest, body, ttl, delay, due = unpack(ARGV, 1 + 6 * i, 6 + 6 * i)
+      if due ~= '' and tonumber(due) > now then delay = int(due - now) end
+      if dropped[i] then
+        places = places .. ',' .. int(i - 1)
+      else
+        transmit_later(c, now, 'queue:' .. c.name, '', {'k', 'Q', 'to', c.name, 'owner', owner, 'ttl', ttl, 'delay', delay, 'rest', rest, 'body', body})
+        numbers[i] = '0'
+      end
+    end
+    local answer = '0' .. places .. (keyed and record_keys(keyed, now, numbers) or '')
+    call('HSET', c.P .. 'pc', producer, int(first) .. '|' .. answer .. '|' .. int(now))
+    flush()
+    return {'OK', answer}
+  end
+
   local now = clock(ARGV[1])
   local c = open(P)
   if not c then return {'NOENT'} end
@@ -32,7 +55,7 @@ local function anything()
     end
     if tonumber(f[1]) > first then return {'DUP'} end
   end
-  if c.jobs and is_fenced(c) then return fence_error(c) end
+  if c.jobs and ARGV[6] ~= 'o' and is_fenced(c) then return fence_error(c) end
   local each, dropped = ARGV[6] ~= '' and 6 or 3, {}
   local keyed = #ARGV > 6 + each * n and keyed_sends(P, now, 7 + each * n, dropped)
   if not can_send(c) and not (ARGV[6] == 'o' and c.status == 'off') then
@@ -45,6 +68,10 @@ local function anything()
     {owner = '', rest = ARGV[last_at + 1], body = ARGV[last_at + 2], ttl = ARGV[last_at + 3]}
   if signal and not is_signal(signal) then signal = false end
   if signal and not c.jobs then return {'REJECTED', 'NO_JOBS'} end
+  local is_held = ARGV[6] == 'o' and c.jobs and c.swept and (awaits_receipts(c) or can_send(c) and behind_others(c, 'queue:' .. c.name))
+  local is_start_with_signal = signal and n == 2 -- they are accepted or rejected together, which takes the job's state
+  if is_held and not is_start_with_signal then return hold(c, now, dropped, keyed) end
+  if is_held and is_fenced(c) then return fence_error(c) end
   if signal then dropped[n] = true end
   if c.gate then
     local rests, size = {}, signal and signal_quota_needed(c, signal) or 0

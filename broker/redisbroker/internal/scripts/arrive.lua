@@ -89,6 +89,7 @@ local function take(i)
   end
   local m = message(i)
   if i > FIRST and refusal(c, c.name, now, m) or not takes_now(c, m) then return 'refused', 'the queue ' .. c.name .. ' is ' .. c.status end
+  if c.jobs and c.swept then c.jobs.transmitted_at = string.match(ARGV[i], '^%d+') end
   if not (drops_repeats and has_arrived_before(c, m.rest)) then deliver(c, now, m) end
   return 'stored'
 end

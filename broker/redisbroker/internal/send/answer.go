@@ -10,7 +10,7 @@ import (
 
 // answer is the outcome of a call's messages, or of a consecutive range of them.
 type answer struct {
-	first      int64          // sequence number of the first stored message; the others follow consecutively
+	first      int64          // sequence number of the first stored message; the others follow consecutively. 0 if they have none yet
 	duplicates []int          // indexes of the messages dropped as duplicates, ascending
 	replays    map[int]string // for each send with a known idempotency key: index of its first message → stored record; cut drops them
 }
@@ -56,10 +56,10 @@ func parseReplays(s string) (map[int]string, error) {
 // cut splits an answer after the first n messages.
 func (a answer) cut(n int) (these, others answer) {
 	if len(a.duplicates) == 0 { // nearly always
-		return a, answer{first: a.first + int64(n)}
+		return a, answer{first: a.number(n)}
 	}
 	k, _ := slices.BinarySearch(a.duplicates, n)
-	these, others = answer{first: a.first, duplicates: a.duplicates[:k]}, answer{first: a.first + int64(n-k)}
+	these, others = answer{first: a.first, duplicates: a.duplicates[:k]}, answer{first: a.number(n - k)}
 	for _, i := range a.duplicates[k:] {
 		others.duplicates = append(others.duplicates, i-n)
 	}
@@ -70,6 +70,14 @@ func (a answer) cut(n int) (these, others answer) {
 func (a answer) write(i int, r *broker.Receipt) {
 	k, dropped := slices.BinarySearch(a.duplicates, i)
 	if r.Duplicate = dropped; !dropped {
-		r.SequenceNumber = a.first + int64(i-k)
+		r.SequenceNumber = a.number(i - k)
 	}
+}
+
+// number returns the sequence number of the message that follows so many stored ones.
+func (a answer) number(stored int) int64 {
+	if a.first == 0 {
+		return 0
+	}
+	return a.first + int64(stored)
 }

@@ -98,7 +98,10 @@ func (s *Server) requestRewrites(ctx context.Context, retryIn map[string]time.Du
 			continue
 		}
 		retryIn[m.runID] = rewriteRetry
-		if err != nil {
+		if err != nil && strings.Contains(err.Error(), "unknown command") {
+			s.Log("Redis has restarted and has no BGREWRITEAOF; if that followed a power loss, run parley audit now and after the next restart",
+				"server", m.client.Options().Addr)
+		} else if err != nil {
 			s.Log("Redis has restarted and rejects BGREWRITEAOF; run it before the next restart, which could otherwise lose or repeat messages after a power loss",
 				"server", m.client.Options().Addr, "reason", err.Error())
 		}

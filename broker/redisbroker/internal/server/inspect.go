@@ -35,6 +35,9 @@ type Info struct {
 	Format            int           // the storage format of the namespace; 0 if it cannot be read, and on the embedded server
 	LatestFormat      int           // that this build supports
 	DeclaredKeysOnly  bool          // scripts cannot use undeclared keys, which Parley needs
+	ScriptsLackInfo   bool          // scripts cannot call INFO, whether or not clients can
+	FunctionsProblem  string        // why hosts cannot use Redis Functions; "" if they can
+	LacksAOFRewrite   bool          // the server does not have BGREWRITEAOF
 	NeedAOFRewrite    []string      // addresses of the masters that have restarted, and not rewritten their append-only files since
 }
 
@@ -73,6 +76,11 @@ func Inspect(ctx context.Context, opt Options, ns record.Namespace) (Info, error
 	}
 	info.readNodes(nodes)
 	info.DeclaredKeysOnly = b.rejectsUndeclaredKeys(ctx)
+	if !slices.ContainsFunc(nodes, func(n node) bool { return n.product == embeddedProduct }) {
+		info.tryOptionalFeatures(ctx, b)
+	} else {
+		info.FunctionsProblem = "this is the embedded server"
+	}
 	if text, err := rdb.Info(ctx).Result(); err == nil { // otherwise these fields stay unknown
 		info.readInfo(parseInfo(text))
 		info.readFullestMaster(ctx, b)

@@ -20,6 +20,7 @@ type Server struct {
 	noInfo   atomic.Bool   // INFO was unavailable at the last check
 	emulated atomic.Bool   // see Emulated
 	denied   chan struct{} // signals a permission denial
+	watched  watchedConnections
 }
 
 // New returns the server that rdb is connected to. It makes no call.

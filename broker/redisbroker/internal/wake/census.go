@@ -72,11 +72,20 @@ func (c *Census) refresh(ctx context.Context, now time.Time) {
 
 // FindOlder reports whether an older client is connected now.
 func FindOlder(ctx context.Context, c *conn.Client) (bool, error) {
+	return findWithout(ctx, c, c.Keys().CensusChannel())
+}
+
+// FindClaimless reports whether a client of release 0.6 or earlier is connected now.
+func FindClaimless(ctx context.Context, c *conn.Client) (bool, error) {
+	return findWithout(ctx, c, c.Keys().ClaimsChannel())
+}
+
+func findWithout(ctx context.Context, c *conn.Client, channel string) (bool, error) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), censusTimeout)
 	defer cancel()
 	var found atomic.Bool
 	err := c.EachMaster(ctx, func(node redis.Cmdable) error {
-		older, err := node.Eval(ctx, countOlder, nil, c.Keys().Channel(), c.Keys().CensusChannel()).Int()
+		older, err := node.Eval(ctx, countOlder, nil, c.Keys().Channel(), channel).Int()
 		if older > 0 {
 			found.Store(true)
 		}

@@ -105,7 +105,7 @@ function apply_signal(c, job, m)
   local key = (m.may_go_unread and '' or MUST_BE_READ) .. signal_uid(m)
   local sender = in_mail <= TRACED_SIGNALS and string.match(m.rest, '[|&]traceparent=([%x-]+)')
   if sender then store_new_field(job, FIELD.sender .. key, sender) end
-  add_mail(c, job, 'signal', key, name, m.body)
+  add_mail(c, job, 'signal', key, name, m.body, string.match(m.rest, '&' .. PATTERN.sent .. '=(%d+)'))
 end
 
 -- dead_letter_unread is for the mail of a workflow that ends. The limits of a journal bound it.

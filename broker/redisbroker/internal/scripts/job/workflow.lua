@@ -117,9 +117,12 @@ function revive_workflow(c, job)
   move_job(c, job, 'active', FIELD.message, message, FIELD.ref, ref)
 end
 
--- add_mail appends an item for the host; broker.JobMail describes the parts.
-function add_mail(c, job, kind, id, name, data)
-  local item = table.concat({kind, id, the_time_text, name, data}, '|')
+-- add_mail appends an item for the host; broker.JobMail describes the parts. Mail that the recovery fence has delayed is dated by its commit,
+-- so that it still wins against a timeout. That is committed_at if a database has recorded it, or else when it entered transmission.
+function add_mail(c, job, kind, id, name, data, committed_at)
+  local sent_at = committed_at or c.jobs.transmitted_at
+  local time = sent_at and is_fenced(c) and int(math.min(tonumber(sent_at), the_time)) or the_time_text
+  local item = table.concat({kind, id, time, name, data}, '|')
   call('RPUSH', mail_key(job), item)
   charge(SINGLY, #item)
   write_job(job, FIELD.mail, int((job.mail or 0) + #item))

@@ -1,0 +1,40 @@
+package server
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"parley/broker"
+)
+
+const fenceReviewInterval = 10 * time.Second
+
+// reviewFences withdraws the databases that no host uses any more from the recovery fence, and logs those that hold queues back already.
+func (s *Server) reviewFences(ctx context.Context) {
+	tick := time.NewTicker(fenceReviewInterval)
+	defer tick.Stop()
+	var logged map[string]bool
+	for {
+		select {
+		case <-tick.C:
+		case <-ctx.Done():
+			return
+		}
+		holds, _ := s.broker.Fences().Withdraw(ctx) // other tasks log an outage
+		stuck := map[string]bool{}
+		for _, hold := range holds {
+			if stuck[hold.Database] = hold.IsRaised && !s.isReported(ctx, hold.Database); stuck[hold.Database] && !logged[hold.Database] {
+				s.log.Error("queues wait for the recovery of a database that no host has; start a host with it, or run parley database lift-fence NAME",
+					"database", hold.Database, "queues", len(hold.Queues))
+			}
+		}
+		logged = stuck
+	}
+}
+
+// isReported reports whether some host has had a database in the last five minutes, or may have.
+func (s *Server) isReported(ctx context.Context, database string) bool {
+	reports, err := s.broker.Databases(ctx)
+	return err != nil || slices.ContainsFunc(reports, func(r broker.DatabaseReport) bool { return r.Name == database })
+}

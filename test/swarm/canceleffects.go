@@ -68,9 +68,8 @@ func (c *checker) checkCancelEffect(target, canceller *client) {
 			return e.job.Status == status && e.job.FinishedAt.Before(earliest) && lasts
 		})
 	}
-	// Otherwise the cancel may have waited in a transmission queue, or as a transfer dead letter. The recovery fence waits only for receipts.
-	mayMeetFence := c.has["database"] && !canceller.queue.database && (len(c.faults) > 0 || c.has["move"])
-	arrivesWithCommit := !c.has["cluster"] && !c.mayReject(target.queue) && !mayMeetFence
+	// Otherwise the cancel may have waited in a transmission queue, or as a transfer dead letter. The recovery fence lifts only after it has arrived.
+	arrivesWithCommit := !c.has["cluster"] && !c.mayReject(target.queue)
 	if endedInTime(target, broker.JobCancelled) || arrivesWithCommit && endedInTime(canceller, broker.JobCompleted) {
 		c.fail(2, "%s cancelled %s in %s, before it could begin at %s, but it has committed %s",
 			canceller.messages[0].ID, m.ID, describe(cancelled[0].Mark), clock(earliest), describe(ran[0].Mark))

@@ -54,6 +54,9 @@ func (p *plan) config(at site) []byte {
 			database["max_connections"] = pick(newDice(p.seed, "connections"), 4, 5, 8)
 		}
 		sections["databases"] = []any{database}
+		if p.has["idle-database"] {
+			sections["databases"] = append(sections["databases"], map[string]any{"name": "idle", "url": "file:idle-database-url"})
+		}
 	}
 	var text bytes.Buffer
 	fmt.Fprintf(&text, "name: swarm\nnamespace: %q\nhost: {lease: %s, drain: 10s, cache: %q}\n", p.namespace, lease, at.cache)

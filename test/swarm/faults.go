@@ -51,6 +51,9 @@ func (p *plan) drawFaults(d dice) {
 	if len(names) > 0 && d.chance(50) {
 		names = append(names, pick(d, names...))
 	}
+	if p.has["no-info"] {
+		names = append(names, "kill-redis")
+	}
 	if p.has["rewind"] && d.chance(50) {
 		names = append(names, "rewind")
 	}

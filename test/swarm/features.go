@@ -103,7 +103,9 @@ var features = []feature{
 
 	{name: "faults", percent: 70},
 	{name: "aimed", percent: 85, needs: needs("faults", "signal")}, // see aim
-	{name: "rewind", percent: 70, needs: needs("faults"), excludes: []string{"replica"}},
+	// Its fence rises late, so Redis only restarts, and loses nothing. The replica and the proxy have URLs of their own.
+	{name: "no-info", percent: 15, needs: needs("faults", "database"), excludes: []string{"cluster", "replica"}},
+	{name: "rewind", percent: 70, needs: needs("faults"), excludes: []string{"replica", "no-info"}},
 	{name: "kill-host", percent: 35, needs: needs("faults")},
 	{name: "stop-host", percent: 12, needs: needs("faults")},
 	{name: "freeze-host", percent: 12, needs: needs("faults")},
@@ -112,7 +114,7 @@ var features = []feature{
 	{name: "fill-redis", percent: 10, needs: needs("faults")},
 	{name: "flush-scripts", percent: 8, needs: needs("faults")},
 	{name: "kill-clients", percent: 12, needs: needs("faults")},
-	{name: "cut-replies", percent: 15, needs: needs("faults"), excludes: []string{"cluster"}},
+	{name: "cut-replies", percent: 15, needs: needs("faults"), excludes: []string{"cluster", "no-info"}},
 	{name: "cut-commits", percent: 25, needs: needs("faults", "database")},
 	{name: "kill-postgres", percent: 10, needs: needs("faults", "database")},
 

@@ -3,15 +3,15 @@ package main
 // setupFeatures choose servers, their failures and the front ends that clients use. They are drawn after features.
 var setupFeatures = []feature{
 	// Like rewind, the losses exclude repeats, since one that follows a loss changes the order of its session.
-	{name: "durable-failover", percent: 35, needs: needs("faults"), excludes: []string{"cluster", "replica", "rewind", "repeats"}},
-	{name: "failover", percent: 20, needs: needs("faults"), excludes: []string{"cluster", "replica", "durable-failover", "repeats"}},
+	{name: "durable-failover", percent: 35, needs: needs("faults"), excludes: []string{"cluster", "replica", "rewind", "repeats", "no-info"}},
+	{name: "failover", percent: 20, needs: needs("faults"), excludes: []string{"cluster", "replica", "durable-failover", "repeats", "no-info"}},
 	// Hosts have its file rewritten, so no other fault can go back in it.
-	{name: "torn-aof", percent: 70, needs: needs("faults"), excludes: []string{"cluster", "replica", "rewind", "durable-failover", "failover", "repeats"}},
+	{name: "torn-aof", percent: 70, needs: needs("faults"), excludes: []string{"cluster", "replica", "rewind", "durable-failover", "failover", "repeats", "no-info"}},
 	{name: "node-rewind", percent: 60, needs: needs("faults", "cluster"), excludes: []string{"repeats"}},
 	{name: "namespace-node", percent: 35, needs: needs("node-rewind")}, // the namespace's own keys go back too
 	{name: "queue-apart", percent: 70, needs: needs("node-rewind", "database")},
 	{name: "keyed-retry", percent: 40, needs: needs("faults"), excludes: []string{"recreate"}}, // deleting a queue deletes its keys
-	{name: "small-memory", percent: 10, excludes: []string{"move"}},                            // see squeezeMemory
+	{name: "small-memory", percent: 10, excludes: []string{"move", "no-info"}},                 // see squeezeMemory
 
 	// These need one more host, and the clients a process each.
 	{name: "http-api", percent: 18},
@@ -20,6 +20,7 @@ var setupFeatures = []feature{
 	{name: "typescript", percent: 60, needs: needs("plugin"), excludes: []string{"files"}}, // for all but workflows
 
 	{name: "few-connections", percent: 50, needs: needs("database")}, // plugins wait for them, and take turns on each
+	{name: "idle-database", percent: 50, needs: needs("database")},   // a second one, which has no handlers and is always down
 	{name: historyKey, percent: 40, needs: needs("database")},
 }
 
@@ -39,4 +40,4 @@ func (p *plan) fitSetup() {
 const lastRelease = "3539b80c"
 
 // notWithRelease are the features that lastRelease lacks, and one-host, because it runs as the second host.
-var notWithRelease = []string{"one-host"}
+var notWithRelease = []string{"one-host", "no-info", "idle-database"}

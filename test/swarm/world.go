@@ -148,6 +148,9 @@ func (p *plan) serverOptions() []redistest.Option {
 	}
 	// A killed process loses nothing that it has written, so fsync would only cost time.
 	options := []redistest.Option{p.serverProgram(), persistence, redistest.Config("appendfsync no")}
+	if p.has["no-info"] {
+		options = append(options, redistest.Config("user blind on nopass ~* &* +@all -info"))
+	}
 	if p.has["small-nodes"] {
 		options = append(options, redistest.Config("stream-node-max-entries 7"))
 	}
@@ -170,6 +173,9 @@ func (w *world) startRedis() {
 	}
 	if w.has["durable-failover"] {
 		w.history.confirmed = durableCalls
+	}
+	if w.has["no-info"] {
+		w.url = "redis://blind:any@" + server.Addr()
 	}
 	if w.has["cut-replies"] {
 		w.proxy = redistest.NewProxy(w.t, server.Addr())
@@ -194,6 +200,7 @@ func (w *world) startPostgres() {
 		url = w.database.Via(w.commits.Addr())
 	}
 	w.must(os.WriteFile(w.path("database-url"), []byte(url), 0o600))
+	w.must(os.WriteFile(w.path("idle-database-url"), []byte(w.postgres.URL(w.database.Name, "missing")), 0o600))
 	w.sql, err = pgxpool.New(w.ctx, w.database.OwnerURL)
 	w.must(err)
 	w.t.Cleanup(w.sql.Close)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 
 	"parley/api"
@@ -24,7 +25,7 @@ func (a *Admin) ForgetJob(ctx context.Context, ref api.JobRef) (api.ForgottenJob
 	} else if queueErr != nil {
 		return api.ForgottenJobs{}, queueErr
 	}
-	stores, err := a.historiesWithRows(ctx, &q)
+	stores, unchecked, err := a.historiesWithRows(ctx, &q)
 	var uids []string
 	if err == nil && !isDeleted {
 		uids, err = a.finishedInRedis(ctx, ref)
@@ -44,6 +45,8 @@ func (a *Admin) ForgetJob(ctx context.Context, ref api.JobRef) (api.ForgottenJob
 	}
 	all := slices.Compact(slices.Sorted(slices.Values(slices.Concat(uids, archived))))
 	switch {
+	case len(all) == 0 && len(unchecked) > 0:
+		return api.ForgottenJobs{}, broker.ErrDatabaseUnreachable.With("%s", unchecked[0])
 	case len(all) == 0 && isDeleted:
 		return api.ForgottenJobs{}, queueErr
 	case len(all) == 0:
@@ -51,31 +54,33 @@ func (a *Admin) ForgetJob(ctx context.Context, ref api.JobRef) (api.ForgottenJob
 	case !isDeleted:
 		err = a.broker.JobHistory().Forget(ctx, ref.Queue, all)
 	}
-	forgotten := api.ForgottenJobs{Queue: ref.Queue, ID: ref.ID, UIDs: all, Related: related}
+	forgotten := api.ForgottenJobs{Queue: ref.Queue, ID: ref.ID, UIDs: all, Related: related, Left: unchecked}
 	if err == nil && !isDeleted {
-		forgotten.Left = slices.Concat(a.unreachedHistory(ctx, ref), a.unreadSignals(ctx, ref))
+		forgotten.Left = slices.Concat(unchecked, a.copiesInDatabases(ctx, ref), a.unreadSignals(ctx, ref))
 	}
 	return forgotten, err
 }
 
-// historiesWithRows returns the queue's history, and those that still have rows from an earlier setting.
-func (a *Admin) historiesWithRows(ctx context.Context, q *broker.QueueSettings) (stores []jobhistory.Store, err error) {
+// historiesWithRows returns the queue's history, and those that still have rows from an earlier setting. unchecked names the other
+// databases that are down.
+func (a *Admin) historiesWithRows(ctx context.Context, q *broker.QueueSettings) (stores []jobhistory.Store, unchecked []string, err error) {
 	current, err := a.historyOf(q)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	for _, store := range a.historyStores() {
+	for name, store := range a.historyStores() {
 		if store != current {
 			keeps, err := store.Keeps(ctx)
 			if err != nil && !errors.Is(err, broker.ErrDatabaseSchema) { // without the schema it has no rows
-				return nil, err
-			} else if _, hasRows := keeps[q.Name]; !hasRows {
+				unchecked = append(unchecked, fmt.Sprintf("if the queue ever had its history in database %s, forget the job again when that is back: %v", name, err))
+			}
+			if _, hasRows := keeps[q.Name]; !hasRows {
 				continue
 			}
 		}
 		stores = append(stores, store)
 	}
-	return stores, nil
+	return stores, unchecked, nil
 }
 
 // forgetIn erases ref from one history. uids are those of its jobs in Redis.

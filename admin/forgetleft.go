@@ -15,16 +15,19 @@ const (
 	maxDeadSignalsRead = 2000
 )
 
-// unreachedHistory names the database to which the queue last copied jobs, if this process cannot erase them there.
-func (a *Admin) unreachedHistory(ctx context.Context, ref api.JobRef) []string {
-	database, err := a.broker.JobHistory().LastDatabase(ctx, ref.Queue)
-	switch {
-	case err != nil:
-		return []string{"an earlier history of the queue may have the job: " + err.Error()}
-	case database == "" || a.historyStores()[database] != nil:
-		return nil
+// copiesInDatabases names the receipts of a job, and an earlier history in which this process cannot erase it.
+func (a *Admin) copiesInDatabases(ctx context.Context, ref api.JobRef) (left []string) {
+	database, hasReceipts, err := a.broker.JobHistory().CopiesOutside(ctx, ref.Queue)
+	if err != nil {
+		return []string{"a database may still have the job: " + err.Error()}
 	}
-	return []string{fmt.Sprintf("the queue's earlier history in database %s may still have the job, and %v", database, errNoDatabase)}
+	if database != "" && a.historyStores()[database] == nil {
+		left = append(left, fmt.Sprintf("the queue's earlier history in database %s may still have the job, and %v", database, errNoDatabase))
+	}
+	if hasReceipts {
+		left = append(left, "the handler's database keeps a job's result and sends in its receipts, which hosts delete a horizon after its end")
+	}
+	return left
 }
 
 // unreadSignals names the dead letters of signals that a job with ref's id never awaited. They do not say which job had the id.

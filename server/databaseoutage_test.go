@@ -78,7 +78,7 @@ plugins:
 		t.Errorf("a start behind the fence: %v", err)
 	}
 	goOn("unrelated")
-	doctorSays("Redis has restarted or failed over, and it holds back own, reached")
+	doctorSays("it holds back own, reached now Redis has restarted")
 	if committed("own") != own || committed("reached") != reached {
 		t.Error("a queue has not waited for the database")
 	}

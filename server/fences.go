@@ -2,10 +2,7 @@ package server
 
 import (
 	"context"
-	"slices"
 	"time"
-
-	"parley/broker"
 )
 
 const fenceReviewInterval = 10 * time.Second
@@ -24,17 +21,11 @@ func (s *Server) reviewFences(ctx context.Context) {
 		holds, _ := s.broker.Fences().Withdraw(ctx) // other tasks log an outage
 		stuck := map[string]bool{}
 		for _, hold := range holds {
-			if stuck[hold.Database] = hold.IsRaised && !s.isReported(ctx, hold.Database); stuck[hold.Database] && !logged[hold.Database] {
+			if stuck[hold.Database] = hold.IsRaised && !hold.HasHost; stuck[hold.Database] && !logged[hold.Database] {
 				s.log.Error("queues wait for the recovery of a database that no host has; start a host with it, or run parley database lift-fence NAME",
 					"database", hold.Database, "queues", len(hold.Queues))
 			}
 		}
 		logged = stuck
 	}
-}
-
-// isReported reports whether some host has had a database in the last five minutes, or may have.
-func (s *Server) isReported(ctx context.Context, database string) bool {
-	reports, err := s.broker.Databases(ctx)
-	return err != nil || slices.ContainsFunc(reports, func(r broker.DatabaseReport) bool { return r.Name == database })
 }

@@ -54,7 +54,7 @@ func (c *historyCopier) run(ctx context.Context) {
 	var wasFailing, needsCleanup bool
 	for round := 0; ; round++ {
 		hasMore, err := c.copyAll(ctx)
-		if err == nil && (needsCleanup || round%cleanupRounds == 0) {
+		if err == nil && (needsCleanup || wasFailing || round%cleanupRounds == 0) { // with nothing to copy, only a cleanup reaches the database
 			needsCleanup, err = c.cleanUp(ctx)
 		}
 		wait := copyInterval
@@ -108,6 +108,9 @@ func (c *historyCopier) copyAll(ctx context.Context) (hasMore bool, failure erro
 }
 
 func (c *historyCopier) save(ctx context.Context, queue string, readAt time.Time, jobs []*redisbroker.ArchivedJob) error {
+	if err := c.broker.JobHistory().ForgetRestored(ctx, c.store, queue, jobs); err != nil {
+		return err
+	}
 	rows := make([]jobhistory.Row, len(jobs))
 	for i, a := range jobs {
 		if err := a.CompleteFrom(ctx, c.store, queue); err != nil {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"testing"
+	"time"
 
 	"parley"
 	"parley/admin"
@@ -37,13 +38,35 @@ func TestJobHistoryRows(t *testing.T) {
 		d.says("the list", d.missed(), "lacks 1 job")
 	})
 
-	t.Run("a job that a receipt restores keeps its input and output", func(t *testing.T) {
-		t.Parallel()
+	withReceipts := func(t *testing.T) historyDesk {
 		d := newHistoryDesk(t, server, withHistory, redistest.Persistent())
 		s := parley.NewServer(d.client, parley.ServerOptions{Logger: quiet, Config: d.config})
 		s.HandleFunc("in", func(_ context.Context, m *parley.Message) error { return m.Output([]byte("the output")) }, parley.Database("shop"))
 		check(s.Start(d.ctx))
 		t.Cleanup(func() { _ = s.Shutdown(d.ctx) })
+		return d
+	}
+
+	t.Run("a forgotten job that a receipt restores under another number is erased again", func(t *testing.T) {
+		t.Parallel()
+		d := withReceipts(t)
+		written := d.server.Written(t)
+		d.start(parley.Outgoing{MessageID: "takes a number", Delay: time.Hour})
+		ref := d.start(orderOf("secret", "ada", ""))
+		d.start(orderOf("witness", "ada", ""))
+		redistest.Eventually(t, "the copy", func() bool { return d.rows() == "secret completed, witness completed" })
+		d.says("what is left", must(d.admin.ForgetJob(d.ctx, ref)).Left, "receipts")
+		d.server.Lose(t, written)
+		redistest.Eventually(t, "only the other job to be restored", func() bool {
+			page, _ := d.client.Broker().ListJobs(d.ctx, "in", "", "", 10)
+			_, errBehindFence := d.client.Job(d.ctx, api.JobRef{Queue: "in", ID: "witness"})
+			return errBehindFence == nil && len(page.Jobs) == 1 && page.Jobs[0].ID == "witness" && !d.isInRedis(api.JobRef{Queue: "in", ID: "secret"})
+		})
+	})
+
+	t.Run("a job that a receipt restores keeps its input and output", func(t *testing.T) {
+		t.Parallel()
+		d := withReceipts(t)
 		const hasBoth = "SELECT count(*) FROM parley.job_history WHERE position('the input' IN detail) > 0 AND position('the output' IN detail) > 0 AND search LIKE '%the input%'"
 		readAt := func() string { return pgtest.Exec(t, d.pg.OwnerURL, "SELECT read_at FROM parley.job_history") }
 		written := d.server.Written(t)
@@ -63,7 +86,10 @@ func TestJobHistoryRows(t *testing.T) {
 		must(d.client.Broker().SendWith(d.ctx, "in", broker.SendOptions{AsSignal: "late"}, broker.Outgoing{MessageID: "a", Body: []byte(`"personal"`)}))
 		other := d.finish("b")
 		d.equal("left of another job", must(d.admin.ForgetJob(d.ctx, other)).Left, "[]")
+		down := must(postgres.Open(d.client.Broker(), postgres.Options{Name: "other", URL: server.URL("postgres", "missing"), Namespace: d.client.Namespace()}))
+		defer down.Close()
 		d.configure("")
+		d.says("a database that is down", must(admin.New(d.client).WithHistory(down).ForgetJob(d.ctx, d.finish("c"))).Left, "database other")
 		left := fmt.Sprint(must(admin.New(d.client).ForgetJob(d.ctx, api.JobRef{Queue: ref.Queue, ID: ref.ID})).Left)
 		d.says("the history", left, "history in database shop may still have the job")
 		d.says("the signal", left, "is dead letter 1 of in/$")

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"parley/broker/redisbroker/internal/record"
+	"parley/broker/redisbroker/internal/recovery"
 	"parley/broker/redisbroker/internal/server"
 )
 
@@ -35,3 +36,15 @@ func LeastRights(opt Options) (Rights, error) {
 
 // Wishes returns the ACL names of optional commands that let parley doctor report more.
 func Wishes() []string { return server.Wishes() }
+
+// InspectFence returns the databases that queues would wait for after a restart, for package admin. Unlike Open it migrates nothing.
+// The type of a hold is internal.
+func InspectFence(ctx context.Context, opt Options) ([]recovery.Hold, error) {
+	opt.onlyInspects = true
+	b, err := Open(ctx, opt)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { _ = b.Close() }()
+	return b.fences.Holds(ctx)
+}

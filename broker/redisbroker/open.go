@@ -40,9 +40,10 @@ type Options struct {
 	// PatchScript may change the text of a script before it is loaded. For mutation tests only.
 	PatchScript func(name, source string) string
 
-	embedded   bool // the server is the one of OpenEmbedded
-	functions  conn.FunctionUse
-	checkLogin func(context.Context) error
+	embedded     bool // the server is the one of OpenEmbedded
+	functions    conn.FunctionUse
+	checkLogin   func(context.Context) error
+	onlyInspects bool // data of an earlier release stays as it is
 }
 
 // line is a server.Line. As an interface it keeps go-redis's types from importers; see server.Client.
@@ -108,7 +109,7 @@ func start(ctx context.Context, opt Options, rdb redis.UniversalClient, cluster 
 		return nil, err
 	}
 	b := assemble(c)
-	if err := b.dir.Load(ctx); err != nil {
+	if err := b.dir.Load(ctx); err != nil || opt.onlyInspects {
 		return b, err
 	}
 	return b, b.migrator.AtConnect(ctx)

@@ -57,7 +57,7 @@ func (b *Broker) RecoveryOf(ctx context.Context, d *fence.Database) (broker.Reco
 	return b.fences.Recovery(ctx, d)
 }
 
-// Fences returns the recovery fence, for the packages admin and server. Its type is internal.
+// Fences returns the recovery fence, for package server. Its type is internal.
 func (b *Broker) Fences() *recovery.Fences { return b.fences }
 
 // LiftFence stops the queues from waiting for a database, until one of its hosts registers it again. It returns how many queues knew the database.

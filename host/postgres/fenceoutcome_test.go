@@ -144,7 +144,9 @@ func TestWithoutINFOAHostRaisesTheFenceWhenItReconnects(t *testing.T) {
 	r.loseWrites(written)
 	first := must(r.db.owedRecovery(t.Context()))
 	r.wantHolds("db! work")
-	r.wantNoJobShown()
+	if _, err := r.b.Job(t.Context(), "work", "order", ""); err == nil || !strings.Contains(err.Error(), "cannot tell without INFO") {
+		t.Errorf("behind the fence: %v", err)
+	}
 	r.restartRedis()
 	if err := first.End(t.Context()); err == nil {
 		t.Error("a sweep that began before a further restart has lifted the fence")

@@ -105,10 +105,29 @@ func TestARenamedDatabaseSweepsForItsEarlierName(t *testing.T) {
 	r.db.owner.accepted.Store(owner) // otherwise the takeover takes 10 s
 	r.recover()
 	r.wantJob("a", "", "completed one")
-	r.wantHolds("new work; old work")
+	r.wantHolds("new work")
+	marks := func() string { return r.redis.Client(t).HGet(t.Context(), "{shop/work}:meta", "swept").Val() }
+	before := marks()
 	r.ageClaims("old")
 	r.withdraw()
-	r.wantHolds("new work")
+	if after := marks(); !strings.Contains(before, "old=") || strings.Contains(after, "old=") || !strings.Contains(after, "new=") {
+		t.Errorf("the marks %q became %q", before, after)
+	}
+}
+
+func TestOneCommandLiftsTheFenceOfARenamedAndRemovedDatabase(t *testing.T) {
+	tier.Slow(t)
+	r := newJobRig(t, "")
+	for _, name := range []string{"old", "new"} {
+		r.openAs(name, r.pg.URL)
+		r.register()
+	}
+	r.restartRedis()
+	if holds := must(r.b.Fences().Holds(t.Context())); len(holds) != 1 || !holds[0].IsRaised || holds[0].HasHost {
+		t.Errorf("the holds are %+v", holds)
+	}
+	must(r.b.LiftFence(t.Context(), "new"))
+	r.start("a", "")
 }
 
 func TestTwoDatabasesWithOneNameAreKeptApart(t *testing.T) {

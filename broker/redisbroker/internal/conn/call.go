@@ -22,7 +22,7 @@ func (cl *Client) Run(ctx context.Context, name, key string, args ...any) (any, 
 		v, err = cl.runOnce(ctx, name, key, args)
 		return err
 	})
-	if _, fenced := fencedBy(err); fenced {
+	if isFenced(err) {
 		return cl.awaitFence(ctx, key, func() (any, error) { return cl.runOnce(ctx, name, key, args) })
 	}
 	return v, err

@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	// recoveringCode begins the error of a script that met the recovery fence. The name of a database follows.
+	// recoveringCode begins the error of a script that met the recovery fence. The name of a database and the cause follow.
 	recoveringCode = "RECOVERING"
 	// fenceWait covers an ordinary sweep, and ends before the timeouts of the callers.
 	fenceWait = 4 * time.Second
@@ -35,24 +35,21 @@ func (cl *Client) awaitFence(ctx context.Context, key string, call func() (any, 
 			return nil, ctx.Err()
 		}
 		v, err := call()
-		if database, fenced := fencedBy(err); !fenced {
+		if !isFenced(err) {
 			return v, err
 		} else if time.Now().After(giveUp) {
-			return nil, cl.fenceError(key, database)
+			return nil, cl.fenceError(key, err)
 		}
 	}
 }
 
-func fencedBy(err error) (database string, fenced bool) {
-	if err == nil || !server.HasCode(err, recoveringCode) {
-		return "", false
-	}
-	_, database, _ = strings.Cut(err.Error(), " ")
-	return record.Unescape(database), true
-}
+func isFenced(err error) bool { return err != nil && server.HasCode(err, recoveringCode) }
 
-func (cl *Client) fenceError(key, database string) error {
+func (cl *Client) fenceError(key string, reply error) error {
+	_, details, _ := strings.Cut(reply.Error(), " ")
+	name, cause, _ := strings.Cut(details, " ")
+	database := record.Unescape(name)
 	queue := cl.Keys().QueueOf(strings.TrimSuffix(key, "meta"))
-	e := broker.ErrUnreachable.With("nothing was done: Redis has restarted or failed over, and queue %q waits for the recovery of database %s", queue, database)
+	e := broker.ErrUnreachable.With("nothing was done: %s, and queue %q waits for the recovery of database %s", cause, queue, database)
 	return fmt.Errorf("%w; %w", e.WithHint(" (if this lasts, check that the database and one of its hosts are up; the last resort is parley database lift-fence %s)", database), ErrFenced)
 }

@@ -60,9 +60,13 @@ func archivedFrom(row *jobhistory.Row, hidesInput bool) *Archived {
 	return a
 }
 
+func (a *Archived) mayBeRestored() bool {
+	return a.fields[layout.FieldApplied] != "" || a.fields[layout.FieldRestored] != ""
+}
+
 // CompleteFrom gives a job that a receipt has restored or ended what an earlier copy has of it. Receipts have no input and no output.
 func (a *Archived) CompleteFrom(ctx context.Context, store jobhistory.Store, queue string) error {
-	if a.fields[layout.FieldApplied] == "" && a.fields[layout.FieldRestored] == "" {
+	if !a.mayBeRestored() {
 		return nil
 	}
 	row, err := store.Find(ctx, queue, a.Job.ID, a.Job.UID)

@@ -149,13 +149,14 @@ func (js *Jobs) HistoryGap(ctx context.Context, q *broker.QueueSettings) (jobs i
 	return record.Int(count), until, nil
 }
 
-// LastDatabase returns the database to which a queue's jobs were last copied, or "". It outlasts the setting.
-func (js *Jobs) LastDatabase(ctx context.Context, queue string) (string, error) {
-	database, err := js.conn.Redis().HGet(ctx, js.conn.Keys().Prefix(queue)+"meta", layout.MetaCopyDatabase).Result()
-	if errors.Is(err, redis.Nil) {
-		return "", nil
+// CopiesOutside returns the database to which a queue's jobs were last copied, which outlasts the setting, and whether its handlers have left receipts.
+func (js *Jobs) CopiesOutside(ctx context.Context, queue string) (database string, hasReceipts bool, err error) {
+	values, err := js.conn.Redis().HMGet(ctx, js.conn.Keys().Prefix(queue)+"meta", layout.MetaCopyDatabase, layout.MetaInbox).Result()
+	if err != nil {
+		return "", false, js.conn.Fault("read the history's database of "+queue, err)
 	}
-	return database, js.conn.Fault("read the history's database of "+queue, err)
+	database, _ = values[0].(string)
+	return database, values[1] != nil, nil
 }
 
 // QueuesWithHistory returns the queues of the cached catalog whose history is in a database.

@@ -2,6 +2,7 @@ package jobs
 
 import (
 	"context"
+	"slices"
 	"strconv"
 
 	"github.com/redis/go-redis/v9"
@@ -9,6 +10,7 @@ import (
 	"parley/broker"
 	"parley/broker/redisbroker/internal/layout"
 	"parley/broker/redisbroker/internal/record"
+	"parley/internal/jobhistory"
 )
 
 // Forget deletes those of the jobs with these uids that are in Redis and have finished. Hosts repeat it, so a job that is gone costs no script.
@@ -36,6 +38,24 @@ func (js *Jobs) Forget(ctx context.Context, queue string, uids []string) error {
 		}
 	}
 	return nil
+}
+
+// ForgetRestored deletes those of jobs that were forgotten and that a receipt has restored, perhaps under another number, which Forget would miss.
+func (js *Jobs) ForgetRestored(ctx context.Context, store jobhistory.Store, queue string, jobs []*Archived) error {
+	if !slices.ContainsFunc(jobs, (*Archived).mayBeRestored) {
+		return nil
+	}
+	forgotten, err := store.Forgotten(ctx, queue)
+	if err != nil {
+		return err
+	}
+	var uids []string
+	for _, a := range jobs {
+		if slices.ContainsFunc(forgotten, func(uid string) bool { return randomOf(uid) == randomOf(a.Job.UID) }) {
+			uids = append(uids, a.Job.UID)
+		}
+	}
+	return js.Forget(ctx, queue, uids)
 }
 
 func (js *Jobs) forget(ctx context.Context, queue string, job *broker.Job) error {

@@ -4,7 +4,9 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"time"
 
+	"parley/broker/redisbroker/internal/hosts"
 	"parley/broker/redisbroker/internal/record"
 	"parley/broker/redisbroker/internal/wake"
 	"parley/internal/fence"
@@ -15,7 +17,12 @@ type Hold struct {
 	Database string
 	Queues   []string // sorted
 	IsRaised bool     // some of them wait for it now
+	HasHost  bool     // a host has reported on it lately
+	IsLate   bool     // see broker.DatabaseReport.FenceIsLate
 }
+
+// reportedWithin is how old the report on a database may be that a host has. Hosts make one every 10 s, also while it is down.
+const reportedWithin = 30 * time.Second
 
 // Holds returns, by name, the databases that queues would wait for.
 func (f *Fences) Holds(ctx context.Context) ([]Hold, error) {
@@ -60,17 +67,35 @@ func (f *Fences) list(ctx context.Context) (holds []Hold, withUnused []string, e
 				withUnused = append(withUnused, prefix)
 			}
 			if hold := byDatabase[database]; canBeFenced {
-				byDatabase[database] = Hold{Database: database, Queues: append(hold.Queues, queues[i]), IsRaised: hold.IsRaised || state == stateBehind}
+				byDatabase[database] = Hold{Database: database, Queues: slices.Compact(append(hold.Queues, queues[i])), IsRaised: hold.IsRaised || state == stateBehind}
 			}
 		}
 	}
-	for _, database := range slices.Sorted(maps.Keys(byDatabase)) {
-		holds = append(holds, byDatabase[database])
+	if holds, err = f.withReports(ctx, byDatabase); err != nil {
+		return nil, nil, err
 	}
 	return holds, slices.Compact(withUnused), nil
 }
 
-// Forget removes the marks of a database, and returns how many queues had one.
+// withReports sorts holds by name, and adds what hosts have reported.
+func (f *Fences) withReports(ctx context.Context, byDatabase map[string]Hold) (holds []Hold, err error) {
+	if len(byDatabase) == 0 {
+		return nil, nil
+	}
+	reports, err := hosts.New(f.conn).Databases(ctx)
+	for _, database := range slices.Sorted(maps.Keys(byDatabase)) {
+		hold := byDatabase[database]
+		for i := range reports {
+			if r := &reports[i]; r.Name == database {
+				hold.HasHost, hold.IsLate = r.Age < reportedWithin, r.FenceIsLate
+			}
+		}
+		holds = append(holds, hold)
+	}
+	return holds, err
+}
+
+// Forget removes the marks of a database, under all its names, and returns how many queues had one.
 func (f *Fences) Forget(ctx context.Context, database string) (queues int, err error) {
 	names, err := f.dir.QueueNames(ctx)
 	if err != nil {

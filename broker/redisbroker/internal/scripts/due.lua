@@ -24,7 +24,7 @@ local function dead_readers() return call('ZRANGEBYSCORE', P .. 'rd', '-inf', '(
 -- Behind the recovery fence nothing comes due. Dead readers must still release their groups, and only a host can sweep.
 if c.swept and is_fenced(c) then
   local database = recovery_of(c)
-  local reason = 'Redis has restarted or failed over, and the queue waits until a host has applied the receipts of database ' .. database ..
+  local reason = fence_cause() .. ', and the queue waits until a host has applied the receipts of database ' .. database ..
     '. If this lasts, check parley database list; the last resort is parley database lift-fence ' .. database
   block(c, 'delivery', (string.gsub(reason, ' ', '%%20')))
   if c.actq then activate(c) end

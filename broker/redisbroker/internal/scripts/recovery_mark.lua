@@ -6,11 +6,11 @@
 --   ask only returns the replication id.
 --   watch adds or claims the database's entry, and look does without. ARGV 4 is changed if the host has seen Redis change, and started if it cannot know.
 --   applied and swept record the progress of a sweep. ARGV 4 is the replication id with which that began.
---   forget removes the entry with that name. withdraw removes those that no host claims any more, and list changes nothing.
+--   forget removes the entries of the database with that name. withdraw removes those that no host claims any more, and list changes nothing.
 -- RETURNS the replication id; the database's state, which is none, swept or behind; and 1 or 0 for each of: the queue has had a reader with a
 --   database, it may lack receipts of some database, it has messages in transmission.
 --   For forget, 1 if there was an entry, else 0.
---   For list and withdraw, 1 if the queue can be fenced, else 0; then for each entry its name, its state, and 1 if it is due for withdrawal, else 0.
+--   For list and withdraw, 1 if the queue can be fenced, else 0; then for each entry its database's name, its state, and 1 if it is due for withdrawal, else 0.
 --   Or NOENT, or CHANGED if the sweep began on another server.
 local RENEW_AFTER = 30000 -- ms. Hosts watch every 10 s, so a claim in use is never as old as LIVE_FOR
 local LIVE_FOR = 60000
@@ -46,6 +46,17 @@ local function claim_age(entry) return the_time - (entry.claimed or 0) end
 local function is_own(entry)
   if entry.source ~= '' and source ~= '' then return entry.source == source end
   return entry.name == database
+end
+
+local function is_same_database(entry, other) return entry == other or entry.source ~= '' and entry.source == other.source end
+
+-- latest_name returns the name under which the database of an entry was last claimed.
+local function latest_name(entry)
+  local latest = entry
+  for _, other in ipairs(entries) do
+    if is_same_database(entry, other) and claim_age(other) <= claim_age(latest) then latest = other end
+  end
+  return latest.name
 end
 
 local function own_entries()
@@ -109,7 +120,9 @@ end
 
 if verb == 'forget' then
   if not by_name[database] then return {'0'} end
-  by_name[database].mark = nil
+  for _, entry in ipairs(entries) do
+    if is_same_database(entry, by_name[database]) then entry.mark = nil end
+  end
   store()
   return {'1'}
 end
@@ -121,7 +134,7 @@ if verb == 'list' or verb == 'withdraw' then
       if entry.claimed then entry.mark = nil else entry.claimed = the_time end -- its hosts get time to claim an entry of 0.6
     end
     if entry.mark then
-      reply[#reply + 1] = entry.name
+      reply[#reply + 1] = latest_name(entry)
       reply[#reply + 1] = is_behind(entry) and 'behind' or 'swept'
       reply[#reply + 1] = flag(is_unused(entry))
     end

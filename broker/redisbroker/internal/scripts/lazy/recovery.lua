@@ -25,7 +25,12 @@ function lacks_receipts(c)
   return may_lack
 end
 
+function fence_cause()
+  if replication_id() ~= UNKNOWN_SERVER then return 'Redis has restarted or failed over' end
+  return 'a host has reconnected or started and cannot tell without INFO whether Redis has restarted'
+end
+
 -- fence_error is the reply of a call that has done nothing. Package conn repeats the call for a while.
 function fence_error(c)
-  return redis.error_reply('RECOVERING ' .. recovery_of(c))
+  return redis.error_reply('RECOVERING ' .. recovery_of(c) .. ' ' .. fence_cause())
 end

@@ -10,6 +10,7 @@ import (
 
 	"parley"
 	"parley/broker"
+	"parley/internal/testkit/pgtest"
 	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"
 	"parley/sdk/flow"
@@ -43,8 +44,12 @@ func loseAnEvictedChildsOutcome(t *testing.T, hasDatabase bool) {
 		return result, nil
 	}))
 	var runs atomic.Int64
-	s.HandleFunc("jobs", func(_ context.Context, m *parley.Message) error {
-		runs.Add(1)
+	s.HandleFunc("jobs", func(ctx context.Context, m *parley.Message) error {
+		if runs.Add(1); hasDatabase {
+			if _, err := m.Tx().Exec(ctx, "INSERT INTO log DEFAULT VALUES"); err != nil {
+				return err
+			}
+		}
 		return m.SetResult([]byte(`"paid"`))
 	}, options...)
 	check(s.Start(ctx))
@@ -79,5 +84,10 @@ func loseAnEvictedChildsOutcome(t *testing.T, hasDatabase bool) {
 	}
 	if again := runs.Load() - runsBefore; again > 0 {
 		t.Errorf("the child ran %d more times", again)
+	}
+	if hasDatabase {
+		if rows := pgtest.Exec(t, n.database.OwnerURL, "SELECT count(*) FROM log"); rows != "2" {
+			t.Errorf("two jobs have written %s rows", rows)
+		}
 	}
 }

@@ -39,6 +39,8 @@ type splitNamespace struct {
 	cluster *redistest.Cluster
 	sender  string
 	node    *redistest.Server // of sender
+
+	database pgtest.Database // after addDatabase
 }
 
 func newSplitNamespace(t *testing.T) *splitNamespace {
@@ -54,6 +56,7 @@ func newSplitNamespace(t *testing.T) *splitNamespace {
 // addDatabase returns the config file's line for a new database shop, which has a table log.
 func (n *splitNamespace) addDatabase(t *testing.T) string {
 	pg := pgtest.Start(t).NewDatabase(t, "CREATE TABLE log (n serial, entry text)")
+	n.database = pg
 	must(postgres.Migrate(t.Context(), pg.OwnerURL, n.Namespace(), pg.Name, false))
 	return fmt.Sprintf("databases: [{name: shop, url: \"file:%s\"}]\n", fileWith(t, pg.URL))
 }

@@ -271,7 +271,7 @@ plugins:
 # A PostgreSQL database. A plugin with the capability database:NAME commits its SQL and its messages together. See parley docs postgres.
 databases:
   - name: shop                     # Required. Letters, digits and . _ -.
-    url: env:SHOP_DB               # Required. Where its postgres:// URL is: env:VARIABLE or file:PATH. Reloaded on SIGHUP.
+    url: env:SHOP_DB               # Required. Where its postgres:// URL is: env:VARIABLE or file:PATH. Each new connection reads the file again.
     outbox: on                     # Send the rows that applications insert into parley.outbox. Default: off.
     outbox_queues: [hooks, "mail*"]  # The queues and topics that those rows may go to; * ends a prefix. Default: all.
     max_connections: 20            # Of one host, 4 to 10000. Its plugins share all but three. Default: 20.

@@ -12,7 +12,7 @@ import (
 
 // Limits of a search for words.
 const (
-	maxSearchedInput = 16 << 10
+	MaxSearchedInput = 16 << 10
 	maxWords         = 16
 	maxSearchBytes   = 1000
 )
@@ -54,7 +54,7 @@ func TextOf(job *broker.Job) string {
 				input = append(input, name+"="+m.Properties[name])
 			}
 		}
-		body := m.Body[:min(len(m.Body), maxSearchedInput)]
+		body := m.Body[:min(len(m.Body), MaxSearchedInput)]
 		input = slices.Concat(input, []string{m.CorrelationID, m.Subject, string(body)}, unescapedStrings(body))
 	}
 	return fold(strings.Join(always, " ")) + inputMark + fold(strings.Join(input, " "))

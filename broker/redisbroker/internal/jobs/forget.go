@@ -29,7 +29,7 @@ func (js *Jobs) Forget(ctx context.Context, queue string, uids []string) error {
 		if stored[i].Val()[0] != uid {
 			continue
 		}
-		jobs, err := js.read(ctx, queue, false, uid)
+		jobs, err := js.read(ctx, queue, noInput, uid)
 		if err == nil && jobs[0].Status.Done() && !jobs[0].DeadLettered {
 			err = js.forget(ctx, queue, &jobs[0])
 		}

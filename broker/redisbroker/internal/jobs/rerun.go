@@ -13,10 +13,16 @@ import (
 	"parley/broker/redisbroker/internal/record"
 )
 
+// How much of each input read returns. A greater value is a number of bytes.
+const (
+	noInput    = 0
+	wholeInput = 1
+)
+
 // read returns a job for each uid, which is zero if it is gone.
-func (js *Jobs) read(ctx context.Context, queue string, withInput bool, uids ...string) (jobs []broker.Job, err error) {
+func (js *Jobs) read(ctx context.Context, queue string, input int, uids ...string) (jobs []broker.Job, err error) {
 	for len(jobs) < len(uids) {
-		args := []any{js.conn.Now(), record.Flag(withInput)}
+		args := []any{js.conn.Now(), input}
 		for _, uid := range uids[len(jobs):] {
 			args = append(args, uid)
 		}
@@ -37,7 +43,7 @@ func (js *Jobs) JobWithInput(ctx context.Context, queue, id, uid string) (broker
 	if err != nil {
 		return job, err
 	}
-	again, err := js.read(ctx, queue, true, job.UID)
+	again, err := js.read(ctx, queue, wholeInput, job.UID)
 	if err == nil {
 		job.Input = again[0].Input
 	}

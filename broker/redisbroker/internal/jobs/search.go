@@ -203,7 +203,7 @@ func (js *Jobs) describe(ctx context.Context, found []candidate, status broker.J
 		uids[c.queue] = append(uids[c.queue], c.uid)
 	}
 	for queue := range uids {
-		if read[queue], err = js.read(ctx, queue, false, uids[queue]...); err != nil {
+		if read[queue], err = js.read(ctx, queue, noInput, uids[queue]...); err != nil {
 			return nil, err
 		}
 	}

@@ -78,7 +78,7 @@ func (js *Jobs) markWithoutWords(ctx context.Context, s *scan, search *Search) e
 		for i := range some {
 			uids[i] = some[i].uid
 		}
-		jobs, err := js.read(ctx, s.queue, true, uids...)
+		jobs, err := js.read(ctx, s.queue, jobhistory.MaxSearchedInput, uids...)
 		if err != nil {
 			return err
 		}

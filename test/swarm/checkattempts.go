@@ -59,7 +59,7 @@ func (c *checker) checkAttempts(t task, call int, attempts []*program.Mark) {
 		case a.At+roundingMicros < t.notBefore.UnixMicro():
 			c.fail(1, "%s was delayed until %s, but has %s", t.ID, clock(t.notBefore), describe(a))
 		case t.Action != nil && c.passedPoisonLimit(t.queue, a):
-			c.fail(1, "%s of %s came after %d failures, but %q never turned OFF", describe(a), t.ID, a.Failures, t.queue.name)
+			c.fail(1, "%s of %s came after %d failures, but %q had not turned OFF", describe(a), t.ID, a.Failures, t.queue.name)
 		default:
 			continue
 		}
@@ -71,7 +71,8 @@ func (c *checker) checkAttempts(t task, call int, attempts []*program.Mark) {
 func (c *checker) passedPoisonLimit(q *entity, a *program.Mark) bool {
 	limit := c.poisonLimit(q)
 	countsEachFailure := q.initial["poison_message_handling.scope"] != "queue" && !q.batches() && len(c.faults) == 0 && !c.has["move"] && !c.has["reconfigure"]
-	return limit > 0 && a.Failures >= limit && countsEachFailure && len(c.find(enableQueue, q.name)) == 0
+	wasEnabledBefore := slices.ContainsFunc(c.find(enableQueue, q.name), func(e event) bool { return e.begin.UnixMicro() <= a.At+roundingMicros })
+	return limit > 0 && a.Failures >= limit && countsEachFailure && !wasEnabledBefore
 }
 
 // checkKeysAreUnique checks that no idempotency key passed from one action to another.

@@ -48,6 +48,9 @@ func (p *plan) config(at site) []byte {
 			sections["plugins"] = append(sections["plugins"], p.pluginConfig(e, i, at))
 		}
 	}
+	if p.has["outage"] {
+		sections["queues"] = append(sections["queues"], map[string]any{"name": bystander})
+	}
 	if p.has["database"] {
 		database := map[string]any{"name": "app", "url": "file:database-url", "horizon": horizon.String(), "outbox": p.has["outbox"]}
 		if p.has["few-connections"] {

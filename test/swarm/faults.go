@@ -38,6 +38,7 @@ var injections = []struct {
 	{"cut-replies", (*world).cutReplies},
 	{"cut-commits", (*world).cutCommits},
 	{"kill-postgres", (*world).killPostgres},
+	{"outage", (*world).outage},
 }
 
 func (p *plan) drawFaults(d dice) {

@@ -116,7 +116,7 @@ var features = []feature{
 	{name: "kill-clients", percent: 12, needs: needs("faults")},
 	{name: "cut-replies", percent: 15, needs: needs("faults"), excludes: []string{"cluster", "no-info"}},
 	{name: "cut-commits", percent: 25, needs: needs("faults", "database")},
-	{name: "kill-postgres", percent: 10, needs: needs("faults", "database")},
+	{name: "kill-postgres", percent: 35, needs: needs("faults", "database")},
 
 	// SIGHUP ends a host that is just starting, and a reload would define a deleted queue.
 	{name: "revert-config", percent: 60, needs: needs("roll-back"), excludes: []string{"faults", "recreate"}},

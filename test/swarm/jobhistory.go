@@ -47,6 +47,13 @@ func (w *world) checkJobHistory() (problems []string, err error) {
 			}
 		}
 		problems = append(problems, w.checkEvictedJobs(q, rows, found)...)
+		settings, err := w.broker.QueueSettings(w.ctx, q.name)
+		if err != nil {
+			return nil, err
+		}
+		if gap, _, _ := w.broker.JobHistory().HistoryGap(w.ctx, &settings); gap > 0 && !w.isShortOfMemory() {
+			problems = append(problems, fmt.Sprintf("rule 2: the history of %q lacks %d jobs, although Redis had room", q.name, gap))
+		}
 	}
 	return problems, nil
 }
@@ -65,4 +72,21 @@ func (w *world) checkEvictedJobs(q *entity, rows []archivedJob, found *evidence)
 		}
 	}
 	return problems
+}
+
+// forgetJobs erases the completed jobs from Redis, as job forget does. What that leaves is a stray key later.
+func (w *world) forgetJobs() {
+	for _, q := range w.all(anyJobQueue) {
+		w.insist("forget jobs", func() error {
+			page, err := w.broker.ListJobs(w.ctx, q.name, broker.JobCompleted, "", broker.MaxJobPage)
+			if err != nil {
+				return err
+			}
+			uids := make([]string, len(page.Jobs))
+			for i := range page.Jobs {
+				uids[i] = page.Jobs[i].UID
+			}
+			return w.broker.JobHistory().Forget(w.ctx, q.name, uids)
+		})
+	}
 }

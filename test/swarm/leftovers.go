@@ -30,7 +30,16 @@ func (w *world) checkLeftovers() []string {
 			return err
 		})
 	}
+	if w.has["outage"] { // a later loss may have brought its message back
+		w.insist("purge the bystander", func() error {
+			_, err := w.broker.Purge(w.ctx, bystander)
+			return err
+		})
+	}
 	w.purgeEarlySignals()
+	if w.has["forget"] {
+		w.forgetJobs()
+	}
 	w.configMu.Lock()
 	for _, q := range w.all(anyJobQueue) {
 		q.settings["jobs.retention"] = "1s"

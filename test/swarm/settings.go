@@ -58,7 +58,7 @@ var settings = []setting{
 	{key: "retention", of: messageQueue, percent: 30, draw: when(isService, "on")},
 	{key: "archive", of: messageQueue, percent: 50, draw: when(with("retention"), "on")},
 	{key: "auto_end", of: messageQueue, percent: 30, draw: when(isService, "off")},
-	{key: "poison_message_handling.status", of: worker, percent: 15, draw: oneOf("on")},
+	{key: "poison_message_handling.status", of: worker, percent: 30, draw: oneOf("on")},
 	{key: "poison_message_handling.rollbacks", of: worker, draw: oneOf(2, 3, 5, 1000)},
 	{key: "poison_message_handling.scope", of: worker, draw: oneOf("message", "queue")},
 	{key: "max_delivery_count", of: worker, percent: 50, live: true, draw: drawDeliveryLimit},

@@ -20,7 +20,9 @@ var setupFeatures = []feature{
 	{name: "typescript", percent: 60, needs: needs("plugin"), excludes: []string{"files"}}, // for all but workflows
 
 	{name: "few-connections", percent: 50, needs: needs("database")}, // plugins wait for them, and take turns on each
-	{name: "idle-database", percent: 50, needs: needs("database")},   // a second one, which has no handlers and is always down
+	{name: "outage", percent: 85, needs: needs("kill-postgres"), excludes: []string{"cluster", "no-info", "recreate", "move", "small-memory"}},
+	{name: "forget", percent: 50},                                  // all completed jobs, at the end
+	{name: "idle-database", percent: 50, needs: needs("database")}, // a second one, which has no handlers and is always down
 	{name: historyKey, percent: 40, needs: needs("database")},
 }
 

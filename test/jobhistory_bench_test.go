@@ -3,14 +3,17 @@ package test
 import (
 	"context"
 	"fmt"
+	"math/rand/v2"
 	"regexp"
 	"strconv"
+	"strings"
 	"testing"
 	"time"
 
 	"parley"
 	"parley/api"
 	"parley/broker"
+	"parley/host/postgres"
 	"parley/internal/testkit/pgtest"
 	"parley/internal/testkit/redistest"
 )
@@ -73,12 +76,34 @@ func (d jobDesk) redisSeconds() (seconds float64) {
 	return seconds
 }
 
+// realOrder has a body of about 1 KB, with the UUIDs that make a text index expensive.
+func realOrder(n int) parley.Outgoing {
+	uuid := func() string {
+		return fmt.Sprintf("%08x-%04x-4%03x-a%03x-%012x", rand.Uint32(), rand.N(1<<16), rand.N(1<<12), rand.N(1<<12), rand.N(int64(1)<<48))
+	}
+	lines := make([]string, 6)
+	for i := range lines {
+		lines[i] = fmt.Sprintf(`{"id": %q, "product": %q, "name": "Desk lamp, brass", "cents": %d}`, uuid(), uuid(), rand.N(100_000))
+	}
+	m := orderNumbered(n)
+	m.Body = fmt.Appendf(nil, `{"id": %q, "customer": %q, "email": "c%07d@example.com", "lines": [%s]}`, uuid(), uuid(), n, strings.Join(lines, ", "))
+	return m
+}
+
 // BenchmarkJobHistoryCopy runs jobs while no host copies them, and then measures the copy alone.
 func BenchmarkJobHistoryCopy(b *testing.B) {
-	const jobs, batch = 20_000, 100
 	server := pgtest.Start(b)
+	b.Run("with the text index", func(b *testing.B) { measureCopy(b, server, true) })
+	b.Run("without", func(b *testing.B) { measureCopy(b, server, false) })
+}
+
+func measureCopy(b *testing.B, server *pgtest.Server, hasTextIndex bool) {
+	const jobs, batch = 20_000, 100
 	for b.Loop() {
 		d := newHistoryDesk(b, server, withHistory)
+		must(postgres.SetTextIndex(d.ctx, d.pg.OwnerURL, hasTextIndex))
+		number := func(query string) float64 { return must(strconv.ParseFloat(pgtest.Exec(b, d.pg.OwnerURL, query), 64)) }
+		const walWritten = "SELECT pg_current_wal_insert_lsn() - '0/0'"
 		worker := parley.NewServer(d.client, parley.ServerOptions{Logger: quiet})
 		worker.HandleFunc("in", func(_ context.Context, m *parley.Message) error { return m.SetResult([]byte("done")) })
 		check(worker.Start(d.ctx))
@@ -86,7 +111,7 @@ func BenchmarkJobHistoryCopy(b *testing.B) {
 		for first := 0; first < jobs; first += batch {
 			messages := make([]parley.Outgoing, batch)
 			for i := range messages {
-				messages[i] = orderNumbered(first + i)
+				messages[i] = realOrder(first + i)
 			}
 			must(d.client.Broker().Send(d.ctx, "in", messages...))
 		}
@@ -95,10 +120,13 @@ func BenchmarkJobHistoryCopy(b *testing.B) {
 			return must(d.client.Jobs(d.ctx, api.JobsRequest{Queue: "in", Max: 1})).Counts[broker.JobCompleted] == jobs
 		})
 		check(worker.Shutdown(d.ctx))
+		wal := number(walWritten)
 		worked, start := d.redisSeconds(), time.Now()
 		for d.copyPage(func() {}) > 0 {
 		}
 		b.ReportMetric(jobs/time.Since(start).Seconds(), "copied/s")
+		b.ReportMetric((number(walWritten)-wal)/jobs, "WAL-B/job")
+		b.ReportMetric(number("SELECT pg_total_relation_size('parley.job_history')")/jobs, "disk-B/job")
 		b.ReportMetric((worked-idle)/jobs*1e6, "redis-µs/job")
 		b.ReportMetric((d.redisSeconds()-worked)/(worked-idle)*100, "%redis-cpu-added")
 		d.equal("rows", pgtest.Exec(b, d.pg.OwnerURL, "SELECT count(*) FROM parley.job_history"), jobs)

@@ -29,9 +29,12 @@ CREATE TABLE IF NOT EXISTS parley.job_history_keep (
     keep_ms bigint NOT NULL
 );
 
--- Without this index a search gives the same answers, but reads every row.
+-- Without this index a search gives the same answers, but reads every row. The table's comment says if it was turned off.
 DO $$
 BEGIN
+    IF obj_description('parley.job_history'::regclass, 'pg_class') = 'no text index' THEN
+        RETURN;
+    END IF;
     CREATE EXTENSION IF NOT EXISTS pg_trgm;
     EXECUTE format('CREATE INDEX IF NOT EXISTS job_history_by_text ON parley.job_history USING gin (search %s.gin_trgm_ops)',
         (SELECT extnamespace::regnamespace FROM pg_extension WHERE extname = 'pg_trgm'));

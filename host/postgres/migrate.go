@@ -126,21 +126,6 @@ func migrate(ctx context.Context, ownerURL string, m Migration, dryRun bool) (Mi
 	return m, err
 }
 
-// historyIsIncompleteSQL is also true if pg_trgm was created after the tables.
-const historyIsIncompleteSQL = `SELECT to_regclass('parley.job_history_keep') IS NULL OR
-	to_regclass('parley.job_history_by_text') IS NULL AND EXISTS (SELECT FROM pg_extension WHERE extname = 'pg_trgm')`
-
-// slowSearchWarning returns "" unless the database has a job history without its text index.
-func slowSearchWarning(ctx context.Context, conn *pgx.Conn) (string, error) {
-	const query = "SELECT to_regclass('parley.job_history') IS NOT NULL AND to_regclass('parley.job_history_by_text') IS NULL"
-	var lacksIndex bool
-	if err := conn.QueryRow(ctx, query).Scan(&lacksIndex); !lacksIndex {
-		return "", err
-	}
-	return "searches of the job history read every row and may time out: " +
-		"have a superuser run CREATE EXTENSION pg_trgm in the database, then run parley database migrate again", nil
-}
-
 var migrationAdvice = map[string]string{
 	"42501": "; it needs a role that owns the schema parley, or may create a schema in the database",
 	"42704": "; if a pooler's login name is not the role, name the role with --db-role",

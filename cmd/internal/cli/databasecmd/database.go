@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -31,6 +32,7 @@ func Command(d cmdutil.Deps) *cobra.Command {
 type migration struct {
 	commands
 	file, ownerURL, role string
+	textIndex            string // on, off, or "" to leave it
 	print                bool
 	config               *config.File
 }
@@ -38,13 +40,16 @@ type migration struct {
 func (g commands) migrate() *cobra.Command {
 	m := migration{commands: g}
 	cmd := &cobra.Command{
-		Use:   "migrate [NAME] -f FILE [--owner-url URL] [--db-role ROLE] [--print]",
+		Use:   "migrate [NAME] -f FILE [--owner-url URL] [--db-role ROLE] [--text-index on|off] [--print]",
 		Short: "Create or upgrade Parley's schema in the databases of a config file",
 		Long: `Create or upgrade the schema parley in each database of a config file, or in the one named. Running it again changes nothing.
 It needs no Redis. A database that a queue of the file names in jobs.history also gets the tables for that.
 
 Without --owner-url, the role that hosts connect as creates the schema and owns it, so a plugin's SQL could change Parley's
 tables. In production, pass the URL of another role. Its password can be in PGPASSWORD.
+
+--text-index off drops the index for searching a job history by words, which causes most of the history's writes. Searches
+then read every row. The choice stays until you change it.
 
 --print writes the SQL to stdout instead, for your own migration tool. If the database cannot be reached, it prints the
 whole schema.`,
@@ -54,6 +59,7 @@ whole schema.`,
 	cmd.Flags().StringVarP(&m.file, "file", "f", "", "config file that defines the databases")
 	cmd.Flags().StringVar(&m.ownerURL, "owner-url", "", "connect as this role, which will own the schema (default: the URL in the file)")
 	cmd.Flags().StringVar(&m.role, "db-role", "", "the role that hosts act as, if a pooler maps their login name (default: the user in the file's URL)")
+	cmd.Flags().StringVar(&m.textIndex, "text-index", "", "on or off: whether a job history has an index for words (default: as before, and at first on)")
 	cmd.Flags().BoolVar(&m.print, "print", false, "print the SQL and change nothing")
 	return cmd
 }
@@ -64,6 +70,9 @@ func (m *migration) run(cmd *cobra.Command, args []string) error {
 	if err != nil {
 		return err
 	}
+	if err := m.checkTextIndex(databases); err != nil {
+		return err
+	}
 	if m.print {
 		return m.printSQL(cmd, databases[0])
 	}
@@ -71,6 +80,9 @@ func (m *migration) run(cmd *cobra.Command, args []string) error {
 	for _, d := range databases {
 		role := m.roleOf(d)
 		done, err := m.migrate(cmd, d, false)
+		if err == nil && m.setsTextIndex(d) {
+			done.Warning, err = postgres.SetTextIndex(cmd.Context(), cmp.Or(m.ownerURL, d.URL), m.textIndex == "on")
+		}
 		if err != nil {
 			return fmt.Errorf("database %s: %w", d.Name, err)
 		}
@@ -78,9 +90,25 @@ func (m *migration) run(cmd *cobra.Command, args []string) error {
 			m.Out.Warn("database " + d.Name + ": " + done.Warning)
 		}
 		row := api.DatabaseMigration{Name: d.Name, FromVersion: done.From, Version: max(done.From, postgres.SchemaVersion), Role: role}
-		p.Row(row, d.Name, statusOf(&row, done.History), strconv.Itoa(row.Version), role)
+		p.Row(row, d.Name, statusOf(&row, done.History || m.setsTextIndex(d)), strconv.Itoa(row.Version), role)
 	}
 	return p.End("")
+}
+
+func (m *migration) setsTextIndex(d postgres.Options) bool {
+	return m.textIndex != "" && m.config.HasHistoryIn(d.Name)
+}
+
+func (m *migration) checkTextIndex(databases []postgres.Options) error {
+	switch {
+	case m.textIndex == "":
+		return nil
+	case m.textIndex != "on" && m.textIndex != "off":
+		return cmdutil.Usagef("--text-index must be on or off, got %q", m.textIndex)
+	case !slices.ContainsFunc(databases, m.setsTextIndex):
+		return cmdutil.Usagef("--text-index is for a database that a queue names in jobs.history, and %s has none", m.file)
+	}
+	return nil
 }
 
 // migrate adds the tables of the job history only if the config file uses them.
@@ -145,10 +173,14 @@ func (m *migration) printSQL(cmd *cobra.Command, d postgres.Options) error {
 	if err != nil && !errors.Is(err, broker.ErrDatabaseUnreachable) {
 		return fmt.Errorf("database %s: %w", d.Name, err)
 	}
-	if m.Settings.JSON() {
-		return term.WriteJSON(cmd.OutOrStdout(), api.DatabaseMigration{Name: d.Name, FromVersion: planned.From, Version: postgres.SchemaVersion, Role: role, SQL: planned.SQL()})
+	script := planned.SQL()
+	if m.setsTextIndex(d) {
+		script += postgres.TextIndexSQL(m.textIndex == "on")
 	}
-	return term.WriteText(cmd.OutOrStdout(), planned.SQL())
+	if m.Settings.JSON() {
+		return term.WriteJSON(cmd.OutOrStdout(), api.DatabaseMigration{Name: d.Name, FromVersion: planned.From, Version: postgres.SchemaVersion, Role: role, SQL: script})
+	}
+	return term.WriteText(cmd.OutOrStdout(), script)
 }
 
 const noReports = "no host has reported a database in the last five minutes"

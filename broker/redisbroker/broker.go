@@ -125,7 +125,7 @@ func (b *Broker) administer() {
 	b.transmitter = transmit.New(b.conn, b.dir, b.replicas, b.dialogs, b.status, b.receiver, b.topics)
 	b.maintainer = maintain.NewMaintainer(b.hub, b.conn, b.dir, b.promoter, b.schedules, b.definer, b.restorer, b.transmitter)
 	b.fences = recovery.New(b.conn, b.dir, b.receipts, b.transmitter, b.maintainer.Published)
-	b.definer.RaisedFence = b.fences.Raised
+	b.definer.NewQueueMarks = b.fences.ForNewQueues
 	b.migrator, b.tokens = migrate.New(b.conn, b.dir, b.definer), migrate.Tokens{Receiver: b.receiver, Conn: b.conn}
 	reconciler := define.NewReconciler(b.definer)
 	b.maintainer.OnServerChange(reconciler.RunSoon)

@@ -20,11 +20,29 @@ func fullBarredQueue(t *testing.T, patch func(name, source string) string) *rig 
 	return x
 }
 
+func asUpTo05(_, source string) string {
+	return strings.ReplaceAll(source, "bytes', c.name, has", "bytes', plain_text(c.name), has")
+}
+
+func TestAnEditMendsADeadLetterOfAFullQueue(t *testing.T) {
+	x, path := fullBarredQueue(t, asUpTo05), "out/$DeadLetterQueue"
+	x.configure("out", func(q *broker.QueueSettings) { q.ForwardTo, q.MaxMessageSize = barred, 100 })
+	x.send("out", 1, broker.Outgoing{Body: []byte("x")})
+	letters, err := x.b.List(t.Context(), path, 0, 10)
+	x.ok(err)
+	_, err = x.b.Purge(t.Context(), barred)
+	x.ok(err)
+	_, err = x.b.EditMessage(t.Context(), path, letters[0].SequenceNumber, broker.Outgoing{Body: []byte("y")})
+	x.ok(err)
+	letters, err = x.b.List(t.Context(), path, 0, 10)
+	x.ok(err)
+	if dead := letters[0].Dead; dead.Reason != broker.ReasonEdited || dead.Source != "out" || dead.At.IsZero() {
+		t.Errorf("the edited dead letter is %+v", dead)
+	}
+}
+
 func TestAFullQueuesNameStaysText(t *testing.T) {
 	const full = "queue " + barred + " is full: it has 100 of 100 bytes"
-	asUpTo05 := func(_, source string) string {
-		return strings.ReplaceAll(source, "bytes', c.name, has", "bytes', plain_text(c.name), has")
-	}
 	for name, patch := range map[string]func(name, source string) string{"today": nil, "as 0.5 stored it": asUpTo05} {
 		t.Run(name, func(t *testing.T) {
 			x, path := fullBarredQueue(t, patch), broker.FormatTransferDeadLetterPath("from")

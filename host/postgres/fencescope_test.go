@@ -192,3 +192,21 @@ func TestAnUnusedDatabaseIsWithdrawnOnlyWhenThatIsSafe(t *testing.T) {
 	r.restartRedis()
 	r.start("a", "")
 }
+
+func TestALostQueueThatIsAppliedAgainWaitsForItsReceipts(t *testing.T) {
+	tier.Slow(t)
+	r := newRig(t)
+	r.register()
+	written := r.redis.Written(t)
+	const work = "queues: [{name: work, jobs: {}}]"
+	r.apply(work)
+	r.queue = "work"
+	r.start("a", "one")
+	r.runJob().settle()
+	r.loseWrites(written)
+	redistest.Eventually(t, "a report of the receipt", func() bool { return r.report().PendingReceipts == 1 })
+	r.apply(work)
+	r.wantNoJobShown()
+	r.recover()
+	r.wantJob("a", "", "completed one")
+}

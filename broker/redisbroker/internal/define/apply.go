@@ -23,8 +23,8 @@ type Definer struct {
 	schedules *Schedules
 	retirer   *Retirer
 
-	// RaisedFence returns the meta.swept of a queue that waits for this client's databases. It must be set before the first use.
-	RaisedFence func(queue string) string
+	// NewQueueMarks is recovery.Fences.ForNewQueues. It must be set before the first use.
+	NewQueueMarks func(ctx context.Context, isRestore bool) (func(queue string) string, error)
 }
 
 // NewDefiner returns a Definer that records what it applies in applied.
@@ -130,13 +130,17 @@ func (df *Definer) carryOut(ctx context.Context, p *plan, only []string) error {
 // configureQueues writes every queue's settings, services and priority rules into its own slot, or only those of some. It is repeated whole,
 // so an apply that was cut short is completed by the next.
 func (df *Definer) configureQueues(ctx context.Context, only []string, isRestore bool) error {
+	marksOf, err := df.NewQueueMarks(ctx, isRestore)
+	if err != nil {
+		return err
+	}
 	known := df.dir.Now()
 	services := known.ServicesByQueue()
 	for _, n := range topicsLast(known) {
 		if only != nil && !slices.Contains(only, n) {
 			continue
 		}
-		if err := df.configure(ctx, n, known, services[n], isRestore); err != nil {
+		if err := df.configure(ctx, n, known, services[n], marksOf(n)); err != nil {
 			return err
 		}
 	}

@@ -50,15 +50,15 @@ func (df *Definer) configOf(name string, known *catalog.Known, services []string
 // Configure writes a queue's configuration from the catalog into its own hash slot. If Redis has lost the queue, it comes back behind the
 // recovery fence.
 func (df *Definer) Configure(ctx context.Context, name string, known *catalog.Known, services []string) error {
-	return df.configure(ctx, name, known, services, true)
+	marksOf, err := df.NewQueueMarks(ctx, true)
+	if err != nil {
+		return err
+	}
+	return df.configure(ctx, name, known, services, marksOf(name))
 }
 
-// configure raises the queue's recovery fence if isRestore is set and it has to create the queue.
-func (df *Definer) configure(ctx context.Context, name string, known *catalog.Known, services []string, isRestore bool) error {
-	fence := ""
-	if isRestore {
-		fence = df.RaisedFence(name)
-	}
+// configure gives the queue fence as its meta.swept if it has to create it.
+func (df *Definer) configure(ctx context.Context, name string, known *catalog.Known, services []string, fence string) error {
 	e, _ := known.Queue(name)
 	c, args := df.configOf(name, known, services), []any{df.conn.Now(), e.Number}
 	for _, pairs := range [][]any{c.settings, c.services, c.priorities} {

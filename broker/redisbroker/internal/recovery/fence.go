@@ -5,12 +5,14 @@ package recovery
 import (
 	"context"
 	"maps"
+	"slices"
 	"sync"
 	"time"
 
 	"parley/broker"
 	"parley/broker/redisbroker/internal/catalog"
 	"parley/broker/redisbroker/internal/conn"
+	"parley/broker/redisbroker/internal/hosts"
 	"parley/broker/redisbroker/internal/receipts"
 	"parley/broker/redisbroker/internal/record"
 	"parley/broker/redisbroker/internal/transmit"
@@ -67,18 +69,29 @@ func New(conn *conn.Client, dir *catalog.Directory, receipts *receipts.Receipts,
 	return &Fences{conn: conn, dir: dir, receipts: receipts, transmitter: transmitter, published: published, databases: map[string]*watched{}}
 }
 
-// Raised returns the meta.swept with which a queue waits for those of this client's databases that can change it. A queue that Redis has
-// lost has no marks left from which a script could tell that.
-func (f *Fences) Raised(queue string) (marks string) {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	for name, w := range f.databases {
-		if time.Since(w.askedAt) <= sweptFor && w.holds(f.dir.Now(), queue) {
-			marks += record.Escape(name) + "=" + raisedMark + ","
-			w.last.isClear = false // so that the next Recovery finds the mark
+// ForNewQueues returns a function that gives the meta.swept of a queue that has to be created. Redis may have lost that queue, and with it the
+// marks from which a script could tell that. So it waits for each database that has reported unapplied receipts, and in a restore also for
+// those of this client that can change it.
+func (f *Fences) ForNewQueues(ctx context.Context, isRestore bool) (func(queue string) string, error) {
+	reports, err := hosts.New(f.conn).Databases(ctx)
+	reports = slices.DeleteFunc(reports, func(r broker.DatabaseReport) bool { return r.PendingReceipts == 0 || r.Age >= reportedWithin })
+	return func(queue string) (marks string) {
+		awaited := map[string]bool{}
+		for i := range reports {
+			awaited[reports[i].Name] = true
 		}
-	}
-	return marks
+		f.mu.Lock()
+		defer f.mu.Unlock()
+		for name, w := range f.databases {
+			if isRestore && time.Since(w.askedAt) <= sweptFor && w.holds(f.dir.Now(), queue) {
+				awaited[name], w.last.isClear = true, false // so that the next Recovery finds the mark
+			}
+		}
+		for name := range awaited {
+			marks += record.Escape(name) + "=" + raisedMark + ","
+		}
+		return marks
+	}, err
 }
 
 // IsBlind reports whether the fence of a database rises only when a host reconnects, because scripts cannot call INFO.

@@ -54,6 +54,7 @@ local OLDER_RELEASE_STAYS = 86400000
 local function is_unjournaled(c, job)
   if job.flow then return tonumber(job.filed or '') == flow_of(job).pages end
   local applied, result, created = unpack(read_fields(job, FIELD.applied, FIELD.result, FIELD.created))
+  charge(0, #(result or '')) -- HSTRLEN would need a permission that existing ACL users lack
   if applied or result and result ~= '' then return false end
   if job.filed or tonumber(created) > c.jobs.older_release_until + OLDER_RELEASE_STAYS then return true end
   -- 0.4 commits a job and applies its receipt without ending it. So the host asks its witness, unless a mistake would mislead a workflow.

@@ -110,5 +110,11 @@ func databaseFindings(check string, d *postgres.Diagnosis) []api.Finding {
 	if d.SlowSearch != "" {
 		findings = append(findings, api.Finding{Check: check + " history", Level: api.LevelWarning, Value: "no text index", Advice: d.SlowSearch})
 	}
+	if d.OddEncoding != "" {
+		findings = append(findings, api.Finding{
+			Check: check + " encoding", Level: api.LevelWarning, Value: d.OddEncoding,
+			Advice: "the job history cannot store ids, or search for words, with other characters: keep it in a database with the encoding UTF8",
+		})
+	}
 	return findings
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"parley/broker"
@@ -43,6 +44,10 @@ func TestADatabasesPasswordIsRotatedUnderLoad(t *testing.T) {
 		x.write("url", url)
 		pgtest.Exec(t, superuser, "SELECT pg_terminate_backend(pid, 5000) FROM pg_stat_activity WHERE usename = 'app'")
 		x.handles("p", "q")
+	}
+	wrong := postgres.Diagnose(t.Context(), strings.Replace(pg.URL("app:wrong", "postgres"), "disable", "prefer", 1), client.DefaultNamespace).Problem
+	if text := fmt.Sprint(wrong); !strings.Contains(text, "password authentication failed") || strings.Contains(text, "TLS") {
+		t.Errorf("with a wrong password: %s", text)
 	}
 	if settled := x.monitor("p").Settled; settled[broker.RolledBack] > 0 {
 		t.Errorf("attempts have failed: %v", settled)

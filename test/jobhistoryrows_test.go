@@ -36,6 +36,14 @@ func TestJobHistoryRows(t *testing.T) {
 		redistest.Eventually(t, "the copy", func() bool { return d.rows() == "a completed, b completed, c completed" })
 		redistest.Eventually(t, "the report", func() bool { return d.missed() != "" })
 		d.says("the list", d.missed(), "lacks 1 job")
+
+		western := postgres.Options{Name: "shop", URL: d.pg.URL, Namespace: d.client.Namespace()}
+		db := must(postgres.Open(d.client.Broker(), western))
+		defer db.Close()
+		operator := admin.New(d.client).WithHistory(db)
+		d.says("a search", must(operator.SearchJobs(d.ctx, api.JobSearchRequest{Words: "Łódź"})).Incomplete, "rejects that value")
+		d.equal("forgotten", len(must(operator.ForgetJob(d.ctx, api.JobRef{Queue: "in", ID: "Łódź"})).UIDs), 1)
+		d.says("doctor", admin.DiagnoseDatabase(d.ctx, western), "WIN1252")
 	})
 
 	withReceipts := func(t *testing.T) historyDesk {

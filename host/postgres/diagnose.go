@@ -13,6 +13,7 @@ type Diagnosis struct {
 	Exposed       []string // Parley's tables that the role could read or change directly, and so a plugin could too
 	AsyncCommit   bool     // a crash of PostgreSQL can lose commits
 	SlowSearch    string   // the remedy, if the job history lacks its text index
+	OddEncoding   string   // of a database with a job history, unless it is UTF8
 
 	Server           string // its address
 	Pooled           bool   // a pooler is in between, so the figures below do not limit the hosts
@@ -36,6 +37,10 @@ const exposedSQL = `
 		SELECT FROM pg_roles r WHERE pg_has_role(r.oid, 'MEMBER') AND (
 			has_any_column_privilege(r.oid, c.oid, 'INSERT, UPDATE') OR has_table_privilege(r.oid, c.oid, 'DELETE, TRUNCATE') OR
 			c.relname = 'installation' AND has_any_column_privilege(r.oid, c.oid, 'SELECT')))`
+
+// oddEncodingSQL passes over SQL_ASCII, which stores any bytes.
+const oddEncodingSQL = `SELECT CASE WHEN to_regclass('parley.job_history') IS NULL OR name IN ('UTF8', 'SQL_ASCII') THEN '' ELSE name END
+	FROM current_setting('server_encoding') name`
 
 // Diagnose checks the server's version, the schema, the privileges of the role in url, and the limits on connections.
 func Diagnose(ctx context.Context, url, namespace string) (d Diagnosis) {
@@ -61,6 +66,9 @@ func Diagnose(ctx context.Context, url, namespace string) (d Diagnosis) {
 	}
 	if err == nil {
 		d.SlowSearch, err = slowSearchWarning(ctx, conn)
+	}
+	if err == nil {
+		err = conn.QueryRow(ctx, oddEncodingSQL).Scan(&d.OddEncoding)
 	}
 	if err == nil {
 		var backend uint32

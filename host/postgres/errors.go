@@ -13,6 +13,7 @@ import (
 const (
 	stateNoConnection        = "08006" // stands for every error that did not come from the server
 	stateReadOnly            = "25006"
+	stateWrongPassword       = "28P01"
 	stateTooManyConnections  = "53300"
 	stateUnknownStatement    = "26000"
 	stateInFailedTransaction = "25P02" // of every statement after a failed one
@@ -30,6 +31,8 @@ func oneLine(err error) string {
 	if failure, ok := errors.AsType[*pgconn.PgError](err); ok && failure.Code == stateTooManyConnections {
 		// The whole error also lists the ways of connecting that were tried first, such as TLS.
 		text = failure.Error() + "; lower max_connections under databases, or raise PostgreSQL's limit for the server, role or database"
+	} else if ok && failure.Code == stateWrongPassword {
+		text = failure.Error()
 	}
 	return strings.Join(strings.Fields(text), " ")
 }

@@ -126,6 +126,9 @@ func TestOneCommandLiftsTheFenceOfARenamedAndRemovedDatabase(t *testing.T) {
 	if holds := must(r.b.Fences().Holds(t.Context())); len(holds) != 1 || !holds[0].IsRaised || holds[0].HasHost {
 		t.Errorf("the holds are %+v", holds)
 	}
+	if _, err := r.b.Job(t.Context(), "work", "a", ""); err == nil || !strings.Contains(err.Error(), "lift-fence new") {
+		t.Errorf("behind the fence: %v", err)
+	}
 	must(r.b.LiftFence(t.Context(), "new"))
 	r.start("a", "")
 }

@@ -128,6 +128,7 @@ func migrate(ctx context.Context, ownerURL string, m Migration, dryRun bool) (Mi
 
 var migrationAdvice = map[string]string{
 	"42501": "; it needs a role that owns the schema parley, or may create a schema in the database",
+	"55P03": "; another transaction, such as a report or pg_dump, is using the table: try again when it has ended",
 	"42704": "; if a pooler's login name is not the role, name the role with --db-role",
 }
 

@@ -27,10 +27,11 @@ func slowSearchWarning(ctx context.Context, conn *pgx.Conn) (string, error) {
 
 // TextIndexSQL returns the script that creates or drops the text index of a job history. Later migrations keep that choice.
 func TextIndexSQL(on bool) string {
+	const begin = "BEGIN;\nSET LOCAL lock_timeout = '2s';\n" // while it waits for a lock, hosts wait behind it
 	if on {
-		return "BEGIN;\nCOMMENT ON TABLE parley.job_history IS NULL;\n\n" + historySchema + "COMMIT;\n"
+		return begin + "COMMENT ON TABLE parley.job_history IS NULL;\n\n" + historySchema + "COMMIT;\n"
 	}
-	return "BEGIN;\nCOMMENT ON TABLE parley.job_history IS 'no text index';\nDROP INDEX IF EXISTS parley.job_history_by_text;\nCOMMIT;\n"
+	return begin + "COMMENT ON TABLE parley.job_history IS 'no text index';\nDROP INDEX IF EXISTS parley.job_history_by_text;\nCOMMIT;\n"
 }
 
 // SetTextIndex runs TextIndexSQL after MigrateWithHistory, and returns what is then Migration.Warning.

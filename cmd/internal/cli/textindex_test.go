@@ -25,6 +25,10 @@ func TestTheTextIndexStaysOffUntilItIsTurnedOn(t *testing.T) {
 			t.Errorf("after %s, doctor says %s", step[0], out)
 		}
 	}
+	if _, err := pgtest.Connect(t, pg.OwnerURL).Exec(t.Context(), "BEGIN; SELECT FROM parley.job_history"); err != nil {
+		t.Fatal(err)
+	}
+	s.refused(1, append(migrate, "--text-index=off"), "try again when it has ended")
 	wantContains(t, s.must(append(migrate, "--text-index=off", "--print")...).out, "DROP INDEX")
 	s.refused(2, append(migrate, "--text-index=maybe"), "on or off")
 	s.refused(2, []string{"database", "migrate", "-f", writeFile(t, "g.yaml", databases), "--text-index=off"}, "jobs.history")

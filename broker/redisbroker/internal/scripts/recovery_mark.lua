@@ -26,12 +26,13 @@ local is_blind = current == UNKNOWN_SERVER
 local stored_marks, stored_claims, inbox = unpack(call('HMGET', KEYS[1], 'swept', 'claims', JOB_META.inbox))
 local can_be_fenced = c.jobs or inbox
 local entries, by_name = {}, {}
-local function add_entry(name, mark)
+-- add_entry puts a new entry first, since errors name the first, and a renamed database should have its new name there.
+local function add_entry(name, mark, place)
   by_name[name] = {name = name, mark = mark, source = ''}
-  entries[#entries + 1] = by_name[name]
+  table.insert(entries, place or 1, by_name[name])
   return by_name[name]
 end
-for name, mark in string.gmatch(stored_marks or '', '([^=]*)=([^,]*),') do add_entry(name, mark) end
+for name, mark in string.gmatch(stored_marks or '', '([^=]*)=([^,]*),') do add_entry(name, mark, #entries + 1) end
 for name, claimed_source, time in string.gmatch(stored_claims or '', '([^=]*)=([^,]*):(%d+),') do
   local entry = by_name[name]
   if entry then entry.source, entry.claimed = claimed_source, tonumber(time) end
@@ -54,7 +55,7 @@ local function is_same_database(entry, other) return entry == other or entry.sou
 local function latest_name(entry)
   local latest = entry
   for _, other in ipairs(entries) do
-    if is_same_database(entry, other) and claim_age(other) <= claim_age(latest) then latest = other end
+    if is_same_database(entry, other) and claim_age(other) < claim_age(latest) then latest = other end
   end
   return latest.name
 end

@@ -2,7 +2,10 @@ package main
 
 import (
 	"cmp"
+	"errors"
+	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"parley/broker"
@@ -73,6 +76,24 @@ func (c *checker) passedPoisonLimit(q *entity, a *program.Mark) bool {
 	countsEachFailure := q.initial["poison_message_handling.scope"] != "queue" && !q.batches() && len(c.faults) == 0 && !c.has["move"] && !c.has["reconfigure"]
 	wasEnabledBefore := slices.ContainsFunc(c.find(enableQueue, q.name), func(e event) bool { return e.begin.UnixMicro() <= a.At+roundingMicros })
 	return limit > 0 && a.Failures >= limit && countsEachFailure && !wasEnabledBefore
+}
+
+// checkPoisonEvents checks the count at which each queue turned OFF. It can pass the limit in a batch, with a crash, or among several messages.
+func (w *world) checkPoisonEvents() (problems []string, err error) {
+	for _, q := range w.all(worker) {
+		limit := w.poisonLimit(q)
+		if limit == 0 || q.initial["poison_message_handling.scope"] == "queue" || q.batches() || q.consumer == lockToken {
+			continue
+		}
+		err = errors.Join(err, w.broker.Events(w.ctx, broker.EventQuery{Queues: []string{q.name}, Types: []string{"queue_disabled"}}, func(e broker.Event) bool {
+			rollbacks, isPoison := e.Fields["rollbacks"].(int64)
+			if isCrash := strings.HasPrefix(fmt.Sprint(e.Fields["last_error"]), broker.ReasonHostCrash); isPoison && !isCrash && rollbacks != int64(limit) {
+				problems = append(problems, fmt.Sprintf("rule 6: %q turned OFF after %d rollbacks, and its limit is %d", q.name, rollbacks, limit))
+			}
+			return true
+		}))
+	}
+	return problems, err
 }
 
 // checkKeysAreUnique checks that no idempotency key passed from one action to another.

@@ -3,6 +3,7 @@ package main
 import (
 	"bytes"
 	"cmp"
+	"context"
 	"crypto/rand"
 	"encoding/json"
 	"errors"
@@ -115,8 +116,10 @@ func (w *world) startClient(name string, api httpAPI, binary, script string) {
 }
 
 func (w *world) orderClient(url string, o order) error {
-	o.Key = cmp.Or(o.Key, rand.Text()) // the window of a key that the client makes is too short; see idempotencyWindow
-	request, err := http.NewRequestWithContext(w.ctx, http.MethodPost, url, bytes.NewReader(program.Encode(o)))
+	o.Key = cmp.Or(o.Key, rand.Text())                    // the window of a key that the client makes is too short; see idempotencyWindow
+	ctx, cancel := context.WithTimeout(w.ctx, w.patience) // a client that hangs must fail the seed, and not stop the whole run
+	defer cancel()
+	request, err := http.NewRequestWithContext(ctx, http.MethodPost, url, bytes.NewReader(program.Encode(o)))
 	w.must(err)
 	answer, err := exchange(request)
 	w.must(err)

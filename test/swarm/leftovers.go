@@ -13,7 +13,7 @@ import (
 
 // checkLeftovers empties the sinks and lets the retention end. Before and after that, the audit must be clean and Redis must load its own snapshot.
 func (w *world) checkLeftovers() []string {
-	if problems := slices.Concat(w.reportedFaults(), w.checkJournals(), w.eventually(w.checkJobHistory), w.eventually(w.audit), w.loadSnapshots()); len(problems) > 0 {
+	if problems := slices.Concat(w.reportedFaults(), w.checkJournals(), w.eventually(w.checkPoisonEvents), w.eventually(w.checkJobHistory), w.eventually(w.audit), w.loadSnapshots()); len(problems) > 0 {
 		return problems
 	}
 	for _, handle := range w.dialogs {

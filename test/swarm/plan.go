@@ -96,7 +96,7 @@ func drawPlan(seed uint64, forced narrowing) *plan {
 		p.has["plain"] = true
 	}
 	d := newDice(seed, "entities")
-	if p.has["failures"] {
+	if p.has["failures"] || p.has["poison_message_handling"] {
 		p.failing = pick(newDice(seed, "failing"), 10, 35)
 	}
 	p.namespace = pick(d, "default", p.drawName(d, "-_.é"))

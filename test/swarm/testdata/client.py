@@ -1,6 +1,7 @@
 """Makes the swarm test's calls with the Python client. Arguments: the port for orders, the URL that runs attempts, and queues to work on."""
 
 import base64
+import faulthandler
 import json
 import sys
 import threading
@@ -57,12 +58,15 @@ def handle(message):
 class Orders(BaseHTTPRequestHandler):
     def do_POST(self):
         status, answer = 200, {}
+        overdue = threading.Timer(25, faulthandler.dump_traceback)  # the log then shows where a call hangs
+        overdue.start()
         try:
             call(json.loads(self.rfile.read(int(self.headers["Content-Length"]))))
         except ParleyError as error:
             status, answer = error.status or 504, {"code": error.code, "detail": str(error)}
         except Exception as error:
             status, answer = 400, {"code": type(error).__name__, "detail": str(error)}
+        overdue.cancel()
         self.send_response_only(status)
         self.end_headers()
         self.wfile.write(json.dumps(answer).encode())

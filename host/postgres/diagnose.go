@@ -13,7 +13,7 @@ type Diagnosis struct {
 	Exposed       []string // Parley's tables that the role could read or change directly, and so a plugin could too
 	AsyncCommit   bool     // a crash of PostgreSQL can lose commits
 	SlowSearch    string   // the remedy, if the job history lacks its text index
-	OddEncoding   string   // of a database with a job history, unless it is UTF8
+	OddEncoding   string   // of a database with a job history, unless it is UTF-8
 
 	Server           string // its address
 	Pooled           bool   // a pooler is in between, so the figures below do not limit the hosts

@@ -31,7 +31,7 @@ func randomOf(uid string) string {
 // count as a gap.
 func (js *Jobs) CopyPage(ctx context.Context, q *broker.QueueSettings, host string, save func(readAt time.Time, jobs []*Archived) error) (copied int, hasMore bool, err error) {
 	prefix, database := js.conn.Keys().Prefix(q.Name), q.Jobs.History.Database
-	reply, err := js.conn.RepeatStrings(ctx, "job_copy", prefix+"meta", js.conn.Now(), database, host, 0, "")
+	reply, err := js.conn.RepeatStrings(ctx, "job_copy", prefix+"meta", js.conn.Now(), database, host, 0, "", 0)
 	if err != nil || len(reply) == 0 {
 		return 0, false, err
 	}

@@ -83,6 +83,7 @@ var commandOf = map[string][]string{
 	"xinfogroups": {"xinfo|groups"}, "xpendingext": {"xpending"}, "xrangen": {"xrange"}, "xrevrangen": {"xrevrange"}, "zrangewithscores": {"zrange"},
 	"psubscribe": {"subscribe"}, "evalsharo": {"evalsha"}, "xinfostream": {"xinfo|stream"}, "zrangeargs": {"zrange"}, "zrangebyscorewithscores": {"zrangebyscore"},
 	"pipelined": nil, "pipeline": nil, "process": nil, "do": nil, "close": nil, "addhook": nil, "watch": {"watch"}, "poolstats": nil,
+	"functionlist": nil, // optional, and called only after a script has found it allowed
 }
 
 // TestTheNeedsNameAllThatTheClientCalls derives the commands from the methods of the client that the packages below call, and from

@@ -134,6 +134,9 @@ func TestWithoutINFOAHostRaisesTheFenceWhenItReconnects(t *testing.T) {
 	if report := r.report(); !report.FenceIsLate {
 		t.Errorf("the report is %+v", report)
 	}
+	if holds := must(sighted.Fences().Holds(t.Context())); len(holds) != 1 || holds[0].IsRaised || !holds[0].IsLate {
+		t.Errorf("an operator whose scripts can call INFO sees %+v", holds)
+	}
 	must(sighted.Send(t.Context(), "work", broker.Outgoing{MessageID: "order", Delay: time.Hour}))
 	r.send("", "refund")
 	written := r.redis.Written(t)

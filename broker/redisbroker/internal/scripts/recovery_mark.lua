@@ -41,6 +41,7 @@ end
 local function flag(condition) return condition and '1' or '0' end
 local function is_raised(entry) return entry.mark == RAISED_MARK or entry.mark == RAISED_MARK .. '~' end
 local function is_behind(entry) return is_raised(entry) or not is_blind and entry.mark ~= current end
+local function holds_queue(entry) return is_behind(entry) and entry.mark ~= UNKNOWN_SERVER end -- a host with INFO still sweeps for that mark
 local function claim_age(entry) return the_time - (entry.claimed or 0) end
 
 -- is_own goes by identity, so that a renamed database sweeps for its earlier name. Release 0.6 records none.
@@ -95,7 +96,7 @@ local function mark_after_sweep(entry)
 end
 
 -- is_unused needs a swept entry. Redis loses only its latest writes, so if it keeps the withdrawal, it keeps every receipt before it.
-local function is_unused(entry) return not is_behind(entry) and (not entry.claimed or claim_age(entry) > WITHDRAW_AFTER) end
+local function is_unused(entry) return not holds_queue(entry) and (not entry.claimed or claim_age(entry) > WITHDRAW_AFTER) end
 
 -- store returns the new meta.swept.
 local function store()
@@ -136,7 +137,7 @@ if verb == 'list' or verb == 'withdraw' then
     end
     if entry.mark then
       reply[#reply + 1] = latest_name(entry)
-      reply[#reply + 1] = is_behind(entry) and 'behind' or 'swept'
+      reply[#reply + 1] = holds_queue(entry) and 'behind' or 'swept'
       reply[#reply + 1] = flag(is_unused(entry))
     end
   end

@@ -1,11 +1,16 @@
 package main
 
 import (
+	"bytes"
+	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
 
 	"parley/broker"
+	"parley/host/postgres"
+	"parley/internal/jobhistory"
 	"parley/test/swarm/internal/program"
 )
 
@@ -29,6 +34,12 @@ func (w *world) checkJobHistory() (problems []string, err error) {
 	if err != nil {
 		return nil, err
 	}
+	db, err := postgres.Open(w.broker, postgres.Options{Name: "app", URL: w.database.URL, Namespace: w.namespace})
+	if err != nil {
+		return nil, err
+	}
+	defer db.Close()
+	_, store := db.JobHistory()
 	for _, q := range w.all(anyJobQueue) {
 		if q.settings[historyKey] == nil {
 			continue
@@ -46,7 +57,7 @@ func (w *world) checkJobHistory() (problems []string, err error) {
 				problems = append(problems, fmt.Sprintf("rule 2: the history of %q has %v for the job %v", q.name, copies, want))
 			}
 		}
-		problems = append(problems, w.checkEvictedJobs(q, rows, found)...)
+		problems = slices.Concat(problems, w.checkEvictedJobs(q, rows, found), w.compareRows(store, q, found.jobs[q.name]))
 		settings, err := w.broker.QueueSettings(w.ctx, q.name)
 		if err != nil {
 			return nil, err
@@ -56,6 +67,28 @@ func (w *world) checkJobHistory() (problems []string, err error) {
 		}
 	}
 	return problems, nil
+}
+
+// compareRows checks that the history has the result, the error and the input that Redis has of each job.
+func (w *world) compareRows(store jobhistory.Store, q *entity, jobs []broker.Job) (problems []string) {
+	for i := range jobs {
+		inRedis, err := w.broker.JobHistory().JobWithInput(w.ctx, q.name, jobs[i].ID, jobs[i].UID)
+		if errors.Is(err, broker.ErrUnknownJob) { // it was evicted meanwhile
+			continue
+		}
+		row, notFound := w.broker.JobHistory().FindArchived(w.ctx, store, q.name, jobs[i].ID, jobs[i].UID, "")
+		if err = cmp.Or(err, notFound); err != nil {
+			problems = append(problems, fmt.Sprintf("rule 2: the job %q of %q: %v", jobs[i].ID, q.name, err))
+			continue
+		}
+		archived := &row.Job
+		hasSameEnd := bytes.Equal(archived.Result, inRedis.Result) && archived.Reason == inRedis.Reason && archived.Error == inRedis.Error
+		hasInput := inRedis.Input == nil || inRedis.Input.Body == nil || archived.Input != nil && bytes.Equal(archived.Input.Body, inRedis.Input.Body)
+		if !hasSameEnd || !hasInput {
+			problems = append(problems, fmt.Sprintf("rule 2: the history of %q has %+v for the job %+v", q.name, *archived, inRedis))
+		}
+	}
+	return problems
 }
 
 // checkEvictedJobs finds the jobs that ran by their attempts, because Redis may have evicted them.

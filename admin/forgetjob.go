@@ -57,6 +57,9 @@ func (a *Admin) ForgetJob(ctx context.Context, ref api.JobRef) (api.ForgottenJob
 	forgotten := api.ForgottenJobs{Queue: ref.Queue, ID: ref.ID, UIDs: all, Related: related, Left: unchecked}
 	if err == nil && !isDeleted {
 		forgotten.Left = slices.Concat(unchecked, a.copiesInDatabases(ctx, ref), a.unreadSignals(ctx, ref))
+		if q.Jobs.History.Database == "" {
+			forgotten.Left = append(forgotten.Left, "if Redis loses its last writes, the job can come back: without a history, hosts do not erase it again")
+		}
 	}
 	return forgotten, err
 }

@@ -100,6 +100,7 @@ func TestJobHistoryRows(t *testing.T) {
 		d.says("a database that is down", must(admin.New(d.client).WithHistory(down).ForgetJob(d.ctx, d.finish("c"))).Left, "database other")
 		left := fmt.Sprint(must(admin.New(d.client).ForgetJob(d.ctx, api.JobRef{Queue: ref.Queue, ID: ref.ID})).Left)
 		d.says("the history", left, "history in database shop may still have the job")
+		d.says("a loss", left, "can come back")
 		d.says("the signal", left, "is dead letter 1 of in/$")
 	})
 }

@@ -10,7 +10,6 @@ import (
 
 	"parley/broker"
 	"parley/host/postgres"
-	"parley/internal/jobhistory"
 	"parley/test/swarm/internal/program"
 )
 
@@ -39,7 +38,6 @@ func (w *world) checkJobHistory() (problems []string, err error) {
 		return nil, err
 	}
 	defer db.Close()
-	_, store := db.JobHistory()
 	for _, q := range w.all(anyJobQueue) {
 		if q.settings[historyKey] == nil {
 			continue
@@ -57,7 +55,7 @@ func (w *world) checkJobHistory() (problems []string, err error) {
 				problems = append(problems, fmt.Sprintf("rule 2: the history of %q has %v for the job %v", q.name, copies, want))
 			}
 		}
-		problems = slices.Concat(problems, w.checkEvictedJobs(q, rows, found), w.compareRows(store, q, found.jobs[q.name]))
+		problems = slices.Concat(problems, w.checkEvictedJobs(q, rows, found), w.compareRows(db, q, found.jobs[q.name]))
 		settings, err := w.broker.QueueSettings(w.ctx, q.name)
 		if err != nil {
 			return nil, err
@@ -70,7 +68,8 @@ func (w *world) checkJobHistory() (problems []string, err error) {
 }
 
 // compareRows checks that the history has the result, the error and the input that Redis has of each job.
-func (w *world) compareRows(store jobhistory.Store, q *entity, jobs []broker.Job) (problems []string) {
+func (w *world) compareRows(db *postgres.Database, q *entity, jobs []broker.Job) (problems []string) {
+	_, store := db.JobHistory()
 	for i := range jobs {
 		inRedis, err := w.broker.JobHistory().JobWithInput(w.ctx, q.name, jobs[i].ID, jobs[i].UID)
 		if errors.Is(err, broker.ErrUnknownJob) { // it was evicted meanwhile

@@ -62,7 +62,17 @@ func (a *Admin) RetryJob(ctx context.Context, ref api.JobRef) (api.Job, error) {
 	if err := mayOperate(ctx, ref.Queue); err != nil {
 		return api.Job{}, err
 	}
-	return a.client.RetryJob(ctx, ref)
+	before, err := a.client.Job(ctx, ref)
+	if err != nil {
+		return api.Job{}, err
+	}
+	var warnings []string
+	if before.Stored.DeadLettered { // ending a backoff moves nothing
+		warnings = a.retryWarnings(ctx, ref.Queue, before.Stored)
+	}
+	job, err := a.client.RetryJob(ctx, before.JobRef)
+	job.Warnings = append(job.Warnings, warnings...)
+	return job, err
 }
 
 // jobFor returns a job if the principal has the permission on its queue, or started it.

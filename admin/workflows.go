@@ -1,19 +1,17 @@
 package admin
 
 import (
+	"bytes"
 	"context"
+	"encoding/json"
 	"errors"
-	"fmt"
-	"maps"
 	"slices"
-	"time"
+	"unicode/utf8"
 
 	"parley/api"
 	"parley/broker"
-	"parley/host"
 	"parley/host/guest"
 	"parley/host/native"
-	"parley/internal/english"
 	"parley/internal/workflow"
 	"parley/internal/workflow/journal"
 )
@@ -43,8 +41,43 @@ func (a *Admin) ForceCancelJob(ctx context.Context, ref api.JobRef) (api.Job, er
 	return a.client.ForceCancelJob(ctx, ref)
 }
 
-// UpgradeJobs replays the unfinished workflows of a queue on the version that its hosts run, and moves those that pass. It calls report for each
-// one that is pinned to another version. The replay runs here, with no step, and without the hosts' config and secrets. cacheDir is for compiled code.
+// SupplyStepResult retries a workflow that is parked because the result of a step could not be stored. That step gets result, which is JSON, and does
+// not run again. It needs the role manage.
+func (a *Admin) SupplyStepResult(ctx context.Context, ref api.JobRef, result []byte) (api.Job, error) {
+	if err := mayManage(ctx, ref.Queue); err != nil {
+		return api.Job{}, err
+	}
+	if result = bytes.TrimSpace(bytes.TrimPrefix(result, []byte("\uFEFF"))); !json.Valid(result) || !utf8.Valid(result) {
+		return api.Job{}, broker.ErrInvalid.With(`the result must be JSON in UTF-8, such as null, "ch_17" with its quotes, or {"id": "ch_17"}`)
+	}
+	job, err := a.client.Job(ctx, ref)
+	if err != nil {
+		return api.Job{}, err
+	}
+	var history *journal.Journal
+	var step int
+	if journal.Exists(job.Stored) {
+		if history, err = journal.Read(ctx, a.broker, job.Queue, job.ID, job.UID); err != nil {
+			return api.Job{}, err
+		}
+		step = workflow.StepWithoutResult(history, job.Stored)
+	}
+	if step == 0 || job.Cancelling {
+		return api.Job{}, broker.ErrJobStatus.With("job %q takes no result: only a workflow does that is parked with %s at a step, and is not being cancelled",
+			job.ID, broker.ReasonInvalidResult)
+	}
+	warnings := a.retryWarnings(ctx, job.Queue, job.Stored)
+	if err := a.broker.SupplyStepResult(ctx, job.Queue, job.Stored, history.Key(step), result); err != nil {
+		return api.Job{}, err
+	}
+	job, err = a.client.Job(ctx, job.JobRef)
+	job.Warnings = append(job.Warnings, warnings...)
+	return job, err
+}
+
+// UpgradeJobs replays the unfinished workflows of a queue on the version that its hosts run, and moves those that pass. A workflow moves
+// only together with its parent and children on the queue. It calls report for each one that is pinned to another version. The replay runs here, with
+// no step, and without the hosts' config and secrets. cacheDir is for compiled code.
 func (a *Admin) UpgradeJobs(ctx context.Context, req api.UpgradeRequest, cacheDir string, report func(api.JobUpgrade) error) error {
 	return a.UpgradeJobsWith(ctx, req, func(module []byte) (guest.Options, error) {
 		_, options, err := a.loadUnconfigured(ctx, &api.ReplayRequest{Plugin: req.Queue, Module: module})
@@ -80,19 +113,8 @@ func (a *Admin) UpgradeJobsWith(ctx context.Context, req api.UpgradeRequest, opt
 		return err
 	}
 	defer func() { _ = plugin.Close(context.WithoutCancel(ctx)) }() // nothing runs in it
-	return a.eachWorkflow(ctx, req, func(job *broker.Job) error {
-		if job.Version == plugin.Digest() {
-			return nil
-		}
-		upgrade, err := a.upgrade(ctx, &req, job, plugin)
-		switch {
-		case errors.Is(err, broker.ErrUnknownJob) || errors.Is(err, broker.ErrJobStatus): // it has ended meanwhile
-			return nil
-		case err != nil:
-			return err
-		}
-		return report(upgrade)
-	})
+	upgrade := treeUpgrade{admin: a, req: &req, plugin: plugin, report: report, visited: map[string]bool{}}
+	return a.eachWorkflow(ctx, req, func(job *broker.Job) error { return upgrade.visit(ctx, job) })
 }
 
 // holdRunningVersion returns the module that the hosts of a queue run, and renews its hold for the jobs that will move to it.
@@ -155,7 +177,7 @@ func (a *Admin) eachWorkflow(ctx context.Context, req api.UpgradeRequest, visit 
 		switch {
 		case err != nil:
 			return err
-		case !workflow.IsUnfinished(&job):
+		case !workflow.IsUnfinished(&job) && !hasParentOn(req.Queue, &job):
 			return broker.ErrJobStatus.With("job %q is %s, and only a workflow that has begun and not ended has a version", job.ID, job.Status)
 		}
 		return visit(&job)
@@ -171,52 +193,6 @@ func (a *Admin) eachWorkflow(ctx context.Context, req api.UpgradeRequest, visit 
 			return err
 		}
 	}
-}
-
-func (a *Admin) upgrade(ctx context.Context, req *api.UpgradeRequest, job *broker.Job, plugin *guest.Plugin) (api.JobUpgrade, error) {
-	upgrade := api.JobUpgrade{JobRef: api.JobRef{Queue: req.Queue, ID: job.ID, UID: job.UID}, From: job.Version, To: plugin.Digest(), Outcome: api.UpgradeReplays}
-	history, err := journal.Read(ctx, a.broker, req.Queue, job.ID, job.UID)
-	if err == nil {
-		unit := &broker.Unit{Messages: []broker.Message{{MessageID: job.ID, JobUID: job.UID, SessionID: job.ID, Kind: broker.KindApp, Type: broker.TypeDefault}}}
-		history.RestoreType(&unit.Messages[0])
-		err = workflow.Replay(history, nil, func(call *workflow.Call) broker.Settlement {
-			return plugin.Run(ctx, &host.Invocation{Queue: req.Queue, Unit: unit, Attempt: 1, Now: time.Now, Workflow: call}).Settlement
-		})
-	} else if !errors.Is(err, broker.ErrCorrupt) {
-		return upgrade, err
-	}
-	switch {
-	case ctx.Err() != nil:
-		return upgrade, ctx.Err()
-	case err != nil:
-		upgrade.Outcome, upgrade.Error = api.UpgradeStays, err.Error()
-	case !req.DryRun:
-		moved, err := a.broker.PinJob(ctx, req.Queue, job.UID, history.Position(), upgrade.To)
-		if upgrade.Outcome = api.UpgradePending; moved {
-			upgrade.Outcome = api.UpgradeMoved
-		}
-		return upgrade, err
-	}
-	return upgrade, nil
-}
-
-// pinnedWarnings says for each queue how many workflows do not get the version that was deployed.
-func (a *Admin) pinnedWarnings(ctx context.Context, d *api.Deployed) (warnings []string) {
-	if d.Status == api.RolloutRefused {
-		return nil
-	}
-	held, _ := a.broker.HeldVersions(ctx) // the deployment has changed, so a failure here must not report the opposite
-	jobs, versions := map[string]int64{}, map[string][]string{}
-	for _, v := range held {
-		if v.Plugin == d.Plugin && v.Digest != d.SHA256 && v.Jobs > 0 {
-			jobs[v.Queue], versions[v.Queue] = jobs[v.Queue]+v.Jobs, append(versions[v.Queue], broker.ShortDigest(v.Digest))
-		}
-	}
-	for _, queue := range slices.Sorted(maps.Keys(jobs)) {
-		warnings = append(warnings, fmt.Sprintf("other code (version %s) is still pinned by %s; parley job upgrade %s moves those that replay on version %s",
-			english.FirstFew(versions[queue]), english.Plural(jobs[queue], "unfinished job"), english.ShellWord(queue), broker.ShortDigest(d.SHA256)))
-	}
-	return warnings
 }
 
 // withHeldVersions counts the jobs of each version of a plugin, and adds the versions that only workflows keep.

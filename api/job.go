@@ -64,7 +64,9 @@ type Job struct {
 	Parent   *JobRef   `json:"parent,omitempty"`    // the workflow that started it; without a uid
 	Steps    []JobStep `json:"steps,omitempty"`     // the timeline of a workflow, if it was asked for
 
-	Warnings []string `json:"warnings,omitempty"` // of a rerun, those of its plan; otherwise why the history's input cannot be read
+	IgnoredSignals int `json:"ignored_signals,omitempty"` // how many signals it got although it was no workflow; set once it has completed
+
+	Warnings []string `json:"warnings,omitempty"` // of a rerun, those of its plan; of a retry, that it leaves its parent's version; otherwise why the history's input cannot be read
 
 	Replayed bool        `json:"-"` // of a start: its idempotency key was known
 	Stored   *broker.Job `json:"-"`
@@ -98,7 +100,7 @@ func NewJob(queue string, j *broker.Job) Job {
 	if j.ParentID != "" {
 		job.Parent = &JobRef{Queue: j.ParentQueue, ID: j.ParentID}
 	}
-	job.Archived = j.Archived
+	job.Archived, job.IgnoredSignals = j.Archived, j.IgnoredSignals
 	job.Priority, job.RerunOf, job.RerunFrom, job.RerunAs = j.Priority, j.RerunOf, j.RerunFrom, j.RerunAs
 	if j.Input != nil {
 		var start Message

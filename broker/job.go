@@ -115,6 +115,8 @@ type Job struct {
 	ParentQueue string // of the workflow that started it as a child
 	ParentID    string
 
+	IgnoredSignals int // how many signals a completed job has got although it was no workflow
+
 	Archived bool     // it has left Redis, and was read from the history
 	Queue    string   // only in the result of a search
 	Priority int      // 1 (last) to 10 (first)

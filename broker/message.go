@@ -77,6 +77,11 @@ type Message struct {
 	Attempts       []Attempt         // the last MaxAttempts failed attempts, oldest first; filled in like LastError
 	Dead           *DeadLetter       // set in a dead-letter queue only
 
+	// ParentVersion is the digest of the workflow that started this job on its own queue, if the job is to run that version. Only a delivery has it.
+	ParentVersion string
+	// ParentKeepsVersion says that ParentVersion was withdrawn, and that the parent cannot move to the deployed one.
+	ParentKeepsVersion bool
+
 	PropertyTypes map[string]PropertyType // types of the non-string Properties; nil if all are strings; see Property
 	StandardProperties
 }

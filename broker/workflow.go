@@ -57,7 +57,9 @@ type WorkflowStep struct {
 // PendingWork is what a workflow does next or awaits.
 type PendingWork struct {
 	Step    WorkflowStep // that its next delivery runs
-	Signals []string     // the names that it awaits; such a signal is exempt from the limits on unread ones
+	// Signals are the names that it awaits; such a signal is exempt from the limits on unread ones. In its last commit they are the names whose last
+	// wait got no signal. If one of those is unread and came with a start, the next job with its id gets it.
+	Signals []string
 }
 
 // JournalCommit is what one delivery of a workflow changes. The broker does not interpret Page, and of Position only the
@@ -85,8 +87,8 @@ type JournalCommit struct {
 
 // JobMail is a signal, or a reply concerning a child, that has reached a workflow and is not yet in its journal.
 type JobMail struct {
-	Kind string // MailSignal, MailRejected, or a child's final status
-	ID   string // a signal's key, or a child's id
+	Kind string // MailSignal, MailRejected, MailResult, or a child's final status
+	ID   string // a signal's or a step's key, or a child's id
 	At   time.Time
 	Name string // of a signal
 	Data []byte // a signal's body, a child's result, or an error
@@ -101,6 +103,7 @@ type JobMail struct {
 const (
 	MailSignal   = "signal"
 	MailRejected = "rejected" // the child's queue rejects the request for now
+	MailResult   = "result"   // an operator has supplied the result of a step
 )
 
 // Requests of a workflow to a child, for EffectChild. Each may be repeated, and is answered by JobMail once the child has ended.

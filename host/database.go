@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"parley/broker"
+	"parley/internal/workflow"
 )
 
 // Database runs every attempt of a plugin inside a database transaction. Package postgres implements it.
@@ -34,11 +35,11 @@ type Revised interface {
 // runInTransaction makes an attempt of a plugin that has a database. It returns the transaction if it is still open.
 func (a *attempts) runInTransaction(ctx context.Context, p *plugin, inv *Invocation, res *Result) Transaction {
 	unit := inv.Unit
-	if journal := unit.Messages[0].Journal; journal != nil && a.m.pinned != nil {
+	if digest := workflow.PinnedVersion(&unit.Messages[0]); digest != "" && a.m.pinned != nil {
 		// A receipt restores the version that a workflow is pinned to, but not the hold that keeps that module stored. If the
 		// module is gone, loading it reports that.
-		_ = a.m.pinned.Hold(ctx, journal.Digest)
-		a.m.preloadPinned(ctx, p, journal.Digest)
+		_ = a.m.pinned.Hold(ctx, digest)
+		a.m.preloadPinned(ctx, p, digest)
 	}
 	inv.Draining = a.retired
 	tx, skipped := a.m.database.Begin(ctx, inv, a.currentName())

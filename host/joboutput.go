@@ -7,6 +7,7 @@ import (
 	"fmt"
 
 	"parley/broker"
+	"parley/internal/workflow"
 	"parley/internal/joboutput"
 )
 
@@ -16,7 +17,7 @@ func (inv *Invocation) AppendOutput(chunk []byte) error {
 	if !inv.Unit.Messages[0].IsJob() {
 		return broker.ErrNotJobQueue.With("only a job has output, and this message of %q is none; give the queue the setting jobs: {}", inv.Queue)
 	}
-	if err := inv.Workflow.CheckEffect("output"); err != nil {
+	if err := inv.Workflow.CheckEffect(workflow.Output); err != nil {
 		return err
 	}
 	if inv.Output != nil && len(chunk) > 0 {

@@ -4,6 +4,7 @@ import (
 	"errors"
 
 	"parley/broker"
+	"parley/internal/workflow"
 )
 
 // Versioned is an optional interface of a Runner that splits attempts between versions of its plugin.
@@ -30,8 +31,9 @@ func newPlugin(r Runner) *plugin {
 
 // digestFor returns the digest of the module that should run inv.
 func (p *plugin) digestFor(inv *Invocation) string {
-	if head := inv.Unit.Messages[0].Journal; head != nil {
-		return head.Digest
+	m := &inv.Unit.Messages[0]
+	if pinned := workflow.PinnedVersion(m); pinned != "" || m.Journal != nil {
+		return pinned
 	}
 	if p.versions == nil {
 		return p.digest

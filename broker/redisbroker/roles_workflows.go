@@ -70,3 +70,11 @@ func (b *Broker) ReceiveWorkflows(ctx context.Context, queue string, most int, w
 func (b *Broker) Checkpoint(ctx context.Context, queue string, d broker.Delivery, effects []broker.Effect, output string, predicted bool) error {
 	return b.receiver.Checkpoint(ctx, queue, d, effects, output, predicted)
 }
+
+// SupplyStepResult retries a parked workflow, whose step with that idempotency key then has the result and does not run.
+func (b *Broker) SupplyStepResult(ctx context.Context, queue string, job *broker.Job, stepKey string, result []byte) error {
+	if err := b.CheckEffect(ctx, nil, &broker.Effect{Kind: broker.EffectJobResult, Queue: queue, Value: result}); err != nil {
+		return err
+	}
+	return b.deadletters.ResubmitWithResult(ctx, queue, job, stepKey, result)
+}

@@ -30,8 +30,8 @@ func (in *instance) shedWorkflows() {
 
 // stepOnly names the effects of the functions that a workflow may call only inside a step.
 var stepOnly = map[string]string{
-	"http_start": "an HTTP call", "sql_run": "an SQL statement", "queue_send": "a send", "topic_publish": "a send", "queue_peek": "a peek",
-	"state_get": "a read of state", "state_put": "a write of state", "state_delete": "a write of state", "job_result": "a write of the job's result",
+	"http_start": workflow.HTTPCall, "sql_run": "an SQL statement", "queue_send": "a send", "topic_publish": "a send", "queue_peek": workflow.Peek,
+	"state_get": workflow.StateRead, "state_put": "a write of state", "state_delete": "a write of state", "job_result": "a write of the job's result",
 	"dialog_begin": "a dialog call", "dialog_send": "a dialog call", "dialog_end": "a dialog call", "dialog_end_error": "a dialog call",
 	"dialog_move": "a dialog call", "timer_after": "a dialog call", "timer_cron": "a dialog call", "timer_cancel": "a dialog call",
 	"conversation_end": "a dialog call", "queue_enable": "a change of a queue", "message_dead_letter": "a dead letter", "message_defer": "a deferral",

@@ -70,7 +70,7 @@ func (c *Canary) gets(inv *host.Invocation) bool {
 
 // Run implements host.Runner. If the canary fails to start, the call also takes the time to run the current version.
 func (c *Canary) Run(ctx context.Context, inv *host.Invocation) host.Result {
-	if inv.Workflow.IsWorkflow() {
+	if inv.Workflow.IsPinned() {
 		return c.runPinned(ctx, inv)
 	}
 	if inv.Digest == c.share.Digest {
@@ -91,7 +91,7 @@ func (c *Canary) Run(ctx context.Context, inv *host.Invocation) host.Result {
 // Tries reports whether the version on trial has that digest.
 func (c *Canary) Tries(digest string) bool { return digest == c.share.Digest }
 
-// runPinned runs a workflow in the version of its journal. It is counted like any attempt, but cannot fall back to the other version.
+// runPinned runs a workflow or its child in the workflow's version. It is counted like any attempt, but cannot fall back to the other version.
 func (c *Canary) runPinned(ctx context.Context, inv *host.Invocation) host.Result {
 	version, counts := c.versions[0], &c.current
 	if c.Tries(inv.Digest) {

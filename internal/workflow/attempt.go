@@ -65,12 +65,31 @@ func (d *delivery) run(ctx context.Context, call *Call) (broker.Settlement, erro
 
 func (d *delivery) begin(ctx context.Context) *liveJournal {
 	m := &d.Unit.Messages[0]
+	if d.head.Now.IsZero() {
+		d.readClock(ctx)
+	}
 	j := newLiveJournal(journal.New(m.MessageID))
 	j.Add(journal.Entry{
 		Kind: journal.KindStart, At: d.now(), Name: journal.WithMessageType(m.Type, d.engine.startMarks(ctx)),
 		Text: broker.IdempotencyKey(d.Namespace, m.UID(d.Queue), "workflow"), Data: m.Body, Number: journal.InputType(m),
 	})
 	return j
+}
+
+// readClock is for a first delivery, which has no head with the broker's time. The estimate may lag, so the message's own time is its floor:
+// a wait with a timeout of 0 must find the signal that came with the start.
+func (d *delivery) readClock(ctx context.Context) {
+	d.head.Now = d.Unit.Messages[0].EnqueuedAt
+	store, hasClock := d.engine.Store.(interface {
+		QueueClock(ctx context.Context, queue string) (time.Time, error)
+	})
+	if !hasClock {
+		return
+	}
+	now, err := store.QueueClock(ctx, d.Queue)
+	if atStart := now.Add(d.began.Sub(d.Now())); err == nil && atStart.After(d.head.Now) { // without an answer, the commit fails too
+		d.head.Now = atStart
+	}
 }
 
 // givenOutcome returns that of a step that is mocked or is not to be tried again, or nil. A failing step always rolls back, so its SQL and sends vanish,
@@ -126,7 +145,9 @@ func (d *delivery) settle(ctx context.Context, call *Call, s broker.Settlement) 
 		s = d.rollback(call.broken)
 		s.Trial, s.Pause = true, 0
 	case call.broken != nil:
-		s = d.deadLetter(call.broken)
+		if s = d.deadLetter(call.broken); call.failure == invalidResult {
+			s.Description += ranNote(call.hasStaged) + d.supplyNote()
+		}
 	case s.FailReason == broker.ReasonMemoryLimit && call.shared: // the other functions may have taken the memory
 		d.engine.crowdedUntil.Store(d.began.Add(crowdedFor).UnixMilli())
 		s = broker.Settlement{Unit: d.Unit, Verdict: broker.VerdictRelease}
@@ -181,12 +202,18 @@ func (d *delivery) settleFailedStep(call *Call, s broker.Settlement) broker.Sett
 		return s
 	}
 	s.FailText = fmt.Sprintf("%s: %s", step, s.FailText)
+	if call.failure == invalidResult {
+		s.FailText += ranNote(call.hasStaged)
+	}
 	d.applyBackoff(call, &s)
 	if s.Verdict == broker.VerdictPostpone && call.failure == ordinaryError {
 		return s
 	}
 	failed := call.failedAttempt(call.failure)
 	next := failed.consequence()
+	if next.parkReason == broker.ReasonInvalidResult {
+		s.FailText += d.supplyNote()
+	}
 	if next.parkReason != "" {
 		return d.deadLetter(&brokenRule{next.parkReason, s.FailText})
 	}
@@ -279,7 +306,8 @@ func (d *delivery) prepareCommit(behind bool, schedule func(behind bool, wake in
 	case !finished && !abandoned:
 	case j.Ending() == journal.KindRestart && !forced:
 		j, d.report.Restarts = newLiveJournal(j.Restarted(d.now())), true
-		d.journal, d.position, behind, c.Upgrade, c.Heeded = j, journal.Position{}, true, true, broker.NotCancelled
+		d.journal, d.position, behind, c.Heeded = j, journal.Position{KeptVersion: d.position.KeptVersion}, true, broker.NotCancelled
+		c.Upgrade = d.Unit.Messages[0].ParentVersion == "" // a child stays with its parent
 	case j.Ending() == journal.KindReturn && !forced:
 		c.Outcome, c.Result = broker.JobCompleted, j.Entries[j.End].Data
 	case j.Ending() == journal.KindThrow && !forced:
@@ -301,8 +329,15 @@ func (d *delivery) prepareCommit(behind bool, schedule func(behind bool, wake in
 	_, trace := journal.CutTrace(d.head.Position)
 	c.Position += trace
 	if c.Outcome != "" {
+		var drained []string
+		if c.Outcome != broker.JobCancelled { // a cancel must not start the next job
+			drained = j.Drained()
+		}
+		if len(drained) > 0 {
+			c.Pending = &broker.PendingWork{Signals: drained}
+		}
 		if d.journal = nil; !forced {
-			requests = append(requests, j.ReturnUnread(d.Queue)...)
+			requests = append(requests, j.ReturnUnread(d.Queue, drained)...)
 		}
 		return c, requests
 	}

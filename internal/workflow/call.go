@@ -3,6 +3,7 @@ package workflow
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 
 	"parley/broker"
@@ -24,6 +25,8 @@ type Call struct {
 	test    *Test
 	alone   bool // the instance is to drop its other functions
 
+	inheritsVersion bool // the job is a child without a journal, whose parent decides the version
+
 	mail     []broker.JobMail // is added once the step has ended
 	reread   func(stepEnd int64) (mail []broker.JobMail, seen int64, read bool)
 	children []journal.Entry // outcomes that are not yet in the journal, oldest first
@@ -38,6 +41,7 @@ type Call struct {
 	shared    bool // the instance has other functions
 	inStep    bool
 	blockedAt int             // the length of the journal when a worker's function last blocked
+	hasStaged bool            // the step has made a call that a rollback undoes
 	failure   failureClass    // of the step, if its SDK or its result has shown more than an ordinary error
 	options   options         // of the next command
 	ended     *endedStep      // nil until the step has its outcome
@@ -94,6 +98,9 @@ func (c *Call) IsWorkflow() bool {
 	return c.journal != nil
 }
 
+// IsPinned reports whether the job must run the version that it is given, so that no other can take over.
+func (c *Call) IsPinned() bool { return c.IsWorkflow() || c != nil && c.inheritsVersion }
+
 // Replaying reports whether the function repeats what it did in an earlier delivery, so that its output is old.
 func (c *Call) Replaying() bool {
 	if c == nil {
@@ -120,14 +127,28 @@ func (c *Call) StepName() string {
 	return c.journal.Command(c.step).Name
 }
 
-// CheckEffect rejects an effect of a workflow outside its steps. what names the effect, such as "an HTTP call".
+// Names for CheckEffect of the effects that a rollback leaves as they are.
+const (
+	HTTPCall  = "an HTTP call"
+	Peek      = "a peek"
+	StateRead = "a read of state"
+	Output    = "output"
+)
+
+var unstagedEffects = []string{HTTPCall, Peek, StateRead, Output}
+
+// CheckEffect rejects an effect of a workflow outside its steps. what names the effect, such as "a send".
 func (c *Call) CheckEffect(what string) error {
 	if c == nil {
 		return nil
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.over || c.journal == nil || c.inStep {
+	if c.over || c.journal == nil {
+		return nil
+	}
+	if c.inStep {
+		c.hasStaged = c.hasStaged || !slices.Contains(unstagedEffects, what)
 		return nil
 	}
 	return c.breakRule(broker.ReasonOutsideStep, "the workflow made %s outside a step, %s; a replay would repeat it, so move it into a step and await it there", what, c.place())

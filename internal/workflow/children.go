@@ -40,6 +40,9 @@ func SuspendRepeats() (resume func()) {
 // sinceProperty says when a start that may be a repeat was recorded. A queue that was created later fails the call, and does not run the child again.
 const sinceProperty = "parley.since"
 
+// untiedProperty has a child run the deployed version, and not its parent's.
+const untiedProperty = "parley.untied"
+
 const defaultPriority = 5
 
 func (d *delivery) childBackoff(least, most time.Duration) int64 {
@@ -74,7 +77,7 @@ func (d *delivery) requestChildren() (requests []broker.Effect, wake int64) {
 	j, p, now := d.journal, &d.position, d.now()
 	switch {
 	case len(j.Children) == 0:
-		*p = journal.Position{Sent: len(j.Commands)}
+		*p = journal.Position{Sent: len(j.Commands), KeptVersion: p.KeptVersion}
 		return nil, 0
 	case j.End >= j.Stored && j.End != 0:
 		p.Sent, p.HoldUntil = 0, 0
@@ -89,7 +92,11 @@ func (d *delivery) requestChildren() (requests []broker.Effect, wake int64) {
 			return requests, journal.AtOnce
 		}
 		if n := p.Sent + 1; j.Command(n).Kind == journal.KindChild && j.IsOpen(n) {
-			requests, size = append(requests, d.request(n)), size+len(j.Command(n).Data)
+			request := d.request(n)
+			if request.Text != broker.ChildCancel && request.Queue == d.Queue && !SharesVersion(j.Journal, n) {
+				request.Message.Properties[untiedProperty] = "1" // only now, since checkCommands rejects the system's properties
+			}
+			requests, size = append(requests, request), size+len(j.Command(n).Data)
 		}
 	}
 	if p.HoldUntil = 0; len(requests) > 0 || j.LastChildAt >= p.RepeatAt-minRepeat.Milliseconds() {
@@ -121,15 +128,22 @@ func (d *delivery) request(n int) broker.Effect {
 	if parent.Priority != defaultPriority {
 		e.Message.Priority = parent.Priority
 	}
-	if data := j.ChildOptions[n]; data != nil {
-		var o childOptions
-		_ = json.Unmarshal(data, &o) // record wrote it
-		o.applyTo(&e.Message)
+	if j.ChildOptions[n] != nil {
+		optionsOfChild(j.Journal, n).applyTo(&e.Message)
 	}
 	if n <= j.StoredCommands {
 		e.Message.Properties[sinceProperty] = strconv.FormatInt(j.Command(n).At, 10)
 	}
 	return e
+}
+
+// optionsOfChild is for the open child of command n.
+func optionsOfChild(j *journal.Journal, n int) *childOptions {
+	o := new(childOptions)
+	if data := j.ChildOptions[n]; data != nil {
+		_ = json.Unmarshal(data, o) // record wrote it
+	}
+	return o
 }
 
 // applyTo puts a child's own properties over those that it inherits.

@@ -102,7 +102,8 @@ func (e *Engine) Deliver(ctx context.Context, of Delivery) (broker.Settlement, *
 func (d *delivery) deliver(ctx context.Context) (broker.Settlement, error) {
 	m := &d.Unit.Messages[0]
 	if m.Journal == nil {
-		return d.run(ctx, new(Call))
+		d.digest = d.firstVersion()
+		return d.run(ctx, &Call{inheritsVersion: d.digest != ""})
 	}
 	d.head, d.digest, d.report = *m.Journal, m.Journal.Digest, new(Report)
 	if err := d.load(ctx); err != nil {
@@ -111,6 +112,11 @@ func (d *delivery) deliver(ctx context.Context) (broker.Settlement, error) {
 	j := d.journal
 	j.RestoreType(m)
 	d.report.Began = time.UnixMilli(j.Entries[j.Seed].At)
+	if count := d.takeSuppliedResults(); count > 0 { // they commit alone, as a step does before a function that fails
+		d.mail = d.mail[:count]
+		d.tryCurrentVersion(ctx)
+		return d.commitAt(ctx, nil, true)
+	}
 	call := new(Call)
 	beginsUndo := d.head.Cancel != broker.NotCancelled && j.End == 0
 	catchesUp := d.position.Behind && j.End == 0 // its new commands are checked before a step could commit them
@@ -227,24 +233,6 @@ func (d *delivery) keep() {
 		e.journals.put(d.job, j, j.weight()+journalMemory)
 		e.journals.shrink(cachedBytes)
 	}
-}
-
-// tryCurrentVersion moves a job that was retried, restarted or asked to upgrade, or whose version was withdrawn, if its journal replays there.
-func (d *delivery) tryCurrentVersion(ctx context.Context) {
-	current, withdrawn := d.Code.Current(d.digest)
-	asked := d.head.Upgrade || d.Unit.Messages[0].ResubmitCount > 0
-	if current == d.digest || !asked && (!withdrawn || d.journal.mismatch == current) {
-		return
-	}
-	err := Replay(d.journal.Journal, nil, func(call *Call) broker.Settlement {
-		s, _ := d.Code.Run(ctx, current, call)
-		return s
-	})
-	if err != nil {
-		d.journal.mismatch = current
-		return
-	}
-	d.digest = current
 }
 
 // Replay checks that the code which run calls does what j records, without running a step. Commands beyond the journal are allowed.

@@ -38,11 +38,18 @@ type childOptions struct {
 	Priority      int                            `json:"priority,omitempty"`
 	Properties    map[string]string              `json:"properties,omitempty"`
 	PropertyTypes map[string]broker.PropertyType `json:"property_types,omitempty"`
+	Version       string                         `json:"version,omitempty"` // parentVersion, which is the default, or deployedVersion
 	Fingerprint   string                         `json:"fingerprint,omitempty"` // a worker's, of the input
 }
 
+// The values of a child's option version.
+const (
+	parentVersion   = "parent"
+	deployedVersion = "deployed"
+)
+
 func (o *childOptions) isSet() bool {
-	return o.Type != "" || o.Priority != 0 || len(o.Properties) > 0 || o.Fingerprint != ""
+	return o.Version != "" || o.Type != "" || o.Priority != 0 || len(o.Properties) > 0 || o.Fingerprint != ""
 }
 
 const maxOptionsBytes = 256 << 10
@@ -66,6 +73,8 @@ func (o *options) check(k journal.Kind) error {
 		o.isSet() && k != journal.KindChild,
 		o.Until != nil && !k.IsWait():
 		return errors.New("it has an option of another kind of call")
+	case o.Version != "" && o.Version != parentVersion && o.Version != deployedVersion:
+		return fmt.Errorf("its version is %.50q; give %q or %q", o.Version, parentVersion, deployedVersion)
 	case o.Timeout < 0 || o.Timeout > maxWait:
 		return fmt.Errorf("its timeout of %d ms is out of range", o.Timeout)
 	case o.Until != nil && *o.Until < earliestDate:

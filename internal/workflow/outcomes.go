@@ -49,6 +49,7 @@ func (c *Call) rejectValue(why []byte) {
 	case c.failedAttempt(invalidResult).consequence().throws:
 		c.failure = invalidResult
 	default:
+		c.failure = invalidResult
 		_ = c.breakRule(broker.ReasonInvalidResult, "%s: %s", c.journal.Command(c.step), why)
 	}
 }

@@ -51,6 +51,11 @@ func (t *taskRound) recordFailure(r *TaskResult, own *backoff) {
 		message, cause = reason+": "+message, cmp.Or(cause, broker.CauseOfReason(reason, message))
 	}
 	isPostponed, next := f.Kind == failedPostponed, t.consequenceOf(r, count)
+	if f.Kind == failedInvalid && f.Reason == broker.ReasonInvalidResult {
+		if message += ranInWorkerNote; next.parkReason != "" {
+			message += t.supplyNote()
+		}
+	}
 	e := journal.Entry{Kind: journal.KindFailed, Command: r.Call, At: t.now(), Data: []byte(message), Name: cause}
 	if isPostponed {
 		e.Kind, reason = journal.KindPostponed, broker.ReasonRemoteUnavailable

@@ -57,8 +57,11 @@ func (e *Engine) newRound(l *Lease, reply *TaskReply) *taskRound {
 	m := &l.Unit.Messages[0]
 	t := &taskRound{Settings: l.Settings, age: l.Age, authorize: l.Authorize, reply: reply}
 	t.engine, t.job, t.digest, t.report = e, m.JobUID, WorkerDigest, new(Report)
-	if t.head.Now = l.Now; m.Journal != nil {
+	switch t.head.Now = l.Now; {
+	case m.Journal != nil:
 		t.head = *m.Journal
+	case l.Now.Before(m.EnqueuedAt): // as in readClock
+		t.head.Now = m.EnqueuedAt
 	}
 	t.began = t.head.Now
 	for _, sleep := range reply.Idle {
@@ -86,6 +89,9 @@ func (e *Engine) Task(ctx context.Context, l Lease, parallel int) (Round, error)
 	j := t.journal
 	if len(j.Commands) > 0 {
 		t.reply.Stamp = stampText(j.Stamp)
+	}
+	if t.takeSuppliedResults() > 0 {
+		t.behind = true
 	}
 	t.resume()
 	if t.head.Cancel == broker.CancelAtOnce {

@@ -134,8 +134,12 @@ func result[T any](w *Workflow, id uint32, kind, name string) (value T, err erro
 // ChildOption changes how a child is started.
 type ChildOption int64
 
-// AwaitRetry keeps the workflow waiting while the child is a dead letter, until it is retried, cancelled or purged.
-const AwaitRetry ChildOption = 1
+const (
+	// AwaitRetry keeps the workflow waiting while the child is a dead letter, until it is retried, cancelled or purged.
+	AwaitRetry ChildOption = 1
+	// DeployedVersion runs a child in the workflow's own plugin on the deployed version, and not on the workflow's.
+	DeployedVersion ChildOption = 2
+)
 
 // Future is the result of children that run beside the workflow.
 type Future[T any] struct {
@@ -149,11 +153,12 @@ func (f Future[T]) Wait() (T, error) { return f.wait() }
 // Child starts a job on a job queue. It is cancelled if the workflow ends first; for a job that outlives the workflow, send from a step.
 // The input may be a Message.
 func Child[T any](w *Workflow, name, queue string, input any, options ...ChildOption) Future[T] {
-	input = w.setChildOptions(name, input)
-	command := abi.Command{Kind: abi.DoChild, Name: name, Queue: queue, Data: w.encode(input, "the input of child "+name)}
+	var flags ChildOption
 	for _, option := range options {
-		command.Number |= int64(option)
+		flags |= option
 	}
+	input = w.setChildOptions(name, input, flags)
+	command := abi.Command{Kind: abi.DoChild, Name: name, Queue: queue, Number: int64(flags & AwaitRetry), Data: w.encode(input, "the input of child "+name)}
 	id := w.issue(command, nil)
 	return Future[T]{&childSet{commands: []uint32{id}}, func() (T, error) { return result[T](w, id, "child", name) }}
 }
@@ -201,8 +206,8 @@ type restart struct{ input []byte }
 
 func (restart) Error() string { return "the workflow restarts" }
 
-// Restart returns the error with which the function begins again: with that input, an empty journal and the deployed version. Its undo steps
-// are forgotten, and signals that it has not awaited stay.
+// Restart returns the error with which the function begins again: with that input, an empty journal and the deployed version, or its parent's.
+// Its undo steps are forgotten, and signals that it has not awaited stay.
 func (w *Workflow) Restart(input any) error {
 	return restart{w.encode(input, "the input of the restart")}
 }

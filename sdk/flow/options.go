@@ -52,13 +52,20 @@ func (w *Workflow) setStepOptions(name string, o StepOptions) {
 	}
 }
 
-// setChildOptions takes them from an input that is a Message, and returns the input proper.
-func (w *Workflow) setChildOptions(name string, input any) any {
+// setChildOptions takes them from the flags and from an input that is a Message, and returns the input proper.
+func (w *Workflow) setChildOptions(name string, input any, flags ChildOption) any {
+	options := object{}
+	if flags&DeployedVersion != 0 {
+		options["version"] = "deployed"
+	}
 	if pointer, isMessage := input.(*Message); isMessage && pointer != nil {
 		input = *pointer
 	}
 	m, isMessage := input.(Message)
 	if !isMessage {
+		if len(options) > 0 {
+			w.setOptions(options)
+		}
 		return input
 	}
 	texts, types := object{}, object{}
@@ -79,7 +86,8 @@ func (w *Workflow) setChildOptions(name string, input any) any {
 		}
 		texts[property] = text
 	}
-	w.setOptions(object{"type": m.Type, "priority": m.Priority, "properties": texts, "property_types": types})
+	options["type"], options["priority"], options["properties"], options["property_types"] = m.Type, m.Priority, texts, types
+	w.setOptions(options)
 	return m.Input
 }
 

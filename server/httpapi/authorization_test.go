@@ -47,7 +47,7 @@ var access = []struct {
 		"cancelBulkAction resumeBulkAction"},
 	{"manage", rejectsForeign, "deleteQueue setQueueStatus purge deleteMessage deadLetterMessage editMessage purgeDeadLetters deleteDeadLetter " +
 		"editDeadLetter clearSessionState setSessionValue deleteSessionValue moveDialog pauseSchedule resumeSchedule runSchedule " +
-		"setSchedule deleteSchedule startBulkPurge forgetJob"},
+		"setSchedule deleteSchedule startBulkPurge forgetJob supplyStepResult"},
 	{"manage", needsUnscoped, "plan apply removeDefinition deployPlugin rollBackPlugin promotePlugin replay repair"},
 	{"send listen read operate manage", filters, "whoami"},
 }

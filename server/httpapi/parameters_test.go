@@ -33,7 +33,7 @@ var prerequisites = map[string]string{
 // unprobed are the parameters whose effect needs a running plugin, a clock or a stream.
 var unprobed = regexp.MustCompile(`^(deployPlugin|rollBackPlugin|promotePlugin|replay|listPlugins|listHosts|streamEvents)\.|ResubmitJob\.rate$|^resumeResubmitJob\.wait$` +
 	`|^startBulk|\.in_bodies$` + // TestSearchAndBulkActions has them
-	`|^(startJob|listJobs|getJob|waitForJob|streamJob|cancelJob|signalJob|startAndSignalJob|retryJob)\.` + // they need a job queue; queuejobs_test.go has them
+	`|^(startJob|listJobs|getJob|waitForJob|streamJob|cancelJob|signalJob|startAndSignalJob|retryJob|supplyStepResult)\.` + // they need a job queue; queuejobs_test.go has them
 	`|^(searchJobs|previewBulkJobs|planRerun|rerunJob|forgetJob)\.` + // jobsearch_test.go has them
 	`|^(receiveTasks|listHistories)\.` + // tasks_test.go has them
 	`|JobOutput\.` + // joboutput_test.go has them

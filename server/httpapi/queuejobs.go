@@ -114,6 +114,12 @@ func (h *Handler) queueJobRoutes() {
 		func(ctx context.Context, c *call, in *param.Job) (api.Job, error) {
 			return h.admin.RetryJob(ctx, c.job(in.UID))
 		})
+	add(g, "POST"+job+"/step-result", route{
+		id: "supplyStepResult", summary: "Retry a workflow whose step has run, but whose result could not be stored", need: api.PermissionManage, scope: scopeEntity,
+		description: "The body is the step's result, as JSON. The step does not run again.", rawBody: anyBody,
+	}, func(ctx context.Context, c *call, in *param.Job) (api.Job, error) {
+		return h.admin.SupplyStepResult(ctx, c.job(in.UID), c.body)
+	})
 
 	const lock = "POST /v1/queues/{queue}/locks/{lock_token}/"
 	add(g, lock+"result", route{id: "completeJob", summary: "Complete a received job, with the body as its result", need: api.PermissionListen, scope: scopeEntity, rawBody: anyBody},

@@ -196,13 +196,13 @@ const keptSignalKeys = 100
 // Restarted returns the journal that follows j after its restart. Signals that were not awaited move to it.
 func (j *Journal) Restarted(now int64) *Journal {
 	messageType, signalKeys := j.splitStart()
-	keys := strings.Fields(strings.Replace(signalKeys, NamedKeysMark, "", 1))
+	keys := slices.DeleteFunc(strings.Fields(strings.Replace(signalKeys, NamedKeysMark, "", 1)), isDrainedMark)
 	for i := range j.Entries {
 		if j.Entries[i].Kind == KindSignal && j.Entries[i].Name != "" {
 			keys = append(keys, j.Entries[i].SignalKey())
 		}
 	}
-	keys = keys[max(len(keys)-keptSignalKeys, 0):]
+	keys = append(keys[max(len(keys)-keptSignalKeys, 0):], j.drainedMarks()...)
 	if j.keys.isNamed {
 		keys = append(keys, NamedKeysMark)
 	}

@@ -13,6 +13,9 @@ type Position struct {
 	HoldUntil int64  // no request to a child is sent before this time, because a queue has rejected one
 	RepeatAt  int64  // when the requests to open children are next repeated
 	Behind    bool   // the function has not been fed all outcomes
+
+	// KeptVersion is the short digest of a withdrawn version from which the job could not move. Its children then stay on it too.
+	KeptVersion string
 }
 
 // StoredPosition is all that broker.JournalCommit.Position holds before its Trace. The text has the five numbers of Position, and then parts that
@@ -32,7 +35,7 @@ type StoredPosition struct {
 	worker  WorkerState
 }
 
-// The letters of the parts, in their stored order. job/flow.lua reads E, I, S, R and T.
+// The letters of the parts, in their stored order. job/flow.lua reads E, I, K, S, R and T.
 const (
 	partClaimsBehind    = 'N'
 	partAttemptLimit    = 'L'
@@ -45,6 +48,7 @@ const (
 	partRunningStep     = 'X'
 	partDeliveryCount   = 'D'
 	partMismatchSince   = 'M'
+	partKeptVersion     = 'K'
 	partTrace           = 'T'
 )
 
@@ -97,6 +101,9 @@ func (p *StoredPosition) text() string {
 	}
 	addIf(len(w.Running) > 0 && w.DeliveryCount > 0, partDeliveryCount, int64(w.DeliveryCount))
 	addIf(w.MismatchSince != 0, partMismatchSince, w.MismatchSince)
+	if p.KeptVersion != "" {
+		b = append(append(append(b, partKeptVersion), p.KeptVersion...), '.')
+	}
 	return string(b)
 }
 
@@ -114,7 +121,7 @@ func ParsePosition(text string) (p StoredPosition) {
 			p.readPart(part[0], part[1:])
 		}
 	}
-	p.Position = Position{Stamp: n[0], Sent: int(n[1]), HoldUntil: int64(n[2]), RepeatAt: int64(n[3]), Behind: n[4] == 1 && !p.claimsBehind}
+	p.Stamp, p.Sent, p.HoldUntil, p.RepeatAt, p.Behind = n[0], int(n[1]), int64(n[2]), int64(n[3]), n[4] == 1 && !p.claimsBehind
 	return p
 }
 
@@ -147,6 +154,8 @@ func (p *StoredPosition) readPart(letter byte, value string) {
 		p.worker.DeliveryCount = int(number)
 	case partMismatchSince:
 		p.worker.MismatchSince = number
+	case partKeptVersion:
+		p.KeptVersion = value
 	}
 }
 

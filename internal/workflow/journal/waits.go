@@ -13,27 +13,13 @@ import (
 func (j *Journal) AddSignals(mail []broker.JobMail) (children []Entry) {
 	for i := range mail {
 		switch m := &mail[i]; {
-		case m.Kind == broker.MailSignal && !j.signalKeys[m.ID]:
+		case m.Kind == broker.MailSignal && !j.hasSignal(m.ID):
 			j.Add(Entry{Kind: KindSignal, At: m.At.UnixMilli(), Name: m.Name, Text: m.ID, Data: m.Data})
-		case m.Kind != broker.MailSignal && m.Kind != broker.MailRejected && j.Children[m.ID] != 0:
+		case broker.JobStatus(m.Kind).Done() && j.Children[m.ID] != 0:
 			children = append(children, childOutcome(j.Children[m.ID], m))
 		}
 	}
 	return children
-}
-
-// mustBeRead begins the key of a signal from a handler, a webhook or a start; see job/jobsignal.lua.
-const mustBeRead = "must_"
-
-// ReturnUnread returns effects that resend the unread signals from handlers, webhooks and starts. The job is ending, so they become dead letters.
-func (j *Journal) ReturnUnread(queue string) (effects []broker.Effect) {
-	for _, index := range j.Unread {
-		if signal := &j.Entries[index]; strings.HasPrefix(signal.SignalKey(), mustBeRead) {
-			message := broker.Outgoing{MessageID: j.JobID, Body: signal.Data}
-			effects = append(effects, broker.Effect{Kind: broker.EffectSignal, Queue: queue, Text: signal.Name, Message: message})
-		}
-	}
-	return effects
 }
 
 // EndChildren records the outcomes of children that AddSignals returned. It skips a child's repeated answer.
@@ -59,7 +45,8 @@ func (j *Journal) DueOutcome(seen int64, idle map[int]bool) (outcome Entry, foun
 		case wait.Kind == KindAwait:
 			candidate.Kind, candidate.Text = KindRejected, abi.RejectTimeout
 		}
-		if !found || candidate.At < outcome.At {
+		areSignalsOfOneInstant := found && candidate.At == outcome.At && candidate.SignalIndex() != 0 && outcome.SignalIndex() != 0
+		if !found || candidate.At < outcome.At || areSignalsOfOneInstant && candidate.SignalIndex() < outcome.SignalIndex() {
 			outcome, found = candidate, true
 		}
 	}

@@ -76,6 +76,9 @@ func (f fields) job() broker.Job {
 	if job.Version = f[layout.FieldDigest]; !job.Status.Done() || job.DeadLettered {
 		job.WaitsFor = record.Unescape(f[layout.FieldWaits])
 	}
+	if job.Status == broker.JobCompleted && f[layout.FieldFlow] == "" {
+		job.IgnoredSignals = int(record.Int(f[layout.FieldSignals]))
+	}
 	job.Error, job.Attempts = record.ParseErrors(f[layout.FieldErrors])
 	switch job.Status {
 	case broker.JobScheduled, broker.JobRetrying:

@@ -94,6 +94,10 @@ const (
 	FieldLastSignal = "signal"  // the key of the last signal from a client
 	FieldSender     = "sender:" // before a signal's key: its traceparent
 	FieldParent     = "parent"  // of a child: the request, and the queue and id of its parent
+	FieldUntied     = "untied"  // a child that runs the deployed version, and not its parent's
+	FieldSupplied   = "supplied" // the number of a dead letter, and a hash of the result that an operator has supplied for its step
+	FieldNextStart  = "nextstart" // the latest start that came with a signal and was a duplicate: its due time, header and body
+	FieldInherited  = "inherited" // the key of the first signal that the job before it has handed over
 	FieldEnded      = "ended:"  // before a child's id: its outcome is in the mail
 	FieldHeard      = "heard:"  // before a child's id: a restored commit has read that it completed
 	FieldBackoff    = "backoff" // when the backoff of a step ends, if other waits may interrupt it
@@ -171,10 +175,13 @@ const (
 	PropertyCancel   = "parley.cancel"   // the message cancels its job
 	PropertyFamily   = "parley.family"   // a request or answer between a workflow and its child
 	PropertySince    = "parley.since"    // when a repeated start of a child was first recorded; the engine writes it
+	PropertyUntied   = "parley.untied"   // the start of a child sets FieldUntied; the engine writes it
+	PropertyReturned = "parley.returned" // the key of an unread signal that the next job is to get; the engine writes it
 	PropertyFrom     = "parley.from"     // the queue of a child that answers
 	PropertyDetail   = "parley.detail"   // the type of its result, or the cause of its error
 
 	PropertyJournal     = "parley.journal"     // the head of a workflow's journal
+	PropertyParent      = "parley.parent"      // the version of a child's parent, and "kept" if that stays on it although it was withdrawn
 	PropertyOrigin      = "parley.origin"      // the fields that a receipt needs to restore the record
 	PropertyUnjournaled = "parley.unjournaled" // no commit of the message has reached the job's record
 	PropertyCancelled   = "parley.cancelled"   // broker.PropertyCancelled

@@ -128,6 +128,10 @@ func decodeProperties(m *broker.Message, list string) (originalSize string) {
 			m.Journal.Step = stepInWords(Unescape(v))
 			continue
 		}
+		if k == layout.PropertyParent {
+			m.ParentVersion, m.ParentKeepsVersion = strings.CutSuffix(v, ",kept")
+			continue
+		}
 		if k == layout.PropertyOrigin {
 			m.JobOrigin = v
 			continue

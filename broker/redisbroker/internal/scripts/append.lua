@@ -97,6 +97,7 @@ local function anything()
     if delay ~= '' then due = now + tonumber(delay) end
     if dropped[i] then
       places = places .. ',' .. int(i - 1)
+      if is_start_with_signal and i == 1 then signal.start = {due = tonumber(due), rest = rest, body = body} end
     elseif c.jobs then
       id = start_job(c, now, due ~= '' and tonumber(due) > now and tonumber(due), rest, body)
     elseif due ~= '' and tonumber(due) > now then

@@ -27,8 +27,7 @@ func Command(d cmdutil.Deps) *cobra.Command {
 	return cmdutil.Group("job", "Start, find, await, signal, cancel and rerun jobs and workflows",
 		g.start(), withHistory(g.wait()), withHistory(g.output()), withHistory(g.list()),
 		withHistory(g.onJob("show", "Show a job's status, input, progress, result and attempts, and a workflow's timeline", "", (*admin.Admin).JobWithSteps)),
-		g.signal(), g.cancel(), g.upgrade(), withHistory(g.rerun()), g.bulk(), withHistory(g.forget()),
-		g.onJob("retry", "Resubmit a failed job, or end the backoff of a retrying one", "", (*admin.Admin).RetryJob))
+		g.signal(), g.cancel(), g.upgrade(), withHistory(g.rerun()), g.bulk(), withHistory(g.forget()), g.retry())
 }
 
 // onJob makes a command that calls a use case on one job, and prints the job.

@@ -33,6 +33,37 @@ A job that has completed or finally failed exits 3.`, func(a *admin.Admin, ctx c
 	return cmd
 }
 
+func (g commands) retry() *cobra.Command {
+	var result, file string
+	var cmd *cobra.Command
+	cmd = g.onJob("retry", "Resubmit a failed job, or end the backoff of a retrying one", `
+
+A workflow goes on at the step where it was parked, and runs that again. If the step has run and only its result could not
+be stored (InvalidResult), give that result with --result, and the step does not run again.`,
+		func(a *admin.Admin, ctx context.Context, ref api.JobRef) (job api.Job, err error) {
+			switch flags := cmd.Flags(); {
+			case flags.Changed("result") && flags.Changed("result-file"):
+				return job, cmdutil.Usagef("both --result and --result-file are given: give one")
+			case flags.Changed("result"):
+				job, err = a.SupplyStepResult(ctx, ref, []byte(result))
+			case flags.Changed("result-file"):
+				var data []byte
+				if data, err = cmdutil.ReadInput(cmd, "result", file); err == nil {
+					job, err = a.SupplyStepResult(ctx, ref, data)
+				}
+			default:
+				job, err = a.RetryJob(ctx, ref)
+			}
+			for _, warning := range job.Warnings {
+				g.Out.Warn(warning)
+			}
+			return job, err
+		})
+	cmd.Flags().StringVar(&result, "result", "", "the result of the step that has run, as JSON")
+	cmd.Flags().StringVar(&file, "result-file", "", `file with that result; "-" is standard input`)
+	return cmd
+}
+
 func (g commands) signal() *cobra.Command {
 	var uid, body, file string
 	var signal api.Signal
@@ -72,6 +103,7 @@ func (g commands) upgrade() *cobra.Command {
 		Use:   "upgrade QUEUE [ID] [--dry-run [--module SOURCE]]",
 		Short: "Move workflows to the deployed version of their plugin",
 		Long: `Move unfinished workflows to the deployed version of their plugin, if their journals replay on it, and list the others.
+A workflow moves only together with its parent and children in the plugin.
 A replay runs in this process, without steps. It has the plugin's config, args, env and secrets only with --config.
 It exits 3 if a job stays on its version.`,
 		Args: cmdutil.Between(1, "QUEUE", "ID"),

@@ -31,7 +31,45 @@ func poll(w *flow.Workflow, kib int) (string, error) {
 	}
 }
 
+// tree returns its version and the result of its child, which it starts after the signal go. Its input names the descendants: "tree tree plain".
+func tree(w *flow.Workflow, descendants string) (string, error) {
+	if descendants == "" && version() >= "R" {
+		_, _ = flow.Step(w, "only in a leaf", func(*flow.Context) (any, error) { return nil, nil })
+	}
+	if _, err := flow.Signal[bool](w, "go", flow.Forever); err != nil || descendants == "" {
+		return version(), err
+	}
+	kind, _, _ := strings.Cut(descendants, " ")
+	options := []flow.ChildOption{flow.AwaitRetry}
+	if kind == "deployed" {
+		options = append(options, flow.DeployedVersion)
+	}
+	child := flow.Message{Input: descendants}
+	if kind != "tree" && kind != "restart" {
+		child.Type = "plain"
+	}
+	result, err := flow.Child[string](w, "child", "in", child, options...).Wait()
+	return version() + result, err
+}
+
+func plain(u *sdk.Unit, m sdk.Message) error {
+	if string(m.Body()) == `"buggy"` && version() == "A" {
+		return sdk.DeadLetter("Bug", "in version A")
+	}
+	return u.SetResult([]byte(`"` + version() + `"`))
+}
+
 func run(w *flow.Workflow, input string) (string, error) {
+	if rest, isStuck := strings.CutPrefix(input, "stuck "); isStuck { // no other version replays it
+		_, _ = flow.Step(w, version(), func(*flow.Context) (any, error) { return nil, nil })
+		input = rest
+	}
+	if descendants, isTree := strings.CutPrefix(input, "tree"); isTree {
+		return tree(w, strings.TrimSpace(descendants))
+	}
+	if descendants, isRestart := strings.CutPrefix(input, "restart "); isRestart {
+		return "", w.Restart(descendants)
+	}
 	var kib int
 	if _, err := fmt.Sscanf(input, "poll %d", &kib); err == nil {
 		return poll(w, kib)
@@ -87,6 +125,6 @@ func run(w *flow.Workflow, input string) (string, error) {
 	return charged + shipped, err
 }
 
-func init() { flow.Handle(run) }
+func init() { sdk.Handle(sdk.ByType{"plain": plain, "*": flow.Handler(run)}.Handle) }
 
 func main() {}

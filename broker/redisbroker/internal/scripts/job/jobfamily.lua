@@ -9,6 +9,7 @@ local REQUESTS = {start = true, wait = true, cancel = true}
 local PERMANENT = {ForwardDestinationNotFound = true, NotAJobQueue = true}
 local SMALL_OUTCOME = 256 -- bytes that a full journal still takes, so that every child can end
 local ANSWER_AGAIN = 60000 -- ms after which an answer is repeated that was not heard
+local KEPT_DIGITS = 12 -- of a digest, as ShortDigest in package broker
 
 local function parse(rest)
   local what, queue, parent = string.match(rest, '[|&]' .. PATTERN.family .. '=(%a+),([^,]*),([^&]*)')
@@ -24,6 +25,16 @@ function request_cancel(c, job)
   update_job(c, job, FIELD.cancel, the_time_text)
   call('ZADD', c.P .. JOB_KEY.cancelling, the_time_text, job.number)
   setdue(c, the_time)
+end
+
+-- parent_version_property tells the delivery of a child which version its parent on the same queue has now, or is ''. So a child that has not
+-- begun needs no pin of its own, and moves when its parent does.
+function parent_version_property(c, child)
+  local queue, id = string.match(child.parent, ',([^,]*),(.*)$')
+  local parent = queue == c.name and not has_field(child, FIELD.untied) and unfinished(job_with_id(c, id))
+  if not (parent and parent.flow and parent.digest) or parent.digest == '' then return '' end
+  local is_kept = position_of(parent).kept_version == sub(parent.digest, 1, KEPT_DIGITS)
+  return '&' .. PROPERTY.parent .. '=' .. parent.digest .. (is_kept and ',kept' or '')
 end
 
 -- is_ending reports whether nothing is left for a job to run but undo steps.
@@ -188,7 +199,9 @@ function deliver_family(c, now, m)
     if was_deleted(c, m) then return report_to_parent(c, {id = child, parent = link, state = 'deleted'}) end
     if is_used_start(c, child, m.rest) then return report_to_parent(c, {id = child, parent = link, state = 'evicted'}) end
     local rest = string.gsub(m.rest, '([|&])' .. PATTERN.family .. '=[^&]*&', '%1')
-    start_job(c, now, false, (string.gsub(rest, '([|&])' .. PATTERN.since .. '=%d+&', '%1')), m.body)
+    local bare, untied = string.gsub(rest, '([|&])' .. PATTERN.untied .. '=1&', '%1')
+    start_job(c, now, false, (string.gsub(bare, '([|&])' .. PATTERN.since .. '=%d+&', '%1')), m.body)
+    if untied > 0 then store_fields(job_with_id(c, child), FIELD.untied, '1') end
     return write_job(job_with_id(c, child), FIELD.parent, link)
   end
   if not job.parent then write_job(job, FIELD.parent, link) end -- its id was started again by hand

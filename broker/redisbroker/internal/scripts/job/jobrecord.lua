@@ -85,13 +85,13 @@ function job_in(c, header)
 end
 
 -- note_first_attempt records the delivery of a job to which nothing has happened since its start, without loading the record. It reports false
--- for any other job.
+-- for any other job, and for a child.
 function note_first_attempt(c, number)
   local cache = cache_of(c)
   if cache.records[number] ~= nil then return false end
   local record = record_of(c.P, number)
-  local state, attempts, flow, cancel = unpack(read_fields(record, FIELD.state, FIELD.attempts, FIELD.flow, FIELD.cancel))
-  if state ~= 'active' or attempts or flow or cancel then return false end
+  local state, attempts, flow, cancel, parent = unpack(read_fields(record, FIELD.state, FIELD.attempts, FIELD.flow, FIELD.cancel, FIELD.parent))
+  if state ~= 'active' or attempts or flow or cancel or parent then return false end
   charge(1, 0)
   store_fields(record, FIELD.attempts, '1', FIELD.started, the_time_text)
   cache.changed[#cache.changed + 1] = number
@@ -191,17 +191,20 @@ function end_job(c, job, state, ...)
   end
   if job.cancel then call('ZREM', c.P .. JOB_KEY.cancelling, job.number) end
   if job.flow and job.digest then lazy.count_pin(c, job.digest, '-1') end
-  if (job.mail or '0') ~= '0' then
-    local may_be_workflow = job.flow or state ~= 'completed' -- one has no journal before its first commit
-    local is_discarded = job.force or job.is_deleted
-    if may_be_workflow and not is_discarded then lazy.dead_letter_unread(c, job) end
-  end
-  if job.mail then call('UNLINK', lazy.mail_key(job)) end
   if job.mail or job.output then lazy.release_signals(c, job.number) end
   if job.parent then lazy.report_to_parent(c, job) end
   local earlier, follower = job.after and job_numbered(c, job.after), job.next and job_numbered(c, job.next)
   if earlier then update_job(c, earlier, FIELD.next, '') end
   if follower then release_follower(c, follower) end
+  if (job.mail or '0') ~= '0' then
+    local may_be_workflow = job.flow or state ~= 'completed' -- one has no journal before its first commit
+    local is_discarded = job.force or job.is_deleted
+    if may_be_workflow and not is_discarded then lazy.settle_unread(c, job) end
+  end
+  if job.mail then
+    call('UNLINK', lazy.mail_key(job))
+    delete_fields(job, FIELD.next_start)
+  end
   table.insert(cache_of(c).ended, job)
 end
 

@@ -118,7 +118,8 @@ end
 
 local function restore_fields(job, origin)
   if has_field(job, FIELD.repeats) then return end
-  for _, name in ipairs({FIELD.owner, FIELD.trace, FIELD.parent, FIELD.priority, FIELD.rerun_of, FIELD.rerun_from, FIELD.cancel, FIELD.force, FIELD.failure}) do
+  local names = {FIELD.owner, FIELD.trace, FIELD.parent, FIELD.untied, FIELD.priority, FIELD.rerun_of, FIELD.rerun_from, FIELD.cancel, FIELD.force, FIELD.failure}
+  for _, name in ipairs(names) do
     if origin[name] and not job[name] then write_job(job, name, origin[name]) end
   end
 end

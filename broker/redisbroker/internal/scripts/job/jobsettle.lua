@@ -17,7 +17,7 @@ end
 local function job_origin(job)
   local names
   if not job.flow then
-    names = {FIELD.created, FIELD.debounced, FIELD.owner, FIELD.trace, FIELD.parent, FIELD.priority, FIELD.rerun_of, FIELD.cancelled_by}
+    names = {FIELD.created, FIELD.debounced, FIELD.owner, FIELD.trace, FIELD.parent, FIELD.untied, FIELD.priority, FIELD.rerun_of, FIELD.cancelled_by}
   elseif job.digest == '' then -- a rerun from a step has a journal before its first commit
     names = {FIELD.created, FIELD.owner, FIELD.priority, FIELD.rerun_of, FIELD.rerun_from, FIELD.cancel, FIELD.force, FIELD.failure}
   elseif job.cancel then
@@ -77,6 +77,7 @@ local function note_attempt(c, job, inbox)
     properties = job_origin(job) .. (is_unjournaled(c, job) and '&' .. PROPERTY.unjournaled .. '=1' or '')
     write_job(job, FIELD.inbox, '1')
   end
+  if job.parent then properties = properties .. parent_version_property(c, job) end
   if not job.flow then return job.cancel and properties .. '&' .. PROPERTY.cancelled .. '=1' or properties end
   if job.cancel then write_job(job, FIELD.told, '1') end
   return properties .. '&' .. PROPERTY.journal .. '=' .. journal_head(job)

@@ -2,11 +2,12 @@
 -- jobsignal: signals and cancels that travel as messages (record.WithSignal). Such a message has the id of its job, and
 -- the property parley.signal or parley.cancel. Its uid is the signal's key, and its time to live is how long it waits
 -- for the job (job/earlysignals.lua). One that its job cannot take becomes a transfer dead letter.
--- lib: reach gate workflow earlysignals
+-- lib: reach gate workflow earlysignals used handover
 local MAX_UNREAD = 1000 -- MaxUnreadSignals in package broker
 local TRACED_SIGNALS = 16 -- for so many signals in its mail, a job's record has the sender's traceparent
 local DEFAULT_WAIT = '3600000' -- DefaultSignalWait
 local MUST_BE_READ = 'must_' -- begins the key of a signal that is dead-lettered if its workflow ends first
+local CAME_WITH_START = 'must_start.' -- the same for one whose start was a duplicate; job/handover.lua may give it to the next job
 local FOR_STEPS, SMALL_SIGNAL = 2097152, 256 -- bytes of the journal that only small signals may take, so that a flood cannot fill it
 
 local function signal_uid(m) return string.match(m.rest, '&parley%.uid=([^&]*)') end
@@ -94,31 +95,42 @@ local function cancel_with_follower(c, job, m)
   request_cancel(c, job)
 end
 
--- apply_signal gives m to a job in any state, or dead-letters it.
+-- signal_key is what a workflow's journal knows m by.
+function signal_key(m) return (m.may_go_unread and '' or m.start and CAME_WITH_START or MUST_BE_READ) .. signal_uid(m) end
+
+function came_with_start(key) return sub(key, 1, #CAME_WITH_START) == CAME_WITH_START end
+
+-- store_signal adds m to the mail of an unfinished job, whatever its limits.
+function store_signal(c, job, m)
+  if has_quota(c) then count_signal(c, job, signal_size(m)) end
+  local in_mail, key = add_to_field(job, FIELD.signals, '1'), signal_key(m)
+  local sender = in_mail <= TRACED_SIGNALS and string.match(m.rest, '[|&]traceparent=([%x-]+)')
+  if sender then store_new_field(job, FIELD.sender .. key, sender) end
+  add_mail(c, job, 'signal', key, signal_name(m), m.body, string.match(m.rest, '&' .. PATTERN.sent .. '=(%d+)'))
+end
+
+-- apply_signal gives m to a job in any state, or dead-letters it. m.start is the start that came with it, if that was dropped as a duplicate.
 function apply_signal(c, job, m)
   local reason, description = signal_rejection(job, m)
   if reason then return undelivered(c, the_time, c.name, m, reason, description) end
-  local name = signal_name(m)
-  if not name then return unfinished(job) and cancel_with_follower(c, job, m) end
-  if has_quota(c) then count_signal(c, job, signal_size(m)) end
-  local in_mail = add_to_field(job, FIELD.signals, '1')
-  local key = (m.may_go_unread and '' or MUST_BE_READ) .. signal_uid(m)
-  local sender = in_mail <= TRACED_SIGNALS and string.match(m.rest, '[|&]traceparent=([%x-]+)')
-  if sender then store_new_field(job, FIELD.sender .. key, sender) end
-  add_mail(c, job, 'signal', key, name, m.body, string.match(m.rest, '&' .. PATTERN.sent .. '=(%d+)'))
+  if not signal_name(m) then return unfinished(job) and cancel_with_follower(c, job, m) end
+  if m.start then keep_start(job, m.start) end
+  store_signal(c, job, m)
 end
 
--- dead_letter_unread is for the mail of a workflow that ends. The limits of a journal bound it.
-function dead_letter_unread(c, job)
+-- unread_signals returns the signals in the mail of a workflow that ends, unless they may go unread. The limits of a journal bound them.
+function unread_signals(c, job)
+  local unread = {}
   for _, item in ipairs(call('LRANGE', mail_key(job), '0', '-1')) do
     charge(SINGLY, #item)
-    local _, last, uid, name = find(item, '^signal|' .. MUST_BE_READ .. '([^|]*)|%d+|([^|]*)|')
-    if last and not was_used(c, job.id, uid) then
+    local _, last, key, name = find(item, '^signal|(' .. MUST_BE_READ .. '[^|]*)|%d+|([^|]*)|')
+    local uid = last and uid_of_key(key)
+    if uid and not was_used(c, job.id, uid) then
       local rest = job.id .. '||' .. PROPERTY.signal .. '=' .. name .. '&' .. PROPERTY.awaited .. '=' .. name .. '&parley.uid=' .. uid
-      local m = {owner = '', ttl = DEFAULT_WAIT, rest = rest, body = sub(item, last + 1)}
-      undelivered(c, the_time, c.name, m, 'JobEnded', 'job ' .. job.id .. ' has ended without awaiting the signal')
+      unread[#unread + 1] = {owner = '', ttl = DEFAULT_WAIT, rest = rest, body = sub(item, last + 1), key = key}
     end
   end
+  return unread
 end
 
 -- deliver_signal applies m, or keeps it until its job exists and has all earlier signals.

@@ -130,6 +130,14 @@ function add_mail(c, job, kind, id, name, data, committed_at)
   wake_workflow(c, job)
 end
 
+-- prepend_mail puts an item ahead of all others. No host may be reading the job's mail, and nothing wakes the job.
+function prepend_mail(job, kind, id, name, data)
+  local item = table.concat({kind, id, the_time_text, name, data}, '|')
+  call('LPUSH', mail_key(job), item)
+  charge(SINGLY, #item)
+  write_job(job, FIELD.mail, int((job.mail or 0) + #item))
+end
+
 -- take_mail removes the items that a commit has read. It compares them, because a receipt can be applied to other mail after Redis lost writes.
 local function take_mail(job, taken)
   local key, bytes, signals = mail_key(job), 0, 0
@@ -165,6 +173,10 @@ function write_journal(c, job, target, flow, page, taken, result)
   if job.filed then write_job(job, FIELD.filed, '') end
   if upgrade ~= '' then write_job(job, FIELD.upgrade, upgrade == '1' and '1' or '') end
   local state = flow_of(job)
+  if state.outcome and pending then -- see take_back of job/handover.lua
+    c.jobs.draining = c.jobs.draining or {}
+    c.jobs.draining[job.id] = job
+  end
   if page ~= '' then
     if state.pages == 1 then call('UNLINK', journal_key(job)) end -- a restart
     call('RPUSH', journal_key(job), page)

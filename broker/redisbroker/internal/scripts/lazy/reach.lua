@@ -70,11 +70,23 @@ function undelivered(c, now, q, m, reason, text)
   first_dead(c, now, t, reason, n, string.match(m.rest, '^[^|,]*'))
 end
 
+-- note_dropped_start is for a handler's start and signal, which are two messages.
+local function note_dropped_start(t, now, m)
+  t.jobs.dropped_starts = t.jobs.dropped_starts or {}
+  t.jobs.dropped_starts[string.match(m.rest, '^[^|,]*')] = {due = m.delay ~= '' and now + tonumber(m.delay), rest = m.rest, body = m.body}
+end
+
 -- deliver stores m, also with delay in ms or '', in the queue t, and returns its number; none when it is a duplicate there.
 function deliver(t, now, m)
   if t.jobs and is_family(m) then return lazy.deliver_family(t, now, m) end
-  if t.jobs and is_signal(m) then return deliver_signal(t, m) end
-  if t.gate and repeated(t, now, m.rest) then return end
+  if t.jobs and is_signal(m) then
+    m.start = t.jobs.dropped_starts and t.jobs.dropped_starts[signal_job_id(m)]
+    return deliver_signal(t, m)
+  end
+  if t.gate and repeated(t, now, m.rest) then
+    if t.jobs then note_dropped_start(t, now, m) end
+    return
+  end
   if t.jobs then return start_job(t, now, m.delay ~= '' and now + tonumber(m.delay), m.rest, m.body) end
   if m.delay ~= '' then return append_scheduled(t, now + tonumber(m.delay), m.owner, m.ttl, m.rest, m.body) end
   return append_plain(t, now, m.owner, m.ttl, m.rest, m.body)
@@ -83,6 +95,7 @@ end
 -- send_to sends m from c to queue q, and returns its number there when it has one already.
 function send_to(c, now, ns, direct, q, m)
   if c.jobs and is_family(m) and lazy.is_answered(c, m) then return end
+  if c.jobs and c.jobs.draining and lazy.take_back(c, m) then return end
   local t = queue_at(c, ns, direct, q)
   if t and t.swept and awaits_receipts(t) then t = nil end -- as if it were out of reach
   local reason, text

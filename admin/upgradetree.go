@@ -1,0 +1,170 @@
+package admin
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"parley/api"
+	"parley/broker"
+	"parley/host"
+	"parley/host/guest"
+	"parley/internal/workflow"
+	"parley/internal/workflow/journal"
+)
+
+// treeUpgrade moves the workflows of a queue by trees. A tree is a workflow with the unfinished children that share its version, and theirs.
+// Children without a journal need no move, since they run their parent's version.
+type treeUpgrade struct {
+	admin   *Admin
+	req     *api.UpgradeRequest
+	plugin  *guest.Plugin
+	report  func(api.JobUpgrade) error
+	visited map[string]bool // uids of the jobs of trees with several
+}
+
+// treeMember is a workflow that is pinned to another version, after its replay.
+type treeMember struct {
+	api.JobUpgrade
+	position string // of the journal that was replayed
+}
+
+// hasParentOn reports whether job is an unfinished child of a workflow on that queue.
+func hasParentOn(queue string, job *broker.Job) bool {
+	return job.ParentQueue == queue && (!job.Status.Done() || job.DeadLettered)
+}
+
+// isJobGone reports whether err is about a job that has ended since it was listed.
+func isJobGone(err error) bool {
+	return errors.Is(err, broker.ErrUnknownJob) || errors.Is(err, broker.ErrJobStatus)
+}
+
+// versionParent returns the workflow whose version an unfinished job of queue shares, or nil.
+func (a *Admin) versionParent(ctx context.Context, queue string, job *broker.Job) (*broker.Job, error) {
+	if !hasParentOn(queue, job) {
+		return nil, nil
+	}
+	parent, err := a.broker.Job(ctx, queue, job.ParentID, "")
+	var history *journal.Journal
+	if err == nil && workflow.IsUnfinished(&parent) {
+		history, err = journal.Read(ctx, a.broker, queue, parent.ID, parent.UID)
+	}
+	if isJobGone(err) || errors.Is(err, broker.ErrCorrupt) {
+		return nil, nil
+	}
+	if history == nil || history.Children[job.ID] == 0 || !workflow.SharesVersion(history, history.Children[job.ID]) {
+		return nil, err
+	}
+	return &parent, nil
+}
+
+// visit upgrades the tree that has job.
+func (u *treeUpgrade) visit(ctx context.Context, job *broker.Job) error {
+	if u.visited[job.UID] || job.Version == u.plugin.Digest() && u.req.ID == "" {
+		return nil
+	}
+	root := job
+	for {
+		parent, err := u.admin.versionParent(ctx, u.req.Queue, root)
+		if err != nil {
+			return err
+		}
+		if parent == nil || u.visited[parent.UID] { // a child may have begun since its tree was moved
+			break
+		}
+		root = parent
+	}
+	members, err := u.replayTree(ctx, root)
+	if err != nil {
+		return err
+	}
+	blocker := slices.IndexFunc(members, func(m treeMember) bool { return m.Outcome == api.UpgradeStays })
+	for _, member := range members {
+		switch {
+		case member.Outcome == api.UpgradeStays:
+		case blocker >= 0:
+			member.Outcome, member.Error = api.UpgradeStays, fmt.Sprintf("it moves only with its parent and children, and job %q does not replay", members[blocker].ID)
+		case !u.req.DryRun:
+			moved, err := u.admin.broker.PinJob(ctx, u.req.Queue, member.UID, member.position, member.To)
+			if isJobGone(err) {
+				continue
+			} else if err != nil {
+				return err
+			}
+			if member.Outcome = api.UpgradePending; moved {
+				member.Outcome = api.UpgradeMoved
+			}
+		}
+		if err := u.report(member.JobUpgrade); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// replayTree returns the members of a tree, parents first.
+func (u *treeUpgrade) replayTree(ctx context.Context, root *broker.Job) (members []treeMember, err error) {
+	for pending := []broker.Job{*root}; len(pending) > 0; pending = pending[1:] {
+		job := &pending[0]
+		if !workflow.IsUnfinished(job) {
+			continue
+		}
+		history, err := journal.Read(ctx, u.admin.broker, u.req.Queue, job.ID, job.UID)
+		switch {
+		case isJobGone(err):
+			continue
+		case err != nil && !errors.Is(err, broker.ErrCorrupt):
+			return nil, err
+		case job.Version != u.plugin.Digest():
+			members = append(members, u.replay(ctx, job, history, err))
+		}
+		children, err := u.childrenOf(ctx, history)
+		if err != nil {
+			return nil, err
+		}
+		if pending = append(pending, children...); job.UID != root.UID || len(children) > 0 {
+			u.visited[job.UID] = true
+		}
+	}
+	return members, ctx.Err()
+}
+
+// childrenOf returns the open children that share the version of a journal, which may be nil.
+func (u *treeUpgrade) childrenOf(ctx context.Context, history *journal.Journal) (children []broker.Job, err error) {
+	if history == nil {
+		return nil, nil
+	}
+	for _, n := range slices.Sorted(maps.Values(history.Children)) {
+		if history.Command(n).Queue() != u.req.Queue || !workflow.SharesVersion(history, n) {
+			continue
+		}
+		child, err := u.admin.broker.Job(ctx, u.req.Queue, history.ChildID(n), "")
+		if err == nil {
+			children = append(children, child)
+		} else if !isJobGone(err) {
+			return nil, err
+		}
+	}
+	return children, nil
+}
+
+// replay takes the error of a damaged journal in its place.
+func (u *treeUpgrade) replay(ctx context.Context, job *broker.Job, history *journal.Journal, err error) treeMember {
+	ref := api.JobRef{Queue: u.req.Queue, ID: job.ID, UID: job.UID}
+	member := treeMember{JobUpgrade: api.JobUpgrade{JobRef: ref, From: job.Version, To: u.plugin.Digest(), Outcome: api.UpgradeReplays}}
+	if err == nil {
+		member.position = history.Position()
+		unit := &broker.Unit{Messages: []broker.Message{{MessageID: job.ID, JobUID: job.UID, SessionID: job.ID, Kind: broker.KindApp, Type: broker.TypeDefault}}}
+		history.RestoreType(&unit.Messages[0])
+		err = workflow.Replay(history, nil, func(call *workflow.Call) broker.Settlement {
+			return u.plugin.Run(ctx, &host.Invocation{Queue: ref.Queue, Unit: unit, Attempt: 1, Now: time.Now, Workflow: call}).Settlement
+		})
+	}
+	if err != nil {
+		member.Outcome, member.Error = api.UpgradeStays, err.Error()
+	}
+	return member
+}

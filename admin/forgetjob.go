@@ -65,16 +65,24 @@ func (a *Admin) ForgetJob(ctx context.Context, ref api.JobRef) (api.ForgottenJob
 }
 
 // historiesWithRows returns the queue's history, and those that still have rows from an earlier setting. unchecked names the other
-// databases that are down.
+// databases that are down. It is an error if one of those is known to have rows.
 func (a *Admin) historiesWithRows(ctx context.Context, q *broker.QueueSettings) (stores []jobhistory.Store, unchecked []string, err error) {
 	current, err := a.historyOf(q)
+	if err != nil {
+		return nil, nil, err
+	}
+	lastCopiedTo, _, err := a.broker.JobHistory().CopiesOutside(ctx, q.Name)
 	if err != nil {
 		return nil, nil, err
 	}
 	for name, store := range a.historyStores() {
 		if store != current {
 			keeps, err := store.Keeps(ctx)
-			if err != nil && !errors.Is(err, broker.ErrDatabaseSchema) { // without the schema it has no rows
+			isDown := err != nil && !errors.Is(err, broker.ErrDatabaseSchema) // without the schema it has no rows
+			if isDown && name == lastCopiedTo {
+				return nil, nil, err
+			}
+			if isDown {
 				unchecked = append(unchecked, fmt.Sprintf("if the queue ever had its history in database %s, forget the job again when that is back: %v", name, err))
 			}
 			if _, hasRows := keeps[q.Name]; !hasRows {

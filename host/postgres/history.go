@@ -65,7 +65,7 @@ func (h *history) call(parent context.Context, timeout time.Duration, do func(co
 	case isConnectionFailure(err): // its text has the address and the role, which a scoped token must not see
 		return broker.ErrDatabaseUnreachable.With("the connection to database %s failed", h.opt.Name).WithHint(": parley doctor -f FILE shows why")
 	case isAboutData(err):
-		return &rejectedData{broker.ErrInvalid.With("the job history in database %s rejects that value: %s", h.opt.Name, oneLine(err)), oneLine(err)}
+		return &rejectedData{broker.ErrInvalid.With("the job history in database %s rejects that value: %s", h.opt.Name, oneLine(err)), oneLine(err), sqlState(err)}
 	case sqlState(err) == noFunction:
 		return broker.ErrDatabaseSchema.With("database %s has no tables for the job history", h.opt.Name).WithHint(": run parley database migrate")
 	}
@@ -131,7 +131,7 @@ func (h *history) Find(ctx context.Context, queue, id, uid string) (*jobhistory.
 		rows, err = h.queryRows(ctx, "SELECT * FROM parley.history_find($1, $2, $3)", queue, storable(id), jobKey(queue, id, uid))
 		return err
 	})
-	if errors.As(err, new(*rejectedData)) { // no row can have an id that the database cannot encode
+	if isUntranslatable(err) { // no row can have an id that the database cannot encode
 		return nil, nil
 	} else if len(rows) == 0 {
 		return nil, err
@@ -176,7 +176,7 @@ func (h *history) Forget(ctx context.Context, queue, id string, uids []string, w
 		keys[i] = jobKey(queue, id, uid)
 	}
 	err = h.queryValue(ctx, callTimeout, &erased, "SELECT parley.history_forget($1, $2, $3, $4, $5)", queue, storable(id), keys, uids, wholeID)
-	if errors.As(err, new(*rejectedData)) { // as in Find
+	if isUntranslatable(err) { // as in Find
 		return nil, nil
 	}
 	return erased, err

@@ -14,10 +14,16 @@ import (
 // rejectedData is the error of a call whose values the database cannot take, such as a character that its encoding lacks.
 type rejectedData struct {
 	error
-	cause string
+	cause, sqlState string
 }
 
 func (r *rejectedData) Unwrap() error { return r.error }
+
+// isUntranslatable reports whether a value has a character that the database's encoding lacks.
+func isUntranslatable(err error) bool {
+	rejection, isRejected := errors.AsType[*rejectedData](err)
+	return isRejected && rejection.sqlState == "22P05"
+}
 
 func isAboutData(err error) bool {
 	const invalidValue, constraint, tooLarge = "22", "23", "54"

@@ -34,6 +34,9 @@ func (p *plan) drawCart(d dice, q *entity) *scene {
 		cart := p.drawSteps(d, q, 2)
 		wait := program.Call{Kind: program.Signal, Name: itemSignal, Millis: timeout, Catch: true}
 		cart.Calls = []program.Call{wait, cart.Calls[0], wait, cart.Calls[1]}
+		if p.has["late-items"] { // so that most items come after the last wait
+			cart.Calls[2].Millis, cart.Calls[3].Action.Millis = 1, 300
+		}
 		q.largest = max(q.largest, len(program.Encode(cart)))
 		c.messages = append(c.messages, message{Program: cart, pause: d.IntN(200)})
 		c.items = append(c.items, request{verb: signalJob, name: itemSignal, value: cart.ID + "-item"})
@@ -81,7 +84,7 @@ func (w *world) watchCart(ctx context.Context, c *client) {
 	}
 }
 
-// addItem records one call as a start and as a signal. The start of a duplicate is rejected, and its signal accepted.
+// addItem records one call as a start and as a signal. The signal of a duplicate is accepted, and its start runs only if that comes too late.
 func (w *world) addItem(senders *redisbroker.Broker, c *client, i int) answer {
 	m, item := c.messages[i], c.items[i]
 	options := broker.SendOptions{Signal: &broker.JobSignal{Name: item.name, Body: program.Encode(item.value)}}
@@ -93,7 +96,7 @@ func (w *world) addItem(senders *redisbroker.Broker, c *client, i int) answer {
 	}
 	start := signal
 	if start.verb, start.subject = sendMessage, m.ID; err == nil && result.Receipts[0].Duplicate {
-		start.answer, start.detail = rejected, errDuplicate.Error()
+		start.answer, start.detail = unknown, errDuplicate.Error()
 	}
 	w.history.add(start)
 	w.history.add(signal)
@@ -108,6 +111,9 @@ func (c *checker) checkCart(cart *client) {
 			t := task{Program: cart.messages[i].Program, queue: cart.queue, since: start.begin}
 			sent, _ := c.happened(signalJob, item.value)
 			c.checkSignalFate(t, item.value, sent, c.removal(t))
+			if len(c.find(lateSignal, item.value)) > 0 && c.hasDrainedEachTime(cart) {
+				c.fail(3, "the signal %q became a dead letter, although the last wait of each job %q had found nothing", item.value, cart.name)
+			}
 
 			provesFree := func(seen event) bool {
 				isInTime := seen.begin.After(previous.end) && seen.end.Before(start.begin)
@@ -125,6 +131,20 @@ func (c *checker) checkCart(cart *client) {
 			previous = start
 		}
 	}
+}
+
+// hasDrainedEachTime reports whether each job of a cart had to hand its late items to the next.
+func (c *checker) hasDrainedEachTime(cart *client) bool {
+	q := cart.queue
+	mayRejectItems := q.initial["requires_duplicate_detection"] != nil || q.drops || c.hasTinyQuota(q) || c.operates(q, "purge", "recreate", "disable")
+	if mayRejectItems || c.has["release"] || len(c.every(lostWrites)) > 0 {
+		return false
+	}
+	return !slices.ContainsFunc(cart.messages, func(m message) bool {
+		lastWait, lastStep := len(m.Calls)-2, len(m.Calls)-1
+		seen := c.sightings[actionKey{program: m.ID, call: lastStep}]
+		return len(seen) > 0 && !seen[0].Outcomes[lastWait].Failed
+	})
 }
 
 // drawSteps returns a workflow of steps that cannot fail for good, and that start nothing.

@@ -12,6 +12,7 @@ func (w *trace) checkChildren() {
 	for i, call := range w.Calls {
 		if call.Kind == program.Child {
 			w.children[i] = w.checkChildCall(i)
+			w.checkChildVersion(i, w.children[i])
 			w.checkNotOutlived(w.entity(call.Child.Queue))
 		}
 	}

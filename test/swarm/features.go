@@ -92,6 +92,8 @@ var features = []feature{
 	// See sceneDraws and lateSceneDraws.
 	{name: "job-batches", percent: 75},
 	{name: "carts", percent: 70, needs: needs("workflows")},
+	{name: "late-items", percent: 60, needs: needs("carts")},
+	{name: "trees", percent: 85, needs: needs("deploy", "child")},
 	{name: "cancel-effects", percent: 60, excludes: []string{"plugin"}},
 	{name: "endless-children", percent: 70, needs: needs("child")},
 	{name: "busy-cancels", percent: 80, needs: needs("workflows", "cancel")},

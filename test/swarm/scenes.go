@@ -38,6 +38,7 @@ var sceneDraws = []sceneDraw{
 // lateSceneDraws come last, so they can depend on the settings and change nothing else in a plan. Their programs must fit in the headroom.
 var lateSceneDraws = []sceneDraw{
 	{"endless-children", (*plan).roomyLastingWorkflows, 1, 1, (*plan).drawEndlessChildren},
+	{"trees", (*plan).deployedWorkflows, 2, 3, (*plan).drawTree},
 	{"busy-cancels", func(p *plan) []*entity { return p.all(workflowQueue) }, 1, 1, (*plan).drawBusyCancel},
 	{"polls", func(p *plan) []*entity { return p.all(workflowQueue) }, 1, 1, (*plan).drawPolls},
 }

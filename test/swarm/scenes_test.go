@@ -77,6 +77,10 @@ func TestCartsAreChecked(t *testing.T) {
 	}{
 		{"vanished", func(*example) {}, `"desk" to second was accepted, but was not heard`},
 		{"dead letter", func(e *example) { e.event(lateSignal, "desk", 9) }, ""},
+		{"dead letter after a wait that found nothing", func(e *example) {
+			e.event(lateSignal, "desk", 9)
+			e.change("buy", func(m *program.Mark) { m.Outcomes[0].Failed = true })
+		}, "had found nothing"},
 		{"lost with Redis's writes", func(e *example) { e.event(lostWrites, "Redis", 4) }, ""},
 		{"heard and a dead letter", func(e *example) { e.event(lateSignal, "lamp", 9) }, "came more than once"},
 		{"duplicate of a completed job", func(e *example) { e.event(lateSignal, "desk", 9); e.event(sawFreeID, "cart", 3) }, "dropped as a duplicate"},

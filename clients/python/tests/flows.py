@@ -99,6 +99,15 @@ async def countdown(w: Workflow, left: int) -> str:
     return w.type
 
 
+async def digest(w: Workflow, queue: str) -> None:
+    items: list[str] = []
+    while len(items) < 20 and (item := await w.signal("add", timeout=0)) is not None:
+        items.append(item)
+    await w.step("send", lambda s: s.send(queue, " ".join(items)))
+    if len(items) == 20:
+        await w.restart(queue)
+
+
 async def replay(w: Workflow) -> str:
     drawn = f"{w.now()} {w.random()} {w.uuid()} {w.changed('new')}"
     await w.step("before", note(w, drawn))
@@ -116,7 +125,7 @@ async def nan(w: Workflow) -> None:
 
 logging.getLogger("parley_client").disabled = True
 flows: dict[str, Any] = {
-    flow.__name__: flow for flow in (echo, count, retry, order, timers, review, steer, parent, countdown, replay, nested, nan)
+    flow.__name__: flow for flow in (echo, count, retry, order, timers, review, steer, parent, countdown, digest, replay, nested, nan)
 }
 if sys.argv[1] == "asyncio":
     asyncio.run(AsyncClient().workflow("asyncio", flows, mismatch_grace=0))

@@ -104,6 +104,7 @@ func startNative(t *testing.T, options parley.Options) {
 		"steer":     parley.Workflow(f.Steer),
 		"parent":    parley.Workflow(f.Parent),
 		"countdown": parley.Workflow(f.Countdown),
+		"digest":    parley.Workflow(f.Digest),
 		"replay":    parley.Workflow(f.Replay),
 		"nested":    parley.Workflow(f.Nested),
 		"nan":       parley.Workflow(f.Nan),

@@ -57,9 +57,13 @@ var workflowScenarios = map[string]func(flowJob){
 		j.contains("changed", strings.ToLower(drawn), "true")
 	},
 	"a step inside a step":     func(j flowJob) { j.start("nested", "null").ends("failed", "InvalidWorkflow", "inside") },
-	"a result that is no JSON": func(j flowJob) { j.start("nan", "null").ends("failed", "InvalidResult") },
+	"an operator supplies a result that is no JSON": func(j flowJob) {
+		j.start("nan", "null").ends("failed", "InvalidResult", "The step's body ran", "--result JSON")
+		j.post("step-result", "0.5").awaitStatus("completed") // a step that ran again would park it again
+	},
+	"drained signals": drainedSignals,
 	"an unknown type": func(j flowJob) {
-		j.start("other", "null").ends("failed", "UnknownMessageType", "count, countdown, echo")
+		j.start("other", "null").ends("failed", "UnknownMessageType", "count, countdown, digest")
 	},
 }
 

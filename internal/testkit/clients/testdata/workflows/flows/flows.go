@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"strings"
 	"time"
 
 	"parley/sdk/flow"
@@ -150,4 +151,21 @@ func (f Flows) Nested(w *flow.Workflow, _ any) (any, error) {
 
 func (Flows) Nan(w *flow.Workflow, _ any) (float64, error) {
 	return flow.Step(w, "divide", func(*flow.Context) (float64, error) { return math.NaN(), nil })
+}
+
+// Digest sends what it has drained to a queue, and restarts after a full batch.
+func (f Flows) Digest(w *flow.Workflow, queue string) (any, error) {
+	var items []string
+	for len(items) < 20 {
+		item, err := flow.Signal[string](w, "add", 0)
+		if err != nil {
+			break
+		}
+		items = append(items, item)
+	}
+	err := do(w, "send", func(s *flow.Context) error { return f.Send(s, queue, []byte(strings.Join(items, " "))) })
+	if err != nil || len(items) < 20 {
+		return nil, err
+	}
+	return nil, w.Restart(queue)
 }

@@ -25,6 +25,7 @@ func init() {
 		"steer":     flow.Handler(f.Steer),
 		"parent":    flow.Handler(f.Parent),
 		"countdown": flow.Handler(f.Countdown),
+		"digest":    flow.Handler(f.Digest),
 		"replay":    flow.Handler(f.Replay),
 		"nested":    flow.Handler(f.Nested),
 		"nan":       flow.Handler(f.Nan),

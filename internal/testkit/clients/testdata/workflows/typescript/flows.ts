@@ -64,6 +64,16 @@ export const flows = {
     await w.step("tick", note(w, String(left)));
     return left > 0 ? w.restart(left - 1) : w.type;
   },
+  async digest(w: Workflow, queue: string) {
+    const items: unknown[] = [];
+    while (items.length < 20) {
+      const item = await w.signal("add", { timeout: 0 });
+      if (item === undefined) break;
+      items.push(item);
+    }
+    await w.step("send", (s) => s.send(queue, items.join(" ")));
+    return items.length < 20 ? null : w.restart(queue);
+  },
   async replay(w: Workflow) {
     const drawn = `${w.now()} ${w.random()} ${w.changed("new")}`;
     await w.step("before", note(w, drawn));

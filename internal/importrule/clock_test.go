@@ -14,7 +14,7 @@ import (
 var timeOfDay = map[string]string{
 	"admin/authenticate.go":                            "how old the cached tokens are",
 	"admin/authorize.go":                               "how old the cached definitions are",
-	"admin/workflows.go":                               "the clock of a replay, which commits nothing",
+	"admin/upgradetree.go":                             "the clock of a replay, which commits nothing",
 	"admin/cached.go":                                  "how old a cached value is",
 	"host/deploy/pinned.go":                            "how long ago this host renewed a hold",
 	"client/call.go":                                   "how long a call may wait",

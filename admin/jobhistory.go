@@ -2,7 +2,6 @@ package admin
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 
 	"parley/api"
@@ -10,6 +9,7 @@ import (
 	"parley/broker/redisbroker"
 	"parley/host/postgres"
 	"parley/internal/jobhistory"
+	"parley/internal/jobview"
 	"parley/internal/workflow/journal"
 )
 
@@ -86,14 +86,14 @@ func hasInput(job *broker.Job) bool { return job.Input != nil && job.Input.Body 
 func (a *Admin) withArchivedInput(ctx context.Context, job api.Job) api.Job {
 	archived, err := a.copyWithInput(ctx, job.Queue, job.Stored)
 	if err != nil {
-		job.Warnings = append(job.Warnings, "the history may have the input, but cannot be read: "+sharedText(err))
+		job.Warnings = append(job.Warnings, jobview.UnreadInputPrefix+sharedText(err))
 	}
 	if archived == nil {
 		return job
 	}
 	job.Stored.Input = archived.Job.Input
 	whole := api.NewJob(job.Queue, job.Stored)
-	whole.InputKept, whole.Steps = new(true), job.Steps
+	whole.InputKept, whole.Steps, whole.Children, whole.Warnings = new(true), job.Steps, job.Children, job.Warnings
 	return whole
 }
 
@@ -105,6 +105,7 @@ func (a *Admin) findJob(ctx context.Context, ref api.JobRef, withSteps bool) (ap
 	}
 	job, err := read(ctx, ref)
 	if err == nil {
+		a.addChildren(ctx, &job)
 		return a.withArchivedInput(ctx, job), nil
 	}
 	return a.jobFromHistory(ctx, ref, withSteps, err)
@@ -122,14 +123,8 @@ func (a *Admin) jobFromHistory(ctx context.Context, ref api.JobRef, withSteps bo
 	if !withSteps || !journal.Exists(stored) {
 		return job, nil
 	}
-	if timeline := archived.Timeline(); timeline != nil {
-		err = json.Unmarshal(timeline, &job.Steps)
-		return job, err
-	}
-	history, err := journal.Read(ctx, archived, ref.Queue, stored.ID, stored.UID)
-	if err == nil {
-		job.Steps = history.Timeline(stored)
-	}
+	job.Steps, _, err = archivedTimeline(ctx, ref.Queue, archived)
+	job.Children = jobview.CountChildren(job.Steps)
 	return job, err
 }
 

@@ -32,7 +32,7 @@ func (a *Admin) searchJobs(ctx context.Context, req api.JobSearchRequest, withHi
 		return api.JobSearch{}, err
 	}
 	search.Queues, search.Cursor, search.Limit = queues, req.Cursor, cmp.Or(req.Max, api.DefaultPageSize)
-	both := redisbroker.HistorySearch{JobSearch: search, Implied: impliedWords(req.Filter.Where)}
+	both := redisbroker.HistorySearch{JobSearch: search, Implied: impliedWords(req.Filter.Where), TopLevelFirst: req.TopLevelFirst}
 	if both.Words, err = jobhistory.ParseWords(req.Words); err != nil {
 		return api.JobSearch{}, err
 	}
@@ -45,9 +45,12 @@ func (a *Admin) searchJobs(ctx context.Context, req api.JobSearchRequest, withHi
 		return api.JobSearch{}, err
 	}
 	found := api.JobSearch{Jobs: make([]api.Job, len(page.Jobs)), Next: page.Next, Examined: page.Examined, Incomplete: gapsIn(&page, skipped, gaps)}
-	found.SearchedSince = api.Time(page.Since)
+	found.SearchedSince, found.MoreChildren = api.Time(page.Since), page.MoreChildren
 	for i := range page.Jobs {
 		found.Jobs[i] = api.NewJob(page.Jobs[i].Queue, &page.Jobs[i])
+	}
+	if req.TopLevelFirst {
+		a.countChildren(ctx, found.Jobs)
 	}
 	return found, nil
 }

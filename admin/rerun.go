@@ -77,9 +77,11 @@ func (a *Admin) PlanRerun(ctx context.Context, ref api.JobRef, opt api.RerunOpti
 	}
 	plan := api.RerunPlan{
 		JobRef: api.JobRef{Queue: ref.Queue, ID: source.job.ID, UID: source.job.UID},
-		From:   opt.From, StartingPoints: []string{}, Warnings: source.warnings(rerun),
+		From:   opt.From, StartingPoints: []string{},
 	}
 	plan.Kept, plan.Repeated = rerun.Steps()
+	tree := a.readRerunTree(ctx, plan.Repeated)
+	plan.ChildSteps, plan.Warnings = tree.steps, source.warnings(rerun, tree)
 	if source.history != nil && source.later == nil {
 		plan.StartingPoints = source.history.StartingPoints()
 	}
@@ -107,13 +109,15 @@ func (a *Admin) RerunJob(ctx context.Context, ref api.JobRef, opt api.RerunOptio
 	if err != nil {
 		return api.Job{}, err
 	}
+	_, repeated := rerun.Steps()
+	tree := a.readRerunTree(ctx, repeated) // before the start, so that a slow read cannot outlast the caller and hide the new job
 	started, err := a.startRerun(ctx, ref.Queue, &source, opt, rerun.Request)
 	if err != nil {
 		return api.Job{}, err
 	}
 	job := api.NewJob(ref.Queue, &started)
 	if isRepeat := started.UID == source.job.RerunAs; !isRepeat {
-		job.Warnings = source.warnings(rerun)
+		job.Warnings = source.warnings(rerun, tree)
 	}
 	return job, nil
 }
@@ -156,7 +160,7 @@ func (s *rerunSource) obstacle(opt api.RerunOptions) error {
 	return nil
 }
 
-func (s *rerunSource) warnings(rerun *journal.Rerun) (warnings []string) {
+func (s *rerunSource) warnings(rerun *journal.Rerun, tree *rerunTree) (warnings []string) {
 	warn := func(format string, args ...any) { warnings = append(warnings, fmt.Sprintf(format, args...)) }
 	switch {
 	case s.lastRerun != nil:
@@ -174,7 +178,10 @@ func (s *rerunSource) warnings(rerun *journal.Rerun) (warnings []string) {
 	default:
 		warn("the job has completed, so a rerun repeats its effects")
 	}
-	return slices.Concat(warnings, rerun.Warnings())
+	if s.history == nil && journal.Exists(&s.job) {
+		warn("the job's journal cannot be read, so the plan cannot list the steps and children that the rerun repeats")
+	}
+	return slices.Concat(warnings, rerun.Warnings(), tree.warnings())
 }
 
 func outcomeText(job *broker.Job) string {

@@ -64,6 +64,8 @@ type Job struct {
 	Parent   *JobRef   `json:"parent,omitempty"`    // the workflow that started it; without a uid
 	Steps    []JobStep `json:"steps,omitempty"`     // the timeline of a workflow, if it was asked for
 
+	Children map[string]int `json:"child_counts,omitempty"` // with the timeline: a workflow's children by status, or as unfinished if that is not known
+
 	Warnings []string `json:"warnings,omitempty"` // of a rerun, those of its plan; otherwise why the history's input cannot be read
 
 	Replayed bool        `json:"-"` // of a start: its idempotency key was known

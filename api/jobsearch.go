@@ -26,6 +26,10 @@ type JobSearchRequest struct {
 	Words  string // each must occur, ignoring case, in the job's id, type, properties, input or errors
 	Cursor string // Next of the previous page
 	Max    int    // default DefaultPageSize, at most broker.MaxJobPage
+
+	// TopLevelFirst fills the page with jobs that have no parent, and only the room that is left with the newest children that it has passed.
+	// No later page has the other children. Workflows get their Children.
+	TopLevelFirst bool
 }
 
 // JobSearch is one page of a search, newest first, without inputs and results. A short page need not be the last.
@@ -35,6 +39,8 @@ type JobSearch struct {
 	Examined      int    `json:"examined"`
 	Incomplete    string `json:"incomplete,omitempty"` // why the page may lack jobs that match
 	SearchedSince Time   `json:"searched_since"`       // how far back the page has looked, by creation time; null if it examined no job
+
+	MoreChildren int `json:"-"` // how many matches TopLevelFirst has left out
 }
 
 // What a bulk action can do to jobs.

@@ -17,6 +17,8 @@ type JobStep struct {
 	Attempts int             `json:"attempts,omitempty"` // of a step
 	Child    *JobRef         `json:"child,omitempty"`    // without a uid
 
+	ChildStatus broker.JobStatus `json:"child_status,omitempty" enum:"scheduled,queued,running,retrying,waiting,completed,failed,cancelled"` // of the job of a child that the workflow waits for, if it can be read
+
 	StartedTime  Time `json:"started_time"`
 	DueTime      Time `json:"due_time"` // the end of a sleep, or a signal's timeout
 	FinishedTime Time `json:"finished_time"`

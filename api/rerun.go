@@ -16,4 +16,14 @@ type RerunPlan struct {
 	StartingPoints []string  `json:"starting_points" nullable:"false"` // the valid values of From among the last 100 steps
 	LastRerun      *Job      `json:"last_rerun,omitempty"`             // the job's latest rerun, while that is stored
 	Warnings       []string  `json:"warnings,omitempty"`               // risks that a person should confirm
+
+	ChildSteps []ChildStep `json:"repeated_child_steps,omitempty"` // the first 1,000 that the repeated children, and theirs, have committed
+}
+
+// ChildStep is a step that a child has committed. A child that is no workflow counts as one, of the kind child.
+type ChildStep struct {
+	JobStep
+	Job     JobRef   `json:"job"`                         // the child
+	Path    []string `json:"child_path" nullable:"false"` // the names of the calls that lead to it
+	UndoRan bool     `json:"has_undo_run"`                // an undo step of that child has succeeded, perhaps for this step
 }

@@ -140,6 +140,8 @@ type JobPage struct {
 	Since       time.Time        // a search has examined the jobs that were created from this time on; zero if there are none
 	NotKept     int              // how many of those had no stored properties to match
 	Unavailable map[string]error // the queues that a search could not read
+
+	MoreChildren int // the matching children that a search for top-level jobs has left out
 }
 
 // JobSearch selects jobs. A zero condition selects all.

@@ -88,7 +88,7 @@ func argumentNumbers(h scriptHeader) []int {
 var openEnded = []string{
 	"job_checkpoint", "locked", "login",
 	"adopt", "append", "apply_effects", "arrive", "bulk", "discard", "cancel", "configure", "define", "deploy", "plain", "publish", "rearm", "receive", "recall", "receipt", "repair", "resume", "schedule", "settle",
-	"activity", "drop", "end_backoffs", "job_orphans", "job_poll", "job_read", "job_report", "job_rerun", "schedule_arm", "schedule_put", "trial", "turn", "txdone",
+	"activity", "drop", "end_backoffs", "job_find", "job_orphans", "job_poll", "job_read", "job_report", "job_rerun", "schedule_arm", "schedule_put", "trial", "turn", "txdone",
 }
 
 func TestScriptsReadNoArgumentThatTheirHeaderDoesNotNumber(t *testing.T) {

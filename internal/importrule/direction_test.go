@@ -33,6 +33,7 @@ var layers = append([]layer{
 	{"internal/fence", nil, "Redis and PostgreSQL share the scope of a database"},
 	{"internal/jobhistory", []string{"broker"}, "Redis and PostgreSQL share the rows of the history"},
 	{"internal/joboutput", []string{"broker"}, "hosts and clients write output alike"},
+	{"internal/jobview", []string{"api", "broker", "internal/english"}, "the CLI and the console show a job alike"},
 	{"internal/workflow/journal", []string{"api", "broker", "internal/english", "sdk"}, "the stored history knows nothing of the engine"},
 	{"internal/workflow", []string{"api", "broker", "internal/english", "internal/workflow/journal", "sdk"}, "the engine knows neither Redis nor a runner"},
 	{"host", []string{"broker", "internal/bottleneck", "internal/joboutput", "internal/workflow", "internal/workflow/journal"}, "activation and delivery know no Redis and no wasm"},
@@ -99,7 +100,7 @@ func hostParts() []string {
 
 // uses returns the given layers and those that everything above the broker may import.
 func uses(layers ...[]string) []string {
-	return slices.Concat(brokerParts(), []string{"api", "internal/buildinfo", "internal/english", "internal/jobhistory", "internal/joboutput", "internal/workflow", "internal/workflow/journal"}, slices.Concat(layers...))
+	return slices.Concat(brokerParts(), []string{"api", "internal/buildinfo", "internal/english", "internal/jobhistory", "internal/joboutput", "internal/jobview", "internal/workflow", "internal/workflow/journal"}, slices.Concat(layers...))
 }
 
 // testOnly are layers that no binary may contain.

@@ -26,6 +26,7 @@ export interface Job {
   also_cancelled_uid?: string;
   attempt_history?: Array<Attempt> | null;
   attempts: number;
+  child_counts?: Record<string, number>;
   created_time: string | null;
   duplicate?: boolean;
   error: JobError | null;
@@ -92,6 +93,7 @@ export interface JobRef {
 export interface JobStep {
   attempts?: number;
   child?: JobRef;
+  child_status?: "scheduled" | "queued" | "running" | "retrying" | "waiting" | "completed" | "failed" | "cancelled" | (string & {});
   due_time: string | null;
   finished_time: string | null;
   kind: "step" | "undo" | "sleep" | "signal" | "child" | "cancel" | "rerun" | (string & {});

@@ -22,6 +22,9 @@ const (
 	firstScan     = 32              // jobs in a queue's first call, since most queues add little to a page
 	largestScan   = 256
 	parallelScans = 16
+
+	// maxPassedChildren bounds a page that looks for top-level jobs, which the console repeats every few seconds. It gets past the largest workflow.
+	maxPassedChildren = 2 * broker.MaxJournalEntries
 )
 
 // candidate is one job in a reply of job_scan, or in the history.
@@ -29,6 +32,7 @@ type candidate struct {
 	queue, uid, id, header string
 	created                time.Time
 	lacksWords, isGone     bool
+	isChild                bool
 	archived               *broker.Job // its copy in the history
 }
 
@@ -78,8 +82,8 @@ func (js *Jobs) fill(ctx context.Context, s *scan, search *Search) {
 		}
 		s.unread = make([]candidate, 0, len(reply))
 		for _, line := range reply[1:] {
-			f := strings.SplitN(line, "|", 4)
-			s.unread = append(s.unread, candidate{queue: s.queue, uid: f[0], id: record.Unescape(f[1]), header: f[3], created: record.Time(f[2])})
+			f := strings.SplitN(line, "|", 5)
+			s.unread = append(s.unread, candidate{queue: s.queue, uid: f[0], id: record.Unescape(f[1]), header: f[4], created: record.Time(f[2]), isChild: f[3] != ""})
 		}
 		if len(search.Words) > 0 {
 			if s.failure = js.markWithoutWords(ctx, s, search); s.failure != nil {
@@ -147,12 +151,14 @@ func (js *Jobs) Search(ctx context.Context, search Search) (page broker.JobPage,
 		return page, nil, err
 	}
 	js.fillAll(ctx, scans, &search)
-	var found []candidate
+	var found, children []candidate
 	isFound := map[string]bool{}
 	open := slices.DeleteFunc(slices.Clone(scans), (*scan).isDone)
 	budget, cancel := context.WithTimeout(ctx, maxScanTime)
 	defer cancel()
-	isSpent := func() bool { return page.Examined == maxExamined || budget.Err() != nil }
+	isSpent := func() bool {
+		return page.Examined == maxExamined || page.MoreChildren == maxPassedChildren || budget.Err() != nil
+	}
 	for ; len(open) > 0 && len(found) < search.Limit && !isSpent(); page.Examined++ {
 		newest := slices.MaxFunc(open, byNextCandidate)
 		c := newest.take()
@@ -160,11 +166,18 @@ func (js *Jobs) Search(ctx context.Context, search Search) (page broker.JobPage,
 			js.takeCopy(ctx, &c, open, &search)
 		}
 		if page.Since = c.created; matches(&c, &search.JobSearch, &page) && !(c.archived != nil && isFound[c.identity()]) {
-			found, isFound[c.identity()] = append(found, c), true
+			isFound[c.identity()] = true
+			if !search.TopLevelFirst || !c.isChild {
+				found = append(found, c)
+			} else if page.MoreChildren++; len(children) < search.Limit {
+				children = append(children, c)
+			}
 		}
 		js.fill(ctx, newest, &search)
 		open = slices.DeleteFunc(open, (*scan).isDone)
 	}
+	children = children[:min(len(children), search.Limit-len(found))]
+	found, page.MoreChildren = append(found, children...), page.MoreChildren-len(children)
 	page.Next, page.Unavailable, unreadHistory = cursorOf(open), map[string]error{}, map[string]error{}
 	page.Since = searchedSince(scans, &search, page.Since, len(open) > 0)
 	for _, s := range scans {

@@ -20,6 +20,8 @@ type Search struct {
 	// Implied are in the text of every job that Match selects, and let a database use its index.
 	Implied jobhistory.Words
 	History map[string]jobhistory.Store // by queue
+
+	TopLevelFirst bool // as in api.JobSearchRequest
 }
 
 // A cursor has the position in a queue's history under the queue's name with these suffixes. No name has a control character.
@@ -63,6 +65,7 @@ func (js *Jobs) fillFromHistory(ctx context.Context, s *scan, search *Search) er
 		a := archivedFrom(&rows[i], e.Settings.Jobs.DropInput)
 		s.unread = append(s.unread, candidate{
 			queue: s.queue, uid: a.Job.UID, id: a.Job.ID, header: a.fields[layout.FieldHeader], created: a.Job.CreatedAt, archived: &a.Job,
+			isChild: a.Job.ParentID != "",
 		})
 	}
 	if s.atEnd = len(rows) < s.size; s.atEnd && err == nil {

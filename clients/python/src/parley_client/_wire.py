@@ -29,6 +29,7 @@ Job = TypedDict("Job", {
     "also_cancelled_uid": NotRequired['str'],
     "attempt_history": NotRequired['list[Attempt] | None'],
     "attempts": 'int',
+    "child_counts": NotRequired['dict[str, int]'],
     "created_time": 'str | None',
     "duplicate": NotRequired['bool'],
     "error": 'JobError | None',
@@ -95,6 +96,7 @@ JobRef = TypedDict("JobRef", {
 JobStep = TypedDict("JobStep", {
     "attempts": NotRequired['int'],
     "child": NotRequired['JobRef'],
+    "child_status": NotRequired['str'],
     "due_time": 'str | None',
     "finished_time": 'str | None',
     "kind": 'str',

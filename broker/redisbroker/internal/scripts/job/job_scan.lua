@@ -2,7 +2,7 @@
 -- lib: names base entry lock stored scheduled foreign waits notify park giveback dialog transmit reach gate fairindex jobview
 -- KEYS 1: meta of the queue.
 -- ARGV 1: now in ms, '' for the server's  2: status, '' for any  3: only jobs with lower numbers, 0 for all  4: how many to look at.
--- RETURNS the number to go on below, 0 at the end; then for each job "uid|id|time of creation|" and its header, if it has one.
+-- RETURNS the number to go on below, 0 at the end; then for each job "uid|id|time of creation|1 for a child|" and its header, if it has one.
 clock(ARGV[1])
 local c = open(sub(KEYS[1], 1, -5))
 if not c or not c.jobs then return {'0'} end
@@ -14,11 +14,12 @@ for i, number in ipairs(numbers) do
     reply[1] = numbers[i - 1]
     break
   end
-  local uid, id, created, header, state = unpack(read_fields(record_of(c.P, number), FIELD.uid, FIELD.id, FIELD.created, FIELD.header, FIELD.state))
+  local uid, id, created, header, state, parent =
+    unpack(read_fields(record_of(c.P, number), FIELD.uid, FIELD.id, FIELD.created, FIELD.header, FIELD.state, FIELD.parent))
   if needs_lock then charge(SINGLY, 0) end
   if uid and (not needs_lock or job_status(c, job_numbered(c, number)) == status) then
     if keeps_input and not header and state ~= 'completed' then header = kept_input(c, job_numbered(c, number)) end
-    local summary = uid .. '|' .. id .. '|' .. created .. '|' .. (keeps_input and header or '')
+    local summary = uid .. '|' .. id .. '|' .. created .. (parent and '|1|' or '||') .. (keeps_input and header or '')
     reply[#reply + 1] = summary
     charge(0, #summary)
   end

@@ -21,10 +21,24 @@ func TestSignalForceAndTimelineCommands(t *testing.T) {
 	}
 	defer c.Close()
 	host := parley.NewServer(c, parley.ServerOptions{Config: "queues: [{name: reports, jobs: {}, max_delivery_count: 1}]", Logger: slog.New(slog.DiscardHandler)})
-	host.Handle("reports", parley.Workflow(func(w *flow.Workflow, in struct{ Steps int }) (any, error) {
+	type input struct {
+		Steps, Rows  int
+		IsRow, IsBad bool
+	}
+	host.Handle("reports", parley.Workflow(func(w *flow.Workflow, in input) (any, error) {
 		w.Undo("refund", func(*flow.Context) error { return nil })
 		if _, err := flow.Step(w, "charge", func(*flow.Context) (string, error) { return "p-1", nil }); err != nil {
 			return nil, err
+		}
+		if in.IsBad {
+			return nil, errors.New("bad row")
+		} else if in.IsRow {
+			return nil, nil
+		}
+		for n := 1; n <= in.Rows; n++ {
+			if _, err := flow.Child[any](w, "row", "reports", input{IsRow: true, IsBad: n == in.Rows}).Wait(); err != nil {
+				return nil, err
+			}
 		}
 		for n := 1; n <= in.Steps; n++ {
 			_, _ = flow.Step(w, "book", func(*flow.Context) (string, error) {
@@ -48,7 +62,14 @@ func TestSignalForceAndTimelineCommands(t *testing.T) {
 	shows(t, show("signalled"), `waits for +signal "approved"`, `\n\nKIND `, `step +charge +completed .*"p-1"`, `signal +approved +waiting`)
 
 	s.refused(6, strings.Fields(`job start reports --id parked --body {"steps":60} --wait 1m`), "the ledger is closed")
-	shows(t, show("parked"), `parked at +step "book"; job retry`, `\n\nthe last 50 of 61 entries.*\nKIND `, `completed .* "x{1,80}…\n`, `book +failed .*closed`)
+	shows(t, show("parked"), `parked at +step "book"; job retry`, `DETAIL\n… .* 11 of 61 entries`, `completed .* "x{1,80}…\n`, `book +failed .*closed`)
+	shows(t, show("parked"), `error +(step "book": )?the ledger is closed\nreason +MaxDeliveryCountExceeded`)
+
+	s.refused(6, strings.Fields(`job start reports --id tree --body {"rows":8} --wait 1m`), "bad row")
+	shows(t, show("tree"), `children +1 failed, 7 completed\n`, `children +row .* 1 failed, 7 completed\nchild +row +failed .*bad row\n`)
+	var plan strings.Builder
+	run(t.Context(), []string{"job", "rerun", "reports", "tree", "--dry-run", "--redis", s.redis, "--namespace", s.ns, "-o", "table"}, &plan, &plan, strings.NewReader(""))
+	shows(t, plan.String(), `in children +step "charge" of child "row#8", step "charge" of child "row#1"`, `warning: .* not undone.* step "charge" of 7 children`)
 
 	signal := func(more ...string) []string {
 		return append([]string{"job", "signal", "reports", "signalled"}, more...)

@@ -15,6 +15,7 @@ import (
 	"parley/cmd/internal/cli/cmdutil"
 	"parley/cmd/internal/cli/term"
 	"parley/host/native"
+	"parley/internal/jobview"
 )
 
 type commands cmdutil.Deps
@@ -76,12 +77,17 @@ func (g commands) print(cmd *cobra.Command, job *api.Job) error {
 		pairs = append(pairs, "duplicate", "nothing was started: this job already has the id")
 	}
 	pairs = slices.Concat(pairs, startPairs(job), dataPair("progress", job.Stored.Progress), dataPair("result", job.Stored.Result))
-	pairs = append(pairs, "error", job.Error.String())
+	failure := jobview.SplitError(job.Error.String())
+	pairs = append(pairs, "error", failure.Message, "reason", failure.Reason, "children", jobview.CountsText(job.Children))
+	_, warnings := jobview.SplitWarnings(job)
+	for _, warning := range warnings {
+		pairs = append(pairs, "warning", warning)
+	}
 	if job.Version == "" || len(job.AttemptHistory) > 0 { // a workflow counts them for each step
 		pairs = append(pairs, "attempts", job.Attempts)
 	}
 	for _, a := range job.AttemptHistory {
-		pairs = append(pairs, "  failed", fmt.Sprintf("%s, %s: %s", term.Cell(a.Time), a.Outcome, term.FirstFrame(a.Text)))
+		pairs = append(pairs, "  failed", fmt.Sprintf("%s, %s", term.Cell(a.Time), errorText(a.Outcome+": "+a.Text)))
 	}
 	if job.Parent != nil {
 		pairs = append(pairs, "parent", job.Parent.Queue+" "+job.Parent.ID)
@@ -98,8 +104,11 @@ func (g commands) print(cmd *cobra.Command, job *api.Job) error {
 	if err := g.Out.Object(cmd, job, pairs...); err != nil {
 		return err
 	}
-	return g.printSteps(cmd, job.Steps)
+	return g.printSteps(cmd, job)
 }
+
+// errorText has the user's error before Parley's reason codes.
+func errorText(text string) string { return jobview.SplitError(term.FirstFrame(text)).String() }
 
 // startPairs say what a job was started with.
 func startPairs(job *api.Job) []any {
@@ -118,8 +127,8 @@ func startPairs(job *api.Job) []any {
 			pairs = append(pairs, "property", name+"="+job.Stored.Input.Properties[name])
 		}
 	}
-	if !*job.InputKept && len(job.Warnings) > 0 { // the history cannot be read
-		return append(pairs, "input", "("+job.Warnings[0]+")")
+	if unread, _ := jobview.SplitWarnings(job); unread != "" {
+		return append(pairs, "input", "("+unread+")")
 	} else if !*job.InputKept {
 		return append(pairs, "input", "(no input was kept)")
 	}

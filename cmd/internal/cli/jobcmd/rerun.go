@@ -63,6 +63,9 @@ It prints its plan and any risks to standard error. If there is a risk, it asks 
 			if err != nil {
 				return err
 			}
+			if !g.Settings.JSON() {
+				job.Warnings = nil // the plan has printed them
+			}
 			return g.print(cmd, &job)
 		}),
 	}
@@ -83,7 +86,7 @@ func confirmRerun(ctx context.Context, a *admin.Admin, sure *cmdutil.Confirmatio
 	}
 	now, err := a.PlanRerun(ctx, plan.JobRef, opt)
 	if err == nil && !slices.Equal(now.Warnings, plan.Warnings) {
-		err = broker.ErrJobStatus.With("job %q was started again meanwhile; repeat the command to see the new plan", plan.ID)
+		err = broker.ErrJobStatus.With("job %q was started again meanwhile, or its children have changed; repeat the command to see the new plan", plan.ID)
 	}
 	return err
 }
@@ -93,9 +96,13 @@ func (g commands) printPlan(cmd *cobra.Command, plan *api.RerunPlan, dryRun bool
 	switch {
 	case dryRun:
 		err = g.Out.Object(cmd, plan, "id", plan.ID, "uid", plan.UID, "from", cmp.Or(plan.From, "the start"),
-			"keeps", stepNames(plan.Kept), "runs again", stepNames(plan.Repeated), "can start from", strings.Join(plan.StartingPoints, ", "))
+			"keeps", stepNames(plan.Kept), "runs again", stepNames(plan.Repeated), "in children", childStepNames(plan.ChildSteps),
+			"can start from", strings.Join(plan.StartingPoints, ", "))
 	case !g.Settings.JSON():
 		err = cmp.Or(printNames(g.Out.Stderr, "keeps", plan.Kept), printNames(g.Out.Stderr, "runs again", plan.Repeated))
+		if len(plan.ChildSteps) > 0 && err == nil {
+			err = term.Printf(g.Out.Stderr, "in children: %s\n", childStepNames(plan.ChildSteps))
+		}
 		if hasSteps := len(plan.Kept)+len(plan.Repeated) > 0; hasSteps && err == nil {
 			err = term.Printf(g.Out.Stderr, "then: any step that it had not reached\n")
 		}
@@ -111,6 +118,21 @@ func printNames(to io.Writer, label string, steps []api.JobStep) error {
 		return nil
 	}
 	return term.Printf(to, "%s: %s\n", label, stepNames(steps))
+}
+
+func childStepNames(steps []api.ChildStep) string {
+	var names []string
+	for _, step := range steps[:min(len(steps), shownSteps)] {
+		name := fmt.Sprintf("child %q", strings.Join(step.Path, " > "))
+		if step.Child == nil {
+			name = fmt.Sprintf("step %q of %s", step.Name, name)
+		}
+		names = append(names, name)
+	}
+	if len(steps) > shownSteps {
+		names = append(names, "and more")
+	}
+	return strings.Join(names, ", ")
 }
 
 func stepNames(steps []api.JobStep) string {

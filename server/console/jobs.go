@@ -4,62 +4,25 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"parley/api"
 	"parley/broker"
-	"parley/internal/english"
+	"parley/internal/jobview"
 	"parley/server/console/internal/view"
 )
 
-type jobsPage struct {
-	queuePage
-	Statuses   []stateTab
-	Rows       []jobRow
-	Cursor     string // of the next page; "" on the last
-	Incomplete string
-}
-
-type jobRow struct {
-	*api.Job
-	Meter     *view.Progress
-	LastError string
-}
-
-func newJobRow(job *api.Job) jobRow {
-	return jobRow{job, view.NewProgress(job.Stored.Progress), english.Truncate(job.Error.String(), 300)}
-}
-
-func showJobs(v *visit) error {
-	name := v.Param("name")
-	found, err := v.admin.Jobs(v.ctx, api.JobsRequest{Queue: name, Status: broker.JobStatus(v.Param("status")), Cursor: v.Param("from"), Max: pageSize})
-	if err != nil {
-		return err
-	}
-	q, err := v.admin.Queue(v.ctx, name)
-	if err != nil {
-		return err
-	}
-	p := jobsPage{queuePage: queuePage{queueRow: newQueueRow(&q, nil), Tab: "jobs"}, Statuses: []stateTab{{}}, Cursor: found.Next, Incomplete: found.Incomplete}
-	for _, status := range broker.JobStatuses() {
-		p.Statuses = append(p.Statuses, stateTab{string(status), found.Counts[status]})
-		p.Statuses[0].Count += found.Counts[status]
-	}
-	p.Rows = jobRows(found.Jobs)
-	return v.render("jobs", "queues", "Jobs of "+name, p)
-}
-
 type jobPage struct {
 	jobRow
-	View        view.Body     // of the result
-	Took        time.Duration // from its first attempt to its end
-	MessagePath string        // where its message or dead letter is; "" once that is gone
+	View        view.Body // of the result
+	MessagePath string    // where its message or dead letter is; "" once that is gone
 
 	Unfinished, Cancellable, Forcible, Rerunnable bool
 
 	timeline
-	InputView view.Body
-	Outputs   []api.PluginFailure // of the attempts that have failed since the last progress, newest first
+	InputView   view.Body
+	UnreadInput string              // why the input cannot be shown
+	Notices     []string            // the job's other warnings
+	Outputs     []api.PluginFailure // of the attempts that have failed since the last progress, newest first
 }
 
 func (v *visit) requestedJob() api.JobRef {
@@ -94,9 +57,7 @@ func showJob(v *visit) error {
 		return err
 	}
 	slices.Reverse(p.Outputs)
-	if !stored.StartedAt.IsZero() && !stored.FinishedAt.IsZero() {
-		p.Took = stored.FinishedAt.Sub(stored.StartedAt)
-	}
+	p.UnreadInput, p.Notices = jobview.SplitWarnings(&job)
 	return v.render("job", "jobs", fmt.Sprintf("Job %s of %s", job.ID, job.Queue), p)
 }
 
@@ -116,8 +77,8 @@ func downloadInput(v *visit) error {
 	if err != nil {
 		return err
 	}
-	if len(job.Warnings) > 0 { // the history cannot be read
-		return broker.ErrDatabaseUnreachable.With("%s", job.Warnings[0])
+	if unread, _ := jobview.SplitWarnings(&job); unread != "" {
+		return broker.ErrDatabaseUnreachable.With("%s", unread)
 	} else if !*job.InputKept {
 		return broker.ErrJobStatus.With("no input was kept for the job")
 	}

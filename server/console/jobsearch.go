@@ -37,16 +37,8 @@ func (v *visit) jobFilter() (f api.JobFilter, err error) {
 	return f, err
 }
 
-func jobRows(jobs []api.Job) (rows []jobRow) {
-	for i := range jobs {
-		rows = append(rows, newJobRow(&jobs[i]))
-	}
-	return rows
-}
-
 type jobSearchPage struct {
-	api.JobSearch
-	Rows     []jobRow
+	jobList
 	Statuses []broker.JobStatus
 	Problem  *problem
 
@@ -64,13 +56,34 @@ func searchJobs(v *visit) error {
 		}
 	}
 	if err == nil {
-		p.JobSearch, err = v.admin.SearchJobs(v.ctx, api.JobSearchRequest{Queue: v.Param("queue"), Filter: filter, Words: p.Words, Cursor: v.Param("from"), Max: pageSize})
+		p.jobList, err = v.listJobs(api.JobSearchRequest{Queue: v.Param("queue"), Filter: filter, Words: p.Words})
 	}
-	if p.Rows = jobRows(p.Jobs); err != nil { // the form stays, to be corrected
+	if err != nil { // the form stays, to be corrected
 		p.Problem = v.problem(err)
 		return v.renderStatus(p.Problem.Status, "jobsearch", "jobs", "Jobs", p)
 	}
+	isNarrowed := p.Words+filter.Where+filter.Type+filter.IDPrefix != "" || !filter.Since.IsZero() || !filter.Until.IsZero()
+	if !isNarrowed { // the counts are of whole queues
+		p.StatusCounts, _ = v.countJobs(v.searchedQueues()...) // the search has named a queue that cannot be read
+	}
 	return v.render("jobsearch", "jobs", "Jobs", p)
+}
+
+// searchedQueues returns the queue of the search form, or else all job queues in the user's scope.
+func (v *visit) searchedQueues() (names []string) {
+	if name := v.Param("queue"); name != "" {
+		return []string{name}
+	}
+	s, err := v.snapshot()
+	if err != nil {
+		return nil
+	}
+	for _, q := range v.visibleQueues(s) {
+		if q.Info.Jobs.On() {
+			names = append(names, q.Name)
+		}
+	}
+	return names
 }
 
 // bulkFilter rejects words, because ignoring them would widen the action.

@@ -7,13 +7,16 @@ import (
 	"net/http"
 
 	"parley/api"
+	"parley/internal/jobview"
 	"parley/server/console/internal/view"
 )
 
 type rerunPage struct {
 	api.RerunPlan
-	Earlier, Later int // kept and repeated entries that the page leaves out
-	Problem        *problem
+	KeptRows, RepeatedRows []timelineRow
+	Earlier, Later         int // kept and repeated rows that the page leaves out
+	HasMoreChildSteps      bool
+	Problem                *problem
 
 	Input        string // the content of the form
 	Base64       bool
@@ -51,9 +54,20 @@ func (v *visit) readCorrection(p *rerunPage, original []byte) error {
 	return err
 }
 
+func foldedRows(steps []api.JobStep) (rows []timelineRow) {
+	for _, row := range jobview.Fold(steps, -1) {
+		rows = append(rows, newTimelineRow(row, -1))
+	}
+	return rows
+}
+
 func (v *visit) renderRerun(p *rerunPage) error {
-	p.Earlier, p.Later = max(len(p.Kept)-shownSteps, 0), max(len(p.Repeated)-shownSteps, 0)
-	p.Kept, p.Repeated = p.Kept[p.Earlier:], p.Repeated[:len(p.Repeated)-p.Later]
+	kept, repeated := foldedRows(p.Kept), foldedRows(p.Repeated)
+	p.Earlier, p.Later = max(len(kept)-shownSteps, 0), max(len(repeated)-shownSteps, 0)
+	p.KeptRows, p.RepeatedRows = kept[p.Earlier:], repeated[:len(repeated)-p.Later]
+	if p.HasMoreChildSteps = len(p.ChildSteps) > shownChildSteps; p.HasMoreChildSteps {
+		p.ChildSteps = p.ChildSteps[:shownChildSteps]
+	}
 	status := http.StatusOK
 	if p.Problem != nil {
 		status = p.Problem.Status

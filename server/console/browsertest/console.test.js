@@ -384,6 +384,7 @@ test("one customer's failed workflow is found among 100,000 jobs, read and rerun
   await link(/^o-2$/).click();
   await page.locator("#input").getByText("piano").waitFor();
   await page.locator("#error").getByText("no truck for the piano").waitFor();
+  await link("Show steps").click();
   await shows("sleep of the child");
   await checkPage("workflow-failed");
   await link("Rerun…").click();
@@ -408,6 +409,39 @@ test("one customer's failed workflow is found among 100,000 jobs, read and rerun
   await checkPage("job-bulk");
   await button("Rerun 1 job").click();
   await shows("Reran 1 of 1");
+});
+
+test("the error of one child among 200 is on the first screen, and a rerun names what they have committed", async () => {
+  stack.parley("job", "start", "checkouts", "--id", "import-1", "--body", '{"rows": 200}');
+  const show = () => stack.parley("job", "show", "checkouts", "import-1")[0];
+  await page.goto("/queue/jobs?name=checkouts");
+  const row = page.locator("#jobs tbody tr").first();
+  await link("199 completed", row).waitFor();
+  assert.equal(await row.getByRole("link").first().textContent(), "import-1");
+  await link("1 waiting", row).waitFor();
+  await checkPage("tree-list");
+
+  stack.parley("job", "signal", "checkouts", show().steps.find((step) => step.child_status === "waiting").child.id, "check");
+  await eventually("the failure", () => show().status === "failed");
+  for (const [width, height] of [
+    [390, 664],
+    [1280, 720],
+  ]) {
+    await page.setViewportSize({ width, height });
+    await page.goto("/queue/job?name=checkouts&id=import-1");
+    for (const wanted of [page.getByText("row 137 has no e-mail address <xss>").first(), link("row 137")]) {
+      const box = await wanted.boundingBox();
+      assert.ok(box.y >= 0 && box.y + box.height <= height, `${wanted} ends at ${box.y + box.height} px of ${height}`);
+    }
+    if (process.env.SCREENSHOTS) await page.screenshot({ path: join(process.env.SCREENSHOTS, `tree-first-screen-${width}.png`) });
+  }
+  assert.equal(await page.locator("#timeline tbody tr").count(), 6); // split, the fold, the failed child and its three entries
+  await checkPage("tree-failed");
+  await link("199 completed").click();
+  await shows("1–50 of 199");
+  await link("Rerun…").click();
+  await shows('step "insert" of 200 children ("row 137", "row 1",');
+  await checkPage("tree-rerun");
 });
 
 test("an e-mail address finds a failed order that has left Redis, which is read, corrected and rerun", async () => {

@@ -1,6 +1,16 @@
 import { config, workflow } from "parley";
 
-export default workflow(async (w, { item, parcel }) => {
+export default workflow(async (w, { item, parcel, rows, row }) => {
+  if (rows) {
+    await w.step("split", () => rows);
+    return (await Promise.all(Array.from({ length: rows }, (_, i) => w.child(`row ${i + 1}`, "checkouts", { row: i + 1 })))).length;
+  }
+  if (row) {
+    await w.step("insert", () => row);
+    if (row !== 137) return row;
+    await w.signal("check");
+    return await w.step("check", () => Promise.reject(new Error(`row ${row} has no e-mail address <xss>`)), { attempts: 1 });
+  }
   if (parcel) return await w.sleep("pack", 300).then(() => w.step("label", () => "l-1"));
   await w.step("charge", () => "p-1");
   if (item) {

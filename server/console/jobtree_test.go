@@ -1,0 +1,39 @@
+package console
+
+import (
+	"net/http"
+	"strings"
+	"testing"
+
+	"parley/api"
+	"parley/client"
+	"parley/internal/testkit/redistest"
+)
+
+// CheckJobTree gets its host from jobtreehost_test.go, because package parley imports this one.
+func CheckJobTree(t *testing.T, serve func(*testing.T, *client.Client)) {
+	s := withJobQueue(t)
+	s.addJobQueue("rows")
+	serve(t, s.admin.Client())
+	ref := s.startJob(api.Outgoing{MessageID: "import"}).JobRef
+	redistest.Eventually(t, "the children", func() bool {
+		job, err := s.admin.JobWithSteps(s.ctx, ref)
+		return err == nil && job.Children["completed"] == 58 && job.Children["failed"] == 1 && job.Children["waiting"] == 1
+	})
+
+	b := s.login(api.RoleRead)
+	list := b.get("jobs/search").want(http.StatusOK, "all 61", "1 failed 1 waiting 58 completed", "11 more not shown")
+	if strings.Index(list.body, ">import<") > strings.Index(list.body, ">import.row.") {
+		t.Error("a child is listed before its parent")
+	}
+	b.get(b.get(list.target("List all jobs in order")).target("Older")).want(http.StatusOK, "child of import")
+	b.get("queue/jobs?name=rows&status=failed").want(http.StatusOK, "<xss> is no address (WorkflowFailed)", "child of import")
+
+	page := b.get(jobByID("import")).want(http.StatusOK, "Error of a child", "<xss> is no address", "In child row › step check", "60 children").lacks("<xss")
+	b.get(b.get(page.target("58 completed")).want(http.StatusOK, "1–50 of 58").target("Next")).want(http.StatusOK, "51–58 of 58")
+	b.get(b.get(page.target("1 waiting")).target("Show steps")).want(http.StatusOK, "signal of the child")
+
+	scoped := s.login(api.RoleRead, "reports")
+	scoped.get("jobs/search").want(http.StatusOK, "all 1scheduled", "1 unfinished").lacks("import.row.")
+	scoped.get(jobByID("import")).want(http.StatusOK, "Its steps cannot be read").lacks("step of the child")
+}

@@ -3,6 +3,7 @@ package api
 import (
 	"cmp"
 	"encoding/json"
+	"fmt"
 	"strings"
 	"unicode/utf8"
 
@@ -64,9 +65,9 @@ type Job struct {
 	Parent   *JobRef   `json:"parent,omitempty"`    // the workflow that started it; without a uid
 	Steps    []JobStep `json:"steps,omitempty"`     // the timeline of a workflow, if it was asked for
 
-	IgnoredSignals int `json:"ignored_signals,omitempty"` // how many signals it got although it was no workflow; set once it has completed
+	Children map[string]int `json:"child_counts,omitempty"` // with the timeline: a workflow's children by status, or as unfinished if that is not known
 
-	Warnings []string `json:"warnings,omitempty"` // of a rerun, those of its plan; of a retry, that it leaves its parent's version; otherwise why the history's input cannot be read
+	Warnings []string `json:"warnings,omitempty"` // those of a rerun's plan or of a retry; signals that it ignored; why the history's input cannot be read
 
 	Replayed bool        `json:"-"` // of a start: its idempotency key was known
 	Stored   *broker.Job `json:"-"`
@@ -100,7 +101,9 @@ func NewJob(queue string, j *broker.Job) Job {
 	if j.ParentID != "" {
 		job.Parent = &JobRef{Queue: j.ParentQueue, ID: j.ParentID}
 	}
-	job.Archived, job.IgnoredSignals = j.Archived, j.IgnoredSignals
+	if job.Archived = j.Archived; j.IgnoredSignals > 0 {
+		job.Warnings = []string{fmt.Sprintf("it is no workflow, so it never read the signals that it got (%d)", j.IgnoredSignals)}
+	}
 	job.Priority, job.RerunOf, job.RerunFrom, job.RerunAs = j.Priority, j.RerunOf, j.RerunFrom, j.RerunAs
 	if j.Input != nil {
 		var start Message

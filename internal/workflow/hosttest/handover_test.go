@@ -136,5 +136,6 @@ func TestAPlainJobCountsTheSignalsThatItIgnored(t *testing.T) {
 	x.start("plain", "")
 	x.signal("plain", "paid", "")
 	x.host(parley.HandlerFunc(func(context.Context, *parley.Message) error { return nil }))
-	x.equal("ignored signals", x.await("plain", "completed").IgnoredSignals, 1)
+	job := x.await("plain", "completed")
+	x.equal("warnings", api.NewJob("in", &job).Warnings, "[it is no workflow, so it never read the signals that it got (1)]")
 }

@@ -54,9 +54,6 @@ be stored (InvalidResult), give that result with --result, and the step does not
 			default:
 				job, err = a.RetryJob(ctx, ref)
 			}
-			for _, warning := range job.Warnings {
-				g.Out.Warn(warning)
-			}
 			return job, err
 		})
 	cmd.Flags().StringVar(&result, "result", "", "the result of the step that has run, as JSON")
@@ -157,53 +154,4 @@ func (g commands) upgradeJobs(ctx context.Context, a *admin.Admin, req api.Upgra
 		return err
 	}
 	return a.UpgradeJobsWith(ctx, req, func(module []byte) (guest.Options, error) { return g.Settings.GuestOptions(f, i, module) }, report)
-}
-
-// How much of a timeline is printed as text.
-const (
-	shownSteps  = 50 // the latest entries
-	shownResult = 80 // the start of each result
-)
-
-func (g commands) printSteps(cmd *cobra.Command, steps []api.JobStep) error {
-	p := g.Out.Rows(cmd, "KIND", "NAME", "STATUS", "TIME", "DETAIL")
-	if p.JSON || len(steps) == 0 {
-		return nil
-	}
-	var err error
-	if hidden := len(steps) - shownSteps; hidden > 0 {
-		steps, err = steps[hidden:], term.Printf(cmd.OutOrStdout(), "\nthe last %d of %d entries; -o json has all\n", shownSteps, len(steps))
-	} else {
-		err = term.Printf(cmd.OutOrStdout(), "\n")
-	}
-	if err != nil {
-		return err
-	}
-	for _, step := range steps {
-		at := step.FinishedTime
-		if at.Time().IsZero() {
-			at = step.StartedTime
-		}
-		p.Row(step, step.Kind, step.Name, step.Status, at, stepDetail(&step))
-	}
-	return p.End("")
-}
-
-func stepDetail(step *api.JobStep) string {
-	var parts []string
-	if step.Child != nil {
-		parts = append(parts, step.Child.Queue+" "+step.Child.ID)
-	}
-	if step.Attempts > 1 {
-		parts = append(parts, english.Plural(step.Attempts, "attempt"))
-	}
-	switch {
-	case step.Error != "":
-		parts = append(parts, term.FirstFrame(step.Error))
-	case step.Status == "waiting" && !step.DueTime.Time().IsZero():
-		parts = append(parts, "until "+term.Cell(step.DueTime))
-	case step.Result != nil:
-		parts = append(parts, english.Truncate(string(step.Result), shownResult))
-	}
-	return strings.Join(parts, ": ")
 }

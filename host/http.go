@@ -40,6 +40,7 @@ type HTTPCall struct {
 	ErrorType            string // why there is no response, such as timeout; "" with one
 	Start, End           time.Time
 	SpanID               [8]byte // sent in traceparent; zero when tracing is off
+	Span                 int     // the GuestSpan that was active, from 1; 0: none
 }
 
 // Caller is implemented by a Runner that may make network calls. Any attempt of such a plugin can be slow, so its workers prefetch nothing.

@@ -6,6 +6,8 @@ import (
 	"io"
 	"time"
 
+	"go.opentelemetry.io/otel/attribute"
+
 	"parley/broker"
 	"parley/internal/workflow"
 )
@@ -105,6 +107,8 @@ type Result struct {
 	Spans      []GuestSpan   // custom spans the guest opened
 	Calls      []HTTPCall    // outbound calls, in the order of their start
 	Statements []SQLCall     // that the handler ran in its database transaction
+	// Attributes are those that the guest has set on the attempt's own span.
+	Attributes []attribute.KeyValue
 	// Workflow is nil unless the job is a workflow.
 	Workflow *workflow.Report
 	// CircuitOpen says that the attempt was postponed by an open circuit breaker, without a call.
@@ -133,10 +137,5 @@ type LogLine struct {
 	Level  int    // slog's numbers: −4 debug, 0 info, 4 warn, 8 error
 	Stream string // "log", "stdout" or "stderr"
 	Text   string
-}
-
-// GuestSpan is a span a guest opened inside its attempt.
-type GuestSpan struct {
-	Name       string
-	Start, End time.Time
+	Span   int // the GuestSpan that was active, from 1; 0: none
 }

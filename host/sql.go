@@ -60,6 +60,7 @@ type SQLCall struct {
 	Database, Text string
 	State          string // SQLSTATE of its error; "" if it succeeded
 	Start, End     time.Time
+	Span           int // the GuestSpan that was active, from 1; 0: none
 }
 
 // ErrSQLNotAllowed is the error for a statement that a handler may not run.

@@ -136,7 +136,9 @@ func (a *Admin) addPluginMemory(ctx context.Context, byQueue map[string]*api.Que
 		addModule(held[i].Queue, &held[i].DeployedVersion)
 	}
 	for name, q := range byQueue {
-		logOwners[activity.FailureLog(name)] = q
+		for _, logName := range activity.AttemptLogs(name) {
+			logOwners[logName] = q
+		}
 	}
 	sizes, err := a.broker.ActivitySizes(ctx, slices.Collect(maps.Keys(logOwners)))
 	for name, size := range sizes {

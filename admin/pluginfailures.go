@@ -79,7 +79,7 @@ func (a *Admin) RecordFailure(ctx context.Context, uid string, f api.PluginFailu
 	}
 	data, err := json.Marshal(f)
 	if err == nil {
-		entry := broker.ActivityEntry{Keys: []string{uid, activity.StepKey(f.MessageID, f.SequenceNumber)}, Data: data}
+		entry := broker.ActivityEntry{Keys: []string{uid, activity.StepKey(f.MessageID, f.SequenceNumber), activity.IDKey(f.MessageID)}, Data: data}
 		_, err = a.broker.Activity().Append(ctx, activity.FailureLog(f.Queue), capBytes, []broker.ActivityEntry{entry})
 	}
 	return err

@@ -52,11 +52,14 @@ func (a *Admin) Trace(ctx context.Context, req api.TraceRequest, visible func(qu
 			req.ID, t.partial).WithHint(" (--queue)")
 	}
 	if len(t.steps) == 0 && len(t.stored) == 0 {
-		return nil, broker.ErrUnknownMessage.With("nothing is known of %s: it committed unsampled, or that was more than 24 hours ago", req.ID).
+		return nil, broker.ErrUnknownMessage.With("nothing is known of %s: it committed quickly and unsampled, or that was more than 24 hours ago", req.ID).
 			WithHint("; parley trace --help says what is kept")
 	}
 	rows := t.rows()
-	return rows, a.addFailures(ctx, rows)
+	if err := a.addFailures(ctx, rows); err != nil {
+		return nil, err
+	}
+	return a.withSpans(ctx, rows)
 }
 
 // trace collects what is known about causally related messages.
@@ -91,6 +94,9 @@ func (t *trace) gather(ctx context.Context, req *api.TraceRequest) error {
 		if err != nil {
 			return err
 		}
+	}
+	if err := t.addRecorded(ctx, req); err != nil {
+		return err
 	}
 	if req.Queue != "" && t.sees(req.Queue) {
 		if err := t.locate(ctx, messageKey{req.Queue, req.ID}, req.SequenceNumber); err != nil {

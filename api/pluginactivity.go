@@ -56,6 +56,7 @@ type PluginFailure struct {
 	Stack     string       `json:"stack_trace"` // of a trap or a Go handler's panic; languages that print their own have it in Output
 	Output    []OutputLine `json:"output_lines"`
 	Truncated bool         `json:"is_truncated"` // earlier output is missing
+	AttemptTrace
 }
 
 // PluginRequest asks for the state and recent history of a plugin.
@@ -72,6 +73,7 @@ type PluginDetail struct {
 	StepSeconds  int                 `json:"step_seconds"` // the length of a point
 	Total        PluginStats         `json:"stats"`
 	Versions     []PluginSeries      `json:"version_stats"` // the most recently active first
+	Types        []TypeStats         `json:"type_stats"`    // the busiest first
 	Hosts        []PluginHost        `json:"plugin_hosts"`
 	Limits       []LimitUsage        `json:"limit_usage"`
 	Capabilities []string            `json:"capabilities"` // that some host grants; secrets by name only
@@ -95,6 +97,12 @@ type PluginStats struct {
 
 // FailureRate is the share of attempts that failed, from 0 to 1.
 func (s PluginStats) FailureRate() float64 { return float64(s.Failed) / float64(max(s.Attempts, 1)) }
+
+// TypeStats describes the attempts at one message type. Types beyond the first 20 count as "other", and so does a batch of several.
+type TypeStats struct {
+	MessageType string      `json:"message_type"`
+	Total       PluginStats `json:"stats"`
+}
 
 // PluginSeries is the history of one version.
 type PluginSeries struct {

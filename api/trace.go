@@ -14,7 +14,7 @@ type TraceRequest struct {
 // TraceStep is one row of a message's trace. Its parent is the last row before it with a smaller Depth.
 type TraceStep struct {
 	Depth    int    `json:"depth"`
-	Step     string `json:"step"` // send, end, timer, attempt, forward, resubmit or message
+	Step     string `json:"step"` // send, end, timer, attempt, forward, resubmit or message; or span, http or sql, below an attempt
 	Time     Time   `json:"time"`
 	Queue    string `json:"queue"`
 	ID       string `json:"message_id"`
@@ -28,6 +28,9 @@ type TraceStep struct {
 	Command  string `json:"command"`
 
 	Failure *PluginFailure `json:"failure,omitempty"` // of a failed attempt whose output is still kept
+	Span    *AttemptSpan   `json:"span,omitempty"`    // of a row below an attempt
+
+	Attributes map[string]string `json:"attributes,omitempty"` // that the handler set on an attempt
 
 	Summary  string        `json:"-"` // such as "sent to orders"
 	Duration time.Duration `json:"-"` // how long before Time it began; 0 if unknown

@@ -45,6 +45,7 @@ type Step struct {
 	Sender  string     `json:"sender,omitempty"` // the sender's span id
 	Sent    []SentStep `json:"sent,omitempty"`   // what a handler sent with its commit, and the conversations that it ended or set the timer of
 
+	MessageType  string `json:"type,omitempty"`
 	WorkflowStep string `json:"step,omitempty"` // what an attempt at a workflow did, such as "undo refund"
 }
 

@@ -59,6 +59,8 @@ type Options struct {
 	// Profiles serves /debug/pprof/ on host.http to local clients.
 	Profiles bool
 
+	// KeepAllAttempts stores the spans of every attempt for the console, and not only those of failed, slow and sampled ones. It is for development.
+	KeepAllAttempts bool
 	// Observer sees every attempt in place of telemetry, which is then off.
 	Observer host.Observer
 	// ManualModules leaves the modules of Config to the caller, who passes a placeholder for each in Runners and replaces it with the result of

@@ -76,7 +76,7 @@ func (at *attempt) step() broker.Step {
 	s := broker.Step{
 		Kind: broker.StepAttempt, At: at.end(), Queue: at.queue, MessageID: m.id, Number: m.number, Attempt: at.number,
 		Outcome: at.outcome(), Reason: at.errorType(), Text: clean(cut(at.description(), broker.MaxAttemptText)), Plugin: at.plugin, Reader: at.reader,
-		Hops: m.hops, Resubmitted: m.resubmitted,
+		Hops: m.hops, Resubmitted: m.resubmitted, MessageType: m.kind,
 	}
 	if s.WorkflowStep = at.result.Workflow.Summary(); at.result.Settlement.Ran != nil {
 		s.WorkflowStep = at.result.Settlement.Ran.Step

@@ -87,7 +87,7 @@ host:
   memory_budget: 2GiB   # Memory that the host stays within, by running fewer attempts at once. At least 64MiB. Default: the container's memory limit, if any.
   compile_memory: 4GiB  # Memory for compiling one module. A container's memory limit applies too. At least 64MiB. Default: 4GiB.
   compile_time: 10m     # CPU time for compiling one module. At least 1s. Default: 10m.
-  log_storage: 8MiB     # Redis memory for each plugin's log and the output of its failed attempts. 0 keeps neither; otherwise at least 256KiB. Default: 8MiB.
+  log_storage: 8MiB     # Redis memory for each plugin's log, the output of its failed attempts, and its traces in the console. 0 keeps none; otherwise at least 256KiB. Default: 8MiB.
   outbound:
     ca: ""               # PEM file with CAs that plugins' HTTPS calls trust besides the system's. Default: none.
     proxy: ""            # URL of an HTTP or SOCKS5 proxy for all calls. HTTPS_PROXY is not read. Default: none.

@@ -37,18 +37,13 @@ type failure struct {
 	keys []string
 }
 
-// failureBudget is a token bucket of bytes.
-type failureBudget struct {
-	spent int // of failureBurst
-	at    time.Time
-}
+// failureBudget spends failureBurst.
+type failureBudget struct{ byteBudget }
 
 // admits reports whether another failure may be kept. Repeated attempts get only half of the burst, so that in a flood as many different
 // messages as possible keep one.
 func (b *failureBudget) admits(now time.Time, attempt int) bool {
-	if refill := int(min(now.Sub(b.at), time.Minute).Seconds() * failurePerSecond); refill > 0 {
-		b.spent, b.at = max(b.spent-refill, 0), now
-	}
+	b.refill(now, failurePerSecond)
 	return b.spent < failureBurst/2 || attempt == 1 && b.spent < failureBurst
 }
 
@@ -72,7 +67,7 @@ func (p *plugin) failed(inv *host.Invocation, res *host.Result, reason, text str
 	now := time.Now()
 	p.lock()
 	defer p.mu.Unlock()
-	if !p.budget.admits(now, inv.Attempt) || p.pending.failureBytes >= failureBurst {
+	if isAdmitted := p.budget.admits(now, inv.Attempt) || p.recorder.opt.KeepAll; !isAdmitted || p.pending.failureBytes >= failureBurst {
 		p.pending.stats.DroppedFailures++
 		return
 	}
@@ -85,7 +80,10 @@ func (p *plugin) failed(inv *host.Invocation, res *host.Result, reason, text str
 		m := &inv.Unit.Messages[i]
 		f.keys = append(f.keys, strings.Clone(m.UID(inv.Queue)), StepKey(m.MessageID, m.SequenceNumber))
 	}
-	size := failureOverhead + len(f.Text) + len(f.Stack) + keyBytes*len(f.keys)
+	var traceBytes int
+	f.AttemptTrace, traceBytes = traceOf(inv, res, now)
+	f.keys = append(f.keys, idKeys(&f.AttemptRef)...)
+	size := failureOverhead + traceBytes + len(f.Text) + len(f.Stack) + keyBytes*len(f.keys)
 	for _, line := range f.Output {
 		size += outputOverhead + len(line.Text)
 	}

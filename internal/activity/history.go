@@ -57,6 +57,13 @@ func (h *History) Detail(monitors []broker.MonitorReport) api.PluginDetail {
 		all.add(v)
 	}
 	d.Total = all.stats(h.end.Sub(h.start))
+	d.Types = []api.TypeStats{}
+	for name, v := range h.total.Types {
+		d.Types = append(d.Types, api.TypeStats{MessageType: name, Total: v.stats(h.end.Sub(h.start))})
+	}
+	slices.SortFunc(d.Types, func(a, b api.TypeStats) int {
+		return cmp.Or(cmp.Compare(b.Total.Attempts, a.Total.Attempts), cmp.Compare(a.MessageType, b.MessageType))
+	})
 	for _, digest := range h.latestVersions() {
 		series := api.PluginSeries{SHA256: digest, Total: h.total.Versions[digest].stats(h.end.Sub(h.start)), Points: make([]api.PluginStats, len(h.points))}
 		for i := range h.points {

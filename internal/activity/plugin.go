@@ -2,10 +2,8 @@ package activity
 
 import (
 	"fmt"
-	"net"
 	"net/http"
 	"slices"
-	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -31,12 +29,18 @@ type plugin struct {
 	queued  bool       // the writer knows that something is pending
 	pending pending
 	budget  failureBudget
+
+	paces                     map[string]*pace // by message type; there are at most maxTypes and otherType
+	slowBudget, sampledBudget byteBudget
 }
 
 // pending is what happened since the writer last came.
 type pending struct {
-	stats        Stats // without Versions
-	tallies      []*tally
+	stats        Stats    // without Versions and Types
+	tallies      []*tally // by digest
+	types        []*tally
+	attempts     []keptAttempt
+	attemptBytes int
 	lines        []api.PluginLogLine
 	lineBytes    int
 	failures     []failure
@@ -45,7 +49,7 @@ type pending struct {
 
 // tally is a Version that is quick to update.
 type tally struct {
-	digest string
+	name string
 	Version
 	durations [buckets]uint32
 }
@@ -73,14 +77,26 @@ func (p *plugin) take() pending {
 	return taken
 }
 
-func (p *pending) tally(digest string) *tally {
-	for _, t := range p.tallies {
-		if t.digest == digest {
+func tallyIn(all *[]*tally, name string) *tally {
+	for _, t := range *all {
+		if t.name == name {
 			return t
 		}
 	}
-	p.tallies = append(p.tallies, &tally{digest: digest})
-	return p.tallies[len(p.tallies)-1]
+	*all = append(*all, &tally{name: strings.Clone(name)})
+	return (*all)[len(*all)-1]
+}
+
+// paceOf returns the name under which a unit's message type counts, and its pace.
+func (p *plugin) paceOf(u *broker.Unit) (messageType string, _ *pace) {
+	messageType = typeOf(u)
+	if known := p.paces[messageType]; known != nil {
+		return messageType, known
+	}
+	if len(p.paces) >= maxTypes {
+		messageType = otherType
+	}
+	return messageType, entry(&p.paces, strings.Clone(messageType))
 }
 
 // Ended implements host.Recorder.
@@ -101,16 +117,20 @@ func (p *plugin) Ended(inv *host.Invocation, res *host.Result) {
 		limitTmpBytes: u.TmpBytes, limitTmpFiles: int64(u.TmpFiles),
 	}
 	p.lock()
-	t := p.pending.tally(inv.Digest)
-	t.Attempts++
-	if failed {
-		t.Failed++
-	} else if s.Verdict == broker.VerdictPostpone {
-		t.Postponed++
+	messageType, pace := p.paceOf(inv.Unit)
+	for _, t := range [...]*tally{tallyIn(&p.pending.tallies, inv.Digest), tallyIn(&p.pending.types, messageType)} {
+		t.Attempts++
+		if failed {
+			t.Failed++
+		} else if s.Verdict == broker.VerdictPostpone {
+			t.Postponed++
+		}
+		if res.Elapsed > 0 { // else the handler did not run
+			t.durations[bucketOf(res.Elapsed)]++
+		}
 	}
-	if res.Elapsed > 0 { // else the handler did not run
-		t.durations[bucketOf(res.Elapsed)]++
-	}
+	succeeded := s.Verdict == broker.VerdictCommit && !failed
+	isSlow := succeeded && res.Elapsed > 0 && pace.isSlow(res.Elapsed)
 	p.pending.stats.Peaks.raise(&used)
 	for i := range res.Calls {
 		p.pending.stats.called(&res.Calls[i])
@@ -120,6 +140,8 @@ func (p *plugin) Ended(inv *host.Invocation, res *host.Result) {
 	if failed || s.Verdict == broker.VerdictPostpone && inv.Attempt == 1 && !res.CircuitOpen {
 		reason, text := causeOf(s)
 		p.failed(inv, res, reason, text)
+	} else if succeeded {
+		p.succeeded(inv, res, isSlow)
 	}
 }
 
@@ -127,12 +149,7 @@ func (s *Stats) called(c *host.HTTPCall) {
 	if c.ErrorType == "circuit_open" {
 		return
 	}
-	// As outbound.Origin writes it, which names the circuit breakers.
-	name := c.Scheme + "://" + net.JoinHostPort(c.Host, strconv.Itoa(c.Port))
-	if c.Scheme == "http" && c.Port == 80 || c.Scheme == "https" && c.Port == 443 {
-		name = name[:strings.LastIndexByte(name, ':')]
-	}
-	d, took := s.destination(name), c.End.Sub(c.Start)
+	d, took := s.destination(originOf(c)), c.End.Sub(c.Start)
 	d.Calls++
 	d.Took += took
 	if c.Status == 0 || c.Status >= http.StatusBadRequest {
@@ -145,7 +162,9 @@ func (s *Stats) called(c *host.HTTPCall) {
 func (p *plugin) Refused(inv *host.Invocation, res *host.Result, why error) {
 	if !broker.Buries(&res.Settlement) { // else Ended has counted it
 		p.lock()
-		p.pending.tally(inv.Digest).Failed++
+		messageType, _ := p.paceOf(inv.Unit)
+		tallyIn(&p.pending.tallies, inv.Digest).Failed++
+		tallyIn(&p.pending.types, messageType).Failed++
 		p.mu.Unlock()
 	}
 	p.failed(inv, res, res.Settlement.ReasonFor(broker.Refused), fmt.Sprint(why))

@@ -19,6 +19,9 @@ import (
 // DefaultStorage is the default of Options.Storage in a config file.
 const DefaultStorage = 8 << 20
 
+// attemptShare divides Options.Storage into what slow attempts get, and so do sampled ones. Failures get half, and the log gets the rest.
+const attemptShare = 16
+
 const (
 	writeInterval = 500 * time.Millisecond
 	statsInterval = 2 * time.Second // points are rewritten whole, so less often
@@ -30,7 +33,8 @@ const (
 type Options struct {
 	Store   Store
 	Host    string
-	Storage int64               // bytes that the broker keeps of each plugin, half for its log and half for its failures; 0: only statistics
+	Storage int64               // bytes that the broker keeps of each plugin's log and attempts; 0: only statistics
+	KeepAll bool                // every attempt's trace is kept, in twice Storage more
 	Redact  func(string) string // removes the host's secrets; runners have removed the plugin's
 	Log     *slog.Logger
 }
@@ -137,7 +141,7 @@ func (r *Recorder) write(ctx context.Context, p *plugin, last bool) error {
 	taken := p.take()
 	failuresErr := r.writeFailures(ctx, p, &taken)
 	linesErr := r.writeLines(ctx, p, &taken)
-	return errors.Join(failuresErr, linesErr, r.writeStats(ctx, p, &taken, last))
+	return errors.Join(failuresErr, linesErr, r.writeAttempts(ctx, p, &taken), r.writeStats(ctx, p, &taken, last))
 }
 
 func (r *Recorder) writeFailures(ctx context.Context, p *plugin, taken *pending) error {
@@ -148,6 +152,7 @@ func (r *Recorder) writeFailures(ctx context.Context, p *plugin, taken *pending)
 		for k := range f.Output {
 			f.Output[k].Text = r.opt.Redact(f.Output[k].Text)
 		}
+		redactTrace(&f.AttemptTrace, r.opt.Redact)
 		entries[i] = broker.ActivityEntry{Keys: f.keys, Data: encode(f.PluginFailure)}
 	}
 	stored, err := r.opt.Store.Append(ctx, FailureLog(p.queue), r.opt.Storage/2, entries)
@@ -171,7 +176,7 @@ func (r *Recorder) writeLines(ctx context.Context, p *plugin, taken *pending) er
 		notice.Dropped = w.unreported
 		entries = append(entries, broker.ActivityEntry{Data: encode(notice)})
 	}
-	stored, err := r.opt.Store.Append(ctx, OutputLog(p.name), r.opt.Storage/2, entries)
+	stored, err := r.opt.Store.Append(ctx, OutputLog(p.name), r.opt.Storage/2-2*r.opt.Storage/attemptShare, entries)
 	if err == nil {
 		w.unreported = 0
 	}
@@ -190,7 +195,10 @@ func (r *Recorder) writeStats(ctx context.Context, p *plugin, taken *pending, la
 	w := &p.written
 	w.carried.add(&taken.stats)
 	for _, t := range taken.tallies {
-		entry(&w.carried.Versions, t.digest).add(t.version())
+		entry(&w.carried.Versions, t.name).add(t.version())
+	}
+	for _, t := range taken.types {
+		w.carried.ofType(t.name).add(t.version())
 	}
 	w.changed = true
 	now, err := r.opt.Store.Now(ctx)

@@ -12,13 +12,14 @@ import (
 type Stats struct {
 	Queue           string                  `json:"queue"`
 	Versions        map[string]*Version     `json:"versions,omitempty"` // by digest
+	Types           map[string]*Version     `json:"types,omitempty"`    // by message type
 	Peaks           Peaks                   `json:"peaks"`
 	Destinations    map[string]*Destination `json:"destinations,omitempty"`
 	DroppedLines    int64                   `json:"dropped_lines,omitempty"`
 	DroppedFailures int64                   `json:"dropped_failures,omitempty"`
 }
 
-// Version counts the attempts of one version.
+// Version counts the attempts of one version, or at one message type.
 type Version struct {
 	Attempts  int64         `json:"attempts"`
 	Failed    int64         `json:"failed,omitempty"`
@@ -61,21 +62,32 @@ func (p *Peaks) raise(to *Peaks) {
 	}
 }
 
-// Bounds of the destinations of a point: a plugin may call any number of servers.
+// Bounds of the names in a point: a plugin may call any number of servers, and senders may make up any number of types.
 const (
 	maxDestinations  = 20
 	otherDestination = "other"
+	maxTypes         = 20
+	otherType        = "other"
 )
 
 func (s *Stats) destination(name string) *Destination {
-	named := len(s.Destinations)
-	if s.Destinations[otherDestination] != nil {
+	return boundedEntry(&s.Destinations, name, maxDestinations, otherDestination)
+}
+
+func (s *Stats) ofType(name string) *Version {
+	return boundedEntry(&s.Types, name, maxTypes, otherType)
+}
+
+// boundedEntry is entry for a map with at most so many keys beside other, which stands for the rest.
+func boundedEntry[V any](m *map[string]*V, key string, most int, other string) *V {
+	named := len(*m)
+	if (*m)[other] != nil {
 		named--
 	}
-	if s.Destinations[name] == nil && named >= maxDestinations {
-		name = otherDestination
+	if (*m)[key] == nil && named >= most {
+		key = other
 	}
-	return entry(&s.Destinations, name)
+	return entry(m, key)
 }
 
 // entry returns the value of a key, which it adds if necessary.
@@ -95,6 +107,9 @@ func (s *Stats) add(more *Stats) {
 	s.DroppedFailures += more.DroppedFailures
 	for digest, v := range more.Versions {
 		entry(&s.Versions, digest).add(v)
+	}
+	for _, name := range slices.Sorted(maps.Keys(more.Types)) {
+		s.ofType(name).add(more.Types[name])
 	}
 	for _, name := range slices.Sorted(maps.Keys(more.Destinations)) { // in order, so that each read names the same ones
 		sum, d := s.destination(name), more.Destinations[name]

@@ -28,10 +28,25 @@ type Store interface {
 func OutputLog(plugin string) string { return "log/" + plugin }
 
 // FailureLog has an api.PluginFailure in each entry. It belongs to the queue, because a dead letter does not name its plugin. An entry's keys
-// are the UID and the StepKey of its messages.
+// are the UID and the StepKey of its messages, and its IDKeys.
 func FailureLog(path string) string { return "failures/" + broker.ParsePath(path).Entity }
 
 // StepKey finds the failures of a message in a trace, whose steps have no uid.
 func StepKey(messageID string, sequenceNumber int64) string {
 	return broker.DeriveUID(messageID, strconv.FormatInt(sequenceNumber, 10))
 }
+
+// SlowLog and SampledLog have an api.RecentAttempt that did not fail in each entry. They are apart, so that many ordinary attempts cannot evict a
+// slow one. An entry's keys are its StepKey and its IDKeys.
+func SlowLog(path string) string { return "slow/" + broker.ParsePath(path).Entity }
+
+// SampledLog is described with SlowLog.
+func SampledLog(path string) string { return "sampled/" + broker.ParsePath(path).Entity }
+
+// AttemptLogs are all logs of a queue whose entries decode as an api.RecentAttempt.
+func AttemptLogs(path string) []string {
+	return []string{FailureLog(path), SlowLog(path), SampledLog(path)}
+}
+
+// IDKey finds attempts by their message id or their trace id.
+func IDKey(id string) string { return broker.DeriveUID("id", id) }

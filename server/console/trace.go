@@ -26,7 +26,7 @@ func (v *visit) traceKey() string {
 func showTrace(v *visit) error {
 	p := tracePage{ID: strings.TrimSpace(v.Param("id"))}
 	if p.ID == "" {
-		return v.render("trace", "", "Trace", p)
+		return listAttempts(v)
 	}
 	seq, err := v.number("seq")
 	if err != nil {
@@ -47,7 +47,7 @@ func showTrace(v *visit) error {
 	if state.Complete() {
 		p.Waterfall = view.NewWaterfall(found)
 	}
-	return v.render("trace", "", "Trace of "+p.ID, p)
+	return v.render("trace", "traces", "Trace of "+p.ID, p)
 }
 
 func controlTrace(v *visit) error {

@@ -46,6 +46,7 @@ func (h *Handler) keepStacks(ctx context.Context, c *call, stacks stackTraces) (
 				AttemptRef: api.AttemptRef{
 					Host: c.worker(true).name, Queue: path, MessageID: m.MessageID, SequenceNumber: m.SequenceNumber, Attempt: m.Delivery(),
 				},
+				AttemptTrace: api.AttemptTrace{MessageType: m.Type},
 			}
 			if err := h.admin.RecordFailure(asHost, m.UID(path), failure, h.options.LogStorage/2); err != nil {
 				h.options.Logger.Debug("a worker's stack trace was not stored", "error", err)

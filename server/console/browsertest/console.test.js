@@ -88,6 +88,7 @@ const PAGES = {
   jobs: "/queue/jobs?name=reports",
   failedJob: `/queue/job?name=reports&id=${encodeURIComponent(MARKUP)}`,
   trace: "/trace?id=order-7",
+  attempts: "/trace",
   map: "/map",
   topics: "/topics",
   rules: "/topic?name=sales&test=1&properties=amount:%3D500",
@@ -488,6 +489,25 @@ test("an e-mail address finds a failed order that has left Redis, which is read,
   assert.deepEqual(stack.parley("job", "list", "purchases", "--search", "bob@", "-f", "history.yaml"), []);
   await page.close();
   page = firstPage;
+});
+
+test("three clicks from the overview show the one slow SQL statement among 1,000 jobs", async () => {
+  await stack.serveLedger();
+  stack.parley("send", "entries", "--count", "500", "--type", "Book", "--body", "quick");
+  stack.parley("send", "entries", "--id", "entry-501", "--type", "Book", "--body", "slow");
+  stack.parley("send", "entries", "--count", "499", "--type", "Refund", "--body", "quick");
+  await eventually("the slow job's record", () => stack.parley("trace", "entry-501", "--queue", "entries").some((row) => row.step === "sql"));
+  await page.goto("/");
+  await link("Traces", page.getByRole("navigation")).click();
+  await link("Slow").click();
+  await page.locator("tr", { hasText: "entry-501" }).getByText("in SELECT pg_sleep").waitFor();
+  await checkPage("slow-attempts");
+  await link("entry-501").click();
+  await shows("book <xss a=1>");
+  assert.match(await page.locator("tr", { hasText: "pg_sleep" }).locator("td").nth(2).textContent(), /^([89]\d\d\sms|[\d.]+\ss)$/);
+  await checkPage("slow-trace");
+  await page.goto("/plugin?name=ledger");
+  await link("Refund", page.locator("#types")).waitFor();
 });
 
 test("seven tabs all stay live", async () => {

@@ -129,6 +129,12 @@ export class Stack {
     return url;
   }
 
+  /** Starts a host with the plugin in the folder ledger, on the database of serveHistory. */
+  async serveLedger() {
+    const databases = [{ name: "shop", url: "file:database-url" }];
+    await this.#servePlugin("ledger", { name: "entries", jobs: {} }, { capabilities: ["database:shop"] }, { databases });
+  }
+
   async #startPostgres() {
     const initdb = execFileSync("sh", ["-c", "command -v initdb || ls /usr/lib/postgresql/*/bin/initdb | tail -1"], { encoding: "utf8" }).trim();
     const dir = mkdtempSync(join(tmpdir(), "parley-postgres-"));
@@ -145,11 +151,11 @@ export class Stack {
     return `postgres://postgres@127.0.0.1:${port}/postgres`;
   }
 
-  async #servePlugin(name, queue, settings) {
+  async #servePlugin(name, queue, settings, more = {}) {
     // The build keeps this process's environment, to find its engine in the user's cache.
     execFileSync(this.#binary, ["plugin", "build", join(import.meta.dirname, name), "--out", join(this.#dir, `${name}.wasm`)], { stdio: "pipe" });
     const config = { name, host: { cache: SHARED_CACHE }, queues: [queue], plugins: [{ name, source: `${name}.wasm`, queue: queue.name, ...settings }] };
-    writeFileSync(join(this.#dir, `${name}.yaml`), JSON.stringify(config));
+    writeFileSync(join(this.#dir, `${name}.yaml`), JSON.stringify({ ...config, ...more }));
     await this.#spawn(this.#binary, ["serve", "-f", `${name}.yaml`, "-o", "json"], /"status":"ready"/).match;
   }
 

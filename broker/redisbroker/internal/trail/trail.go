@@ -122,3 +122,16 @@ func (t *Trail) stepsOf(ctx context.Context, queue string, since time.Time, yiel
 		from = "(" + page[len(page)-1].ID
 	}
 }
+
+// LatestSteps returns up to count steps of one queue, newest first.
+func (t *Trail) LatestSteps(ctx context.Context, queue string, count int) (steps []broker.Step, err error) {
+	page, err := t.conn.Redis().XRevRangeN(ctx, t.key(queue), "+", "-", int64(count)).Result()
+	for _, entry := range page {
+		text, _ := entry.Values["step"].(string)
+		var s broker.Step
+		if json.Unmarshal([]byte(text), &s) == nil {
+			steps = append(steps, s)
+		}
+	}
+	return steps, t.conn.Fault("read what happened to messages of "+queue, err)
+}

@@ -128,6 +128,7 @@ func (d *developer) openServer(ctx context.Context, f *config.File) error {
 	d.adaptToClock(f)
 	o := serverOptions(d.Settings, f, slog.New(workflowWarnings{d.log.Handler(), d.Out.Warn}))
 	o.Client, o.Runners, o.ManualModules, o.Getenv = d.client, placeholders(f), true, d.env.getenv
+	o.KeepAllAttempts = true
 	o.Observer, o.PluginLogger = d.tell, slog.New(slog.DiscardHandler) // each attempt prints its own log lines
 	o.NoHeartbeat = d.clocked                                          // a jump of the clock would expire it
 	opened, err := server.Open(ctx, o)

@@ -1,11 +1,16 @@
 package monitorcmd
 
 import (
+	"fmt"
+	"time"
+
 	"github.com/spf13/cobra"
 
 	"parley/api"
+	"parley/broker"
 	"parley/cmd/internal/cli/cmdutil"
 	"parley/cmd/internal/cli/term"
+	"parley/internal/english"
 )
 
 // trace shows what became of a message, without any collector.
@@ -18,8 +23,9 @@ func (g commands) trace() *cobra.Command {
 command to act on it.
 
 Attempts that did not commit are kept for 24 hours, about 10,000 per queue. Committed attempts and sends are kept only
-if their trace is sampled, which requires a collector or OTEL_TRACES_SAMPLER=always_on on hosts and senders. A waiting
-or dead-lettered message is found, with its last ten failures, if it is among the oldest or newest 2,000 of its queue.
+if their trace is sampled, which requires a collector or OTEL_TRACES_SAMPLER=always_on on hosts and senders. Slow
+attempts are kept too, and under dev all are. A plugin's attempt shows its HTTP calls, SQL and own spans. A waiting or
+dead-lettered message is found, with its last ten failures, if it is among the oldest or newest 2,000 of its queue.
 --queue searches one queue in full.`,
 		Args: cmdutil.Exactly("MESSAGE_ID|TRACE_ID"),
 		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, args []string) error {
@@ -33,7 +39,7 @@ or dead-lettered message is found, with its last ten failures, if it is among th
 				if step.Failure != nil {
 					failures = append(failures, *step.Failure)
 				}
-				p.Row(step, branch(steps, i)+step.Summary, step.Time.Time(), step.Outcome+step.Status, step.Text, step.Command)
+				p.Row(step, branch(steps, i)+summary(steps, i), step.Time.Time(), step.Outcome+step.Status, step.Text, step.Command)
 			}
 			if err := p.End(""); err != nil || p.JSON {
 				return err
@@ -43,6 +49,21 @@ or dead-lettered message is found, with its last ten failures, if it is among th
 	}
 	cmd.Flags().StringVar(&queue, "queue", "", "search only this queue for a waiting or dead-lettered message, but all of it")
 	return cmd
+}
+
+// summary adds durations where spans say how an attempt spent its time.
+func summary(steps []api.TraceStep, i int) string {
+	const longestName = 80
+	step := &steps[i]
+	hasSpans := step.Step == broker.StepAttempt && i+1 < len(steps) && steps[i+1].Span != nil
+	if step.Span == nil && !hasSpans {
+		return step.Summary
+	}
+	precision := 100 * time.Microsecond
+	if step.Duration >= 100*time.Millisecond {
+		precision = time.Millisecond
+	}
+	return fmt.Sprintf("%s (%v)", english.Truncate(step.Summary, longestName), max(step.Duration.Round(precision), precision))
 }
 
 // branch stands in front of what line i says, below something else: the lines of a tree.

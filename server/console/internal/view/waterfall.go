@@ -23,6 +23,14 @@ type waterfallRow struct {
 	start, end time.Time
 }
 
+// AllAttributes are those of the row's attempt or span.
+func (r waterfallRow) AllAttributes() map[string]string {
+	if r.Span != nil {
+		return r.Span.Attributes
+	}
+	return r.Attributes
+}
+
 // minBarWidth keeps an instant visible, in percent.
 const minBarWidth = 0.8
 
@@ -93,6 +101,8 @@ func barClass(s *api.TraceStep) string {
 	switch {
 	case s.Step == "message":
 		return "series-muted lifetime"
+	case s.Span != nil && s.Span.Error != "":
+		return "series-bad"
 	case s.Step != broker.StepAttempt:
 		return "series-accent"
 	case tones[s.Outcome] != "":

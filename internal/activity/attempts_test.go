@@ -1,0 +1,105 @@
+package activity
+
+import (
+	"encoding/json"
+	"fmt"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"go.opentelemetry.io/otel/attribute"
+
+	"parley/api"
+	"parley/broker"
+	"parley/host"
+)
+
+func (s *memoryStore) attempts(logName string) (all []api.RecentAttempt) {
+	time.Sleep(time.Second)
+	synctest.Wait()
+	for _, e := range s.logs[logName] {
+		var a api.RecentAttempt
+		_ = json.Unmarshal(e.Data, &a)
+		all = append(all, a)
+	}
+	return all
+}
+
+func ofType(messageType, id string) *host.Invocation {
+	inv := invocation("v", 1)
+	inv.Unit.Messages[0].Type, inv.Unit.Messages[0].MessageID = messageType, id
+	return inv
+}
+
+func TestOnlyOutliersAndAFewExamplesAreSlow(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		s, r := start(t)
+		run := func(messageType, id string, ms time.Duration) {
+			r.Ended(ofType(messageType, id), ended(broker.VerdictCommit, ms*time.Millisecond))
+		}
+		run("quick", "cold start", 900)
+		run("always slow", "example", 2000)
+		for range 1000 {
+			run("quick", "usual", 5)
+			run("always slow", "usual", 1900)
+		}
+		run("quick", "too quick to matter", 90)
+		run("quick", "outlier", 400)
+		run("quick", "another outlier", 300)
+		run("always slow", "record", 2100)
+		var ids []string
+		for _, a := range s.attempts(SlowLog("q")) {
+			ids = append(ids, a.MessageID)
+		}
+		if got := strings.Join(ids, ", "); got != "cold start, example, outlier, another outlier, record" {
+			t.Errorf("slow: %s", got)
+		}
+		if sampled := s.attempts(SampledLog("q")); len(sampled) > 0 {
+			t.Errorf("%d attempts were kept without being sampled", len(sampled))
+		}
+	})
+}
+
+func TestATraceKeepsItsLongestAndFailedSpansWithTheirParents(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		s, r := start(t)
+		res, at := ended(broker.VerdictRollback, time.Second), time.Now().Add(-time.Second)
+		res.Settlement.FailReason, res.Attributes = "Bug", []attribute.KeyValue{attribute.String("customer", "ada hunter2")}
+		res.Spans = []host.GuestSpan{{Name: "outer", Start: at, End: at}, {Name: "inner", Start: at, End: at, Parent: 1}}
+		for i := range 5000 {
+			res.Statements = append(res.Statements, host.SQLCall{Text: "SELECT 1", Start: at.Add(time.Duration(i)), End: at.Add(time.Millisecond)})
+		}
+		res.Statements[4000] = host.SQLCall{Text: "SELECT\n  slowly", Start: at, End: at.Add(900 * time.Millisecond), Span: 2}
+		res.Calls = []host.HTTPCall{{Method: "GET", Scheme: "https", Host: "shop.example", Port: 443, Status: 503, Start: at.Add(time.Second), End: at.Add(time.Second)}}
+		r.Ended(invocation("v", 1), res)
+		kept := s.attempts(FailureLog("q"))[0]
+		got := fmt.Sprint(kept.Attributes, len(kept.Spans), kept.OmittedSpans, kept.Spans[:3], kept.Spans[len(kept.Spans)-1])
+		const want = "map[customer:ada ***] 60 4943 [{span outer 0 0 0  map[]} {span inner 1 0 0  map[]} {sql SELECT slowly 2 0 0.9  map[]}] " +
+			"{http GET https://shop.example 0 1 0 status 503 map[]}"
+		if got != want {
+			t.Errorf("got  %s\nwant %s", got, want)
+		}
+	})
+}
+
+func TestEndlessTypesAndAttributeValuesTakeBoundedRoom(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		s, r := start(t)
+		for i := range 20_000 {
+			inv, res := ofType(fmt.Sprint("type ", i), "m"), ended(broker.VerdictCommit, time.Millisecond)
+			inv.Trace, res.Attributes = host.Traceparent("00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01"), []attribute.KeyValue{attribute.Int("order", i)}
+			r.Ended(inv, res)
+		}
+		if kept := len(s.attempts(SampledLog("q"))); kept == 0 || kept > attemptBurst/attemptOverhead {
+			t.Errorf("%d sampled attempts were kept", kept)
+		}
+		types := s.detail(t, 0).Types
+		if len(types) != maxTypes+1 || types[0].MessageType != otherType || types[0].Total.Attempts != 20_000-maxTypes {
+			t.Errorf("got %d types, the busiest being %+v", len(types), types[0])
+		}
+	})
+}

@@ -1,0 +1,50 @@
+package console
+
+import (
+	"strings"
+
+	"parley/api"
+)
+
+type attemptsPage struct {
+	Rows       []attemptRow
+	Incomplete bool
+	Problem    *problem
+}
+
+type attemptRow struct {
+	api.RecentAttempt
+	Longest *api.AttemptSpan // nil without spans
+}
+
+func listAttempts(v *visit) error {
+	param := func(name string) string { return strings.TrimSpace(v.Param(name)) }
+	req := api.AttemptsRequest{Queue: param("queue"), MessageType: param("type"), Attribute: param("attribute"), Only: param("only")}
+	found, err := v.admin.RecentAttempts(v.ctx, req)
+	p := attemptsPage{Incomplete: found.Incomplete}
+	if err != nil {
+		p.Problem = v.problem(err)
+		return v.renderStatus(p.Problem.Status, "attempts", "traces", "Traces", p)
+	}
+	for _, attempt := range found.Attempts {
+		p.Rows = append(p.Rows, attemptRow{attempt, longestSpan(attempt.Spans)})
+	}
+	return v.render("attempts", "traces", "Traces", p)
+}
+
+// longestSpan returns the span that has taken the most time apart from its children.
+func longestSpan(spans []api.AttemptSpan) (longest *api.AttemptSpan) {
+	var most float64
+	for i := range spans {
+		own := spans[i].Duration
+		for k := i + 1; k < len(spans) && spans[k].Depth > spans[i].Depth; k++ {
+			if spans[k].Depth == spans[i].Depth+1 {
+				own -= spans[k].Duration
+			}
+		}
+		if longest == nil || own > most {
+			longest, most = &spans[i], own
+		}
+	}
+	return longest
+}

@@ -1,0 +1,2 @@
+name: ledger
+capabilities: ["database:shop"]

@@ -88,3 +88,20 @@ func TestManySingleDeadLettersLogLittle(t *testing.T) {
 		}
 	})
 }
+
+type fixedTrace string
+
+func (f fixedTrace) Traceparent() string { return string(f) }
+
+func TestALoggedFailureNamesItsTrace(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const trace = "4bf92f3577b34da6a3ce929d0e0e4736"
+		b, reject := newFakeBroker("q"), deadLetters(func(int64) string { return "Bad" })
+		r := start(t, b, one(PluginConfig{Runner: &fakeRunner{handle: func(ctx context.Context, inv *Invocation) broker.Settlement {
+			inv.Trace = fixedTrace("00-" + trace + "-00f067aa0ba902b7-01")
+			return reject(ctx, inv)
+		}}}))
+		b.send("q", "", 1)
+		r.until(5*time.Second, "it is logged with its trace", func() bool { return r.log.count("description=detail trace_id="+trace) == 1 })
+	})
+}

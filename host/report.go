@@ -112,6 +112,9 @@ func (m *monitor) logFailure(s *broker.Settlement, res *broker.SettleResult) {
 	default:
 		attrs = append(attrs, slog.String("error", s.FailReason+": "+s.FailText))
 	}
+	if s.Ran != nil && s.Ran.TraceID != "" {
+		attrs = append(attrs, slog.String("trace_id", s.Ran.TraceID))
+	}
 	m.host.cfg.Log.LogAttrs(context.Background(), slog.LevelWarn, text, attrs...)
 }
 

@@ -1,7 +1,6 @@
 package tracing
 
 import (
-	"log/slog"
 	"time"
 
 	"go.opentelemetry.io/otel/attribute"
@@ -147,10 +146,7 @@ func (at *attempt) addLogs(s *span) (within map[int][]sdktrace.Event) {
 	}
 	for i := range lines {
 		l := &lines[i]
-		e := sdktrace.Event{Name: "log", Time: l.Time, Attributes: []attribute.KeyValue{
-			attr.LogMessage.String(clean(l.Text)), attr.LogSeverity.String(slog.Level(l.Level).String()),
-			attr.LogStream.String(clean(l.Stream)),
-		}}
+		e := logEvent(l)
 		switch k := at.openAt(l.Time); {
 		case k < 0:
 			s.events = append(s.events, e)

@@ -69,3 +69,14 @@ func TestRepliesAreNoLines(t *testing.T) {
 		t.Errorf("a plain message is logged as\n%s", got)
 	}
 }
+
+func TestAStructuredLineKeepsItsLevelAndFields(t *testing.T) {
+	var log bytes.Buffer
+	p := load(t, goGuest(t, "testdata/verbs"), Options{Name: "p", Log: slog.New(slog.NewTextHandler(&log, nil))})
+	wantCommit(t, attemptOf(t, p, "structured"))
+	for _, want := range []string{`level=INFO msg="order paid" .* stream=stderr fields.order=17\n`, `level=ERROR msg="no stock" plugin=p .* stream=stdout fields.plugin=other\n`} {
+		if !regexp.MustCompile(want).Match(log.Bytes()) {
+			t.Errorf("no line matches %s:\n%s", want, &log)
+		}
+	}
+}

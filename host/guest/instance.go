@@ -281,6 +281,7 @@ func (in *instance) run(ctx context.Context, inv *host.Invocation, res *host.Res
 	in.collect(res)
 	in.shedWorkflows()
 	in.memory.report(res.Usage.TmpBytes)
+	in.addStopStack(ctx, res, err)
 	in.files.Reset()
 	in.computed = nil
 	in.inv, in.effects = nil, nil // they belong to the caller again

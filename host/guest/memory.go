@@ -47,7 +47,7 @@ const maxSpare = 16 << 20
 
 // Allocate implements experimental.MemoryAllocator. An instance has one memory.
 func (l *linear) Allocate(_, most uint64) experimental.LinearMemory {
-	size := min(most, l.limit)
+	size := min(most, l.limit+stackMemory)
 	if kept := l.spare.take(size); kept.buf != nil {
 		l.data.reset(kept.buf[:kept.used])
 		l.buf, l.mapped = kept.buf, true

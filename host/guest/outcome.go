@@ -180,12 +180,10 @@ const (
 )
 
 // trapText is what wazero says about a trap, bounded and without its prefix.
-func trapText(err error) string {
-	text := strings.TrimPrefix(err.Error(), "wasm error: ")
-	if len(text) > trapLimit {
-		text = text[:trapLimit]
-	}
-	return strings.ToValidUTF8(text, "\uFFFD")
+func trapText(err error) string { return boundedTrap(strings.TrimPrefix(err.Error(), "wasm error: ")) }
+
+func boundedTrap(text string) string {
+	return strings.ToValidUTF8(text[:min(len(text), trapLimit)], "\uFFFD")
 }
 
 func firstLine(s string) string {

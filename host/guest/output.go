@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"parley/host"
+	"parley/internal/logline"
 )
 
 // output captures what a guest prints. It streams lines to the host's log during the attempt, and keeps the last bytes for the result.
@@ -55,7 +56,9 @@ func (o *output) forward(level int, stream, text string, size int) (told bool) {
 		o.log = s.of(o.in.inv)
 	}
 	text = cutLine(text, size)
-	o.log.Log(context.Background(), slog.Level(level), text, "stream", stream)
+	record := logline.Parse(level, text)
+	fields := slog.Attr{Key: "fields", Value: slog.GroupValue(record.Fields...)} // a guest must not set the host's keys
+	o.log.LogAttrs(context.Background(), record.Level, record.Message, slog.String("stream", stream), fields)
 	if inv := o.in.inv; inv.Recorder != nil {
 		inv.Recorder.Logged(inv, host.LogLine{Time: o.in.now(), Level: level, Stream: stream, Text: text})
 	}

@@ -11,6 +11,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/host"
+	"parley/internal/logline"
 )
 
 // Bounds of the lines that wait for the writer.
@@ -212,8 +213,8 @@ func (p *plugin) ref(inv *host.Invocation) api.AttemptRef {
 // outputLine copies text, which may be a small part of a large string.
 func outputLine(line *host.LogLine, text string) api.OutputLine {
 	const lowest, step = -4, 4 // slog's numbers
-	levels := api.LogLevels()
-	level := levels[min(max(line.Level-lowest, 0)/step, len(levels)-1)]
+	levels, stated := api.LogLevels(), logline.Parse(line.Level, text).Level
+	level := levels[min(max(int(stated)-lowest, 0)/step, len(levels)-1)]
 	return api.OutputLine{Time: api.Time(line.Time), Level: level, Stream: line.Stream, Text: strings.Clone(text)}
 }
 

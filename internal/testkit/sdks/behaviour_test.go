@@ -140,7 +140,11 @@ func TestFailures(t *testing.T) {
 			if l.command && !c.command {
 				continue
 			}
-			s := run(t, p, said(c.verb, nil)).Settlement
+			result := run(t, p, said(c.verb, nil))
+			s := result.Settlement
+			if c.verb == "spin" && (!strings.HasPrefix(result.Trap, s.FailText+"\n") || strings.Contains(result.Trap, "checkpoint")) {
+				t.Errorf("the stack of a timeout is %q", result.Trap)
+			}
 			if s.Verdict != broker.VerdictRollback || s.FailReason != c.reason || !strings.Contains(s.FailText, c.text) || len(s.Effects) > 0 {
 				t.Errorf("%s: got verdict %d, %q, %q, want a rollback with %q, %q", c.verb, s.Verdict, s.FailReason, s.FailText, c.reason, c.text)
 			}

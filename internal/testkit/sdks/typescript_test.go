@@ -125,6 +125,7 @@ func TestTypeScriptRuntime(t *testing.T) {
 	}
 
 	t.Run("each failure has its own reason", func(t *testing.T) {
+		stoppedAt := map[string]string{"loop": "4s\n    at loop\n    at <anonymous> (handler.ts:", "memory": "at memory (handler.ts:34)"}
 		for _, c := range []struct{ verb, reason, text string }{
 			{"throws", broker.ReasonHandlerError, "TypeError at handler.ts:16: no stock"},
 			{"recursion", broker.ReasonStackOverflow, "stack overflow"},
@@ -133,7 +134,11 @@ func TestTypeScriptRuntime(t *testing.T) {
 			{"loop", broker.ReasonDeadlineExceeded, "4s"},
 			{"memory", broker.ReasonMemoryLimit, "32 MiB"},
 		} {
-			s := run(t, p, plain(c.verb, api)).Settlement
+			result := run(t, p, plain(c.verb, api))
+			if frame := stoppedAt[c.verb]; !strings.Contains(result.Trap, frame) {
+				t.Errorf("%s: the stack is %q, want %q in it", c.verb, result.Trap, frame)
+			}
+			s := result.Settlement
 			if s.Verdict != broker.VerdictRollback || s.FailReason != c.reason || !strings.Contains(s.FailText, c.text) {
 				t.Errorf("%s: got verdict %d, %q, %q, want a rollback with %q, %q", c.verb, s.Verdict, s.FailReason, s.FailText, c.reason, c.text)
 			}

@@ -11,6 +11,7 @@
 (global $onStart (mut i64) (i64.const 0))
 (global $onHandle (mut i64) (i64.const 0))
 (global $onRejection (mut i64) (i64.const 0))
+(global $onStop (mut i64) (i64.const 0))
 (global $cell (mut i32) (i32.const 0))    ;; 128 bytes for out parameters
 (global $scratch (mut i32) (i32.const 0)) ;; for short values from the host
 (global $length (mut i32) (i32.const 0))  ;; the second result of $bytesOf and $part
@@ -228,6 +229,7 @@
   (global.set $onStart (call $JS_GetPropertyUint32 (global.get $ctx) (local.get $hooks) (i32.const 0)))
   (global.set $onHandle (call $JS_GetPropertyUint32 (global.get $ctx) (local.get $hooks) (i32.const 1)))
   (global.set $onRejection (call $JS_GetPropertyUint32 (global.get $ctx) (local.get $hooks) (i32.const 2)))
+  (global.set $onStop (call $JS_GetPropertyUint32 (global.get $ctx) (local.get $hooks) (i32.const 3)))
   (call $JS_SetHostPromiseRejectionTracker (global.get $rt) (i32.add (global.get $FIRST_NATIVE) (global.get $NATIVES)) (i32.const 0)))
 
 ;; Replaces what the engine derived from the clock of the snapshot: its seeds and the origin of performance.now. Then it runs the
@@ -240,6 +242,12 @@
 
 (func $handle (export "parley_handle") (result i32)
   (i32.wrap_i64 (call $callWith (global.get $onHandle) (i32.const 0))))
+
+;; A stop unwinds none of the engine's frames, so a call on top of them sees the script's stack. The stop may have interrupted a garbage
+;; collection, which must not start again.
+(func $stack (export "parley_stack")
+  (call $JS_SetGCThreshold (global.get $rt) (i32.const -1))
+  (drop (call $callWith (global.get $onStop) (i32.const 0))))
 
 ;; build.mjs fills it in. It must be the last segment.
 (data $payload "")

@@ -13,6 +13,7 @@ import { runAsync, trackPromises } from "./promises";
 import { trackRejection, unhandled } from "./rejections";
 import { makeGlobalsReplayable } from "./replayable";
 import { type Ending, settle } from "./settle";
+import { tellStack } from "./stack";
 import { discardIfUnfit, endWork } from "./unfinished";
 import { storeResult, Unit } from "./unit";
 
@@ -103,4 +104,4 @@ function handle(): number {
 
 prepare();
 
-export const hooks = [start, handle, trackRejection];
+export const hooks = [start, handle, trackRejection, tellStack];

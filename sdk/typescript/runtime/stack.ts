@@ -48,3 +48,11 @@ export function placeOf(error: Error): string | undefined {
   const frame = frames.find((text) => !text.includes("node_modules/")) ?? frames[0];
   return frame?.replace(/^\s*at (?:.*? \((.*)\)|(.*))$/, "$1$2");
 }
+
+/** Gives the host the stack of a script that it has stopped. The engine has no position for a function that has not made a call yet. */
+export function tellStack(): void {
+  const here = new Error();
+  const [, interrupted = ""] = String(here.stack).split("\n");
+  const withoutPosition = interrupted.endsWith(" (missing)") ? [interrupted.replace(" (missing)", "")] : [];
+  host.fail([...withoutPosition, ...framesOf(here)].join("\n"));
+}

@@ -47,6 +47,10 @@ func handle(u *sdk.Unit) error {
 		}
 	case "tell":
 		return tell(u)
+	case "structured":
+		fmt.Fprintln(os.Stderr, "2026/01/02 03:04:05 INFO order paid order=17")
+		fmt.Println(`{"level":"error","msg":"no stock","plugin":"other"}`)
+		return nil
 	case "enable":
 		return u.Enable("shop", 1)
 	case "look":

@@ -31,7 +31,7 @@ type attemptSlot struct {
 func newAttempts(m *monitor, reader string, slots int) *attempts {
 	a := &attempts{m: m, reader: reader, slots: make([]attemptSlot, slots)}
 	for i := range a.slots {
-		a.slots[i].inv = Invocation{Queue: m.queue, Now: time.Now, Effects: m.host.cfg.Readers, Namespace: m.host.cfg.Namespace, Recorder: m.recorder}
+		a.slots[i].inv = Invocation{Queue: m.queue, Now: m.host.cfg.Now, Effects: m.host.cfg.Readers, Namespace: m.host.cfg.Namespace, Recorder: m.recorder}
 	}
 	return a
 }

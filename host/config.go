@@ -77,6 +77,8 @@ type Config struct {
 	Name string
 	// Namespace is part of idempotency keys, so all hosts of a queue must agree on it. Defaults to that of Readers, if it has a method Namespace.
 	Namespace string
+	// Now is the time that handlers and workflows see. Defaults to time.Now.
+	Now func() time.Time
 
 	// Deprecated: Use Maintainer.
 	Keeper broker.Keeper
@@ -119,6 +121,9 @@ func (c Config) withDefaults() Config {
 	c.Lease = orDefault(c.Lease, broker.DefaultLease)
 	c.IdleTimeout = min(orDefault(c.IdleTimeout, DefaultIdleTimeout), c.Lease/2)
 	c.PollInterval = orDefault(c.PollInterval, DefaultPollInterval)
+	if c.Now == nil {
+		c.Now = time.Now
+	}
 	if c.Log == nil {
 		c.Log = slog.Default()
 	}

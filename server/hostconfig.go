@@ -13,7 +13,7 @@ import (
 // newHost checks the combination of runners, so it comes before anything is applied.
 func (s *Server) newHost(context.Context) (err error) {
 	cfg := host.Config{
-		Name: s.opt.Name, Readers: s.broker, Waker: s.broker, Maintainer: s.broker, Plugins: s.runners, Log: s.log,
+		Name: s.opt.Name, Readers: s.broker, Waker: s.broker, Maintainer: s.broker, Plugins: s.runners, Log: s.log, Now: s.broker.LocalTime,
 		Lease: s.lease(), Drain: cmp.Or(s.drain(), -1), Observer: s.telemetry.Observer(), Failures: s.telemetry.Failures(),
 	}
 	if s.opt.Observer != nil {

@@ -42,10 +42,10 @@ type embedded struct {
 	moving sync.Once
 
 	arrivals atomic.Int64 // entries added to any stream
+	ahead    atomic.Int64 // of the machine's clock, in nanoseconds; written under mu
 
-	mu        sync.Mutex // guards the fields below
-	ahead     time.Duration
-	expiredAt time.Time // by the server's clock
+	mu        sync.Mutex // guards the field below
+	expiredAt time.Time  // by the server's clock
 }
 
 func newEmbedded(m *miniredis.Miniredis) *embedded {
@@ -84,7 +84,7 @@ func (e *embedded) keepExpiring() {
 
 // expireKeys counts down the times to live, which miniredis never does by itself. The caller holds mu.
 func (e *embedded) expireKeys() {
-	now := time.Now().Add(e.ahead)
+	now := e.now()
 	e.server.FastForward(now.Sub(e.expiredAt))
 	e.expiredAt = now
 }
@@ -98,14 +98,25 @@ const clockStep = 2 * time.Millisecond
 func (b *Broker) SetClockAhead(d time.Duration) {
 	if b.embedded != nil {
 		b.embedded.setAhead(d)
+		b.conn.ForgetClock()
 	}
 }
+
+// LocalTime is the machine's time, plus what SetClockAhead has set. It makes no call.
+func (b *Broker) LocalTime() time.Time {
+	if b.embedded == nil {
+		return time.Now()
+	}
+	return b.embedded.now()
+}
+
+func (e *embedded) now() time.Time { return time.Now().Add(time.Duration(e.ahead.Load())) }
 
 func (e *embedded) setAhead(d time.Duration) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	e.ahead = d
-	e.server.SetTime(time.Now().Add(d))
+	e.ahead.Store(int64(d))
+	e.server.SetTime(e.now())
 	e.expireKeys()
 	e.moving.Do(func() { e.tasks.Go(e.move) })
 }
@@ -120,7 +131,7 @@ func (e *embedded) move() {
 			return
 		case <-tick.C:
 			e.mu.Lock()
-			e.server.SetTime(time.Now().Add(e.ahead))
+			e.server.SetTime(e.now())
 			e.mu.Unlock()
 		}
 	}

@@ -26,3 +26,18 @@ func TestKeysExpireOnTheEmbeddedServer(t *testing.T) {
 		t.Errorf("two hours later, the keys are %q", server.Keys())
 	}
 }
+
+func TestTheEstimateOfTheClockFollowsAJump(t *testing.T) {
+	t.Parallel()
+	b, err := OpenEmbedded(t.Context(), Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer b.Close()
+	for _, ahead := range []time.Duration{0, 11 * time.Hour} {
+		b.SetClockAhead(ahead)
+		if now, err := b.QueueClock(t.Context(), "q"); err != nil || time.Until(now).Round(time.Hour) != ahead {
+			t.Errorf("%v ahead, the clock shows %v, %v", ahead, now, err)
+		}
+	}
+}

@@ -28,7 +28,7 @@ func (b *Broker) JumpClock(ctx context.Context, choose func([]pending.Work) (ahe
 	if ahead <= 0 || b.embedded.arrivals.Load() != arrivals {
 		return false, nil
 	}
-	b.embedded.setAhead(ahead)
+	b.SetClockAhead(ahead)
 	return true, nil
 }
 

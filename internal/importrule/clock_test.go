@@ -76,6 +76,7 @@ var timeOfDay = map[string]string{
 	"admin/replay.go":                                  "what time it is for a handler",
 	"admin/trace.go":                                   "how far back somebody looks",
 	"cmd/internal/cli/messagecmd/send.go":              "whether to say that an instant has passed, which the broker decides",
+	"host/config.go":                                   "the default for the time that handlers see",
 	"host/attempt.go":                                  "when an attempt began, for its span",
 	"host/circuitbreaker.go":                           "pauses",
 	"host/delivery.go":                                 "how long calls take, and since when nothing was heard",

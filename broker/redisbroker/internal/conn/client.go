@@ -3,6 +3,7 @@ package conn
 import (
 	"cmp"
 	"context"
+	"sync"
 	"sync/atomic"
 
 	"parley/broker/redisbroker/internal/record"
@@ -14,6 +15,7 @@ type Clock struct {
 	*server.Server
 	override func() int64 // gives the time in place of the server; tests only
 	nodes    serverClock
+	jumping  sync.RWMutex // read-locked while a server is asked, so that no reading from before a jump is stored after it
 }
 
 // Client calls the scripts on a server.

@@ -72,6 +72,8 @@ func (c *Clock) TimeWithin(ctx context.Context, prefix string, limit time.Durati
 	if ok && age <= limit {
 		return known, nil
 	}
+	c.jumping.RLock()
+	defer c.jumping.RUnlock()
 	t, err := node.Time(ctx).Result()
 	switch {
 	case err == nil:
@@ -81,6 +83,15 @@ func (c *Clock) TimeWithin(ctx context.Context, prefix string, limit time.Durati
 		return known, nil
 	}
 	return time.Time{}, c.Fault("read the clock", err)
+}
+
+// ForgetClock discards the estimates, once the embedded server's clock has been set.
+func (c *Clock) ForgetClock() {
+	c.jumping.Lock()
+	defer c.jumping.Unlock()
+	c.nodes.mu.Lock()
+	defer c.nodes.mu.Unlock()
+	clear(c.nodes.seen)
 }
 
 // TestClock is the clock that a test gives to every script.

@@ -12,6 +12,8 @@ export class BrokerClock {
     this.#offset = Math.min(Math.max(this.#offset, time - now()), time - askedAt);
   }
 
+  readonly now = (): number => this.at(now());
+
   at(localTime: number): number {
     return Math.floor(localTime + this.#offset);
   }

@@ -74,7 +74,7 @@ export class Delivery implements AttemptHost {
     for (let sent: wire.TaskCall[] = []; ; ) {
       const task = this.#task;
       if (task.done && !task.stamp) return;
-      if (!task.since) this.#run = this.worker.functions.create(this.job);
+      if (!task.since) this.#run = this.worker.functions.create(this.job, this.worker.clock.now);
       const run = this.#run?.stamp === (task.since ?? "") ? this.#run : undefined;
       await run?.catchUp(task);
       run?.dropCalls(sent);

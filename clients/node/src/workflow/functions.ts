@@ -21,9 +21,9 @@ export class Functions {
     }
   }
 
-  create({ id = "", type = "" }: wire.Task): Run {
+  create({ id = "", type = "" }: wire.Task, brokerTime = () => Date.now()): Run {
     const definition = this.#byType.get(type) ?? this.#byType.get("*");
-    const run = new Run(definition ?? (() => {}), id, type);
+    const run = new Run(definition ?? (() => {}), id, type, brokerTime);
     if (!definition) {
       const message = `no workflow for the message type "${type}"; add one, or send one of these types: ${[...this.#byType.keys()].sort().join(", ")}`;
       run.failure = { kind: "mismatch", reason: "UnknownMessageType", message };

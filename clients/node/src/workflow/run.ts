@@ -71,6 +71,7 @@ export class Run {
     private readonly definition: WorkflowFunction,
     private readonly id: string,
     private readonly type: string,
+    private readonly brokerTime: () => number,
   ) {}
 
   get newCalls(): wire.TaskCall[] {
@@ -248,7 +249,7 @@ export class Run {
     return {
       id: this.id,
       type: this.type,
-      now: () => (this.#isOwnTurn ? this.#now : Date.now()),
+      now: () => (this.#isOwnTurn ? this.#now : this.brokerTime()),
       random,
       uuid: () => uuidFrom(random),
       step,

@@ -213,7 +213,7 @@ func (d *developer) install(ctx context.Context, s *devSource, m deploy.Module) 
 		}
 	}
 	for i, p := range s.plugins {
-		_, _ = d.server.Host().SetRunner(broker.ParsePath(p.Queue).String(), devRunner{fresh[i], d.now}) // the host has the queue
+		_, _ = d.server.Host().SetRunner(broker.ParsePath(p.Queue).String(), fresh[i]) // the host has the queue
 		d.activate(p.Queue, true)
 	}
 	d.close(s.running)
@@ -255,16 +255,3 @@ func (unbuilt) Digest() string { return "" }
 
 // Close implements host.Runner.
 func (unbuilt) Close(context.Context) error { return nil }
-
-// devRunner is a plugin whose handler reads the broker's clock.
-type devRunner struct {
-	*guest.Plugin
-	now func() time.Time
-}
-
-// Run implements host.Runner.
-func (r devRunner) Run(ctx context.Context, inv *host.Invocation) host.Result {
-	own := *inv
-	own.Now = r.now
-	return r.Plugin.Run(ctx, &own)
-}

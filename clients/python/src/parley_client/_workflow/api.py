@@ -237,8 +237,8 @@ class Workflow:
         return self._run.issue({"kind": "restart", "data": self._run.encode(input, is_input=True)})
 
     def now(self) -> datetime:
-        """The time of the last outcome, in UTC. It is the same in every replay. Inside a step it is the real time."""
-        return _EPOCH + timedelta(milliseconds=self._run.clock) if self._run.is_caller else datetime.now(timezone.utc)
+        """The time of the last outcome, in UTC. It is the same in every replay. Inside a step it is the broker's time."""
+        return _EPOCH + timedelta(milliseconds=self._run.clock if self._run.is_caller else self._run.broker_time())
 
     def random(self) -> float:
         """From 0 to below 1, and the same in every replay. It is not fit for secrets."""

@@ -85,6 +85,7 @@ class Delivery:
             self.drop_run()
             if "stamp" in task and not task.get("done"):
                 self.run = self._worker.definitions.new_run(self._job)
+                self.run.broker_time = self._worker.clock.now
         run = self.run
         if not run or run.stamp != task.get("since", ""):
             return None

@@ -59,6 +59,7 @@ class Run:
         self.json_default = json_default
         self.stamp = ""
         self.clock = 0
+        self.broker_time: Callable[[], int] = lambda: self.clock  # a worker knows better; a replay runs no step
         self.random = random.Random(0)
         self.bodies: dict[int, Body] = {}
         self.unconfirmed: dict[int, _wire.TaskCall] = {}

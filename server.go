@@ -1,6 +1,7 @@
 package parley
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"log/slog"
@@ -13,6 +14,7 @@ import (
 
 	"parley/broker"
 	"parley/host/config"
+	"parley/host/postgres"
 	"parley/internal/optionnames"
 	"parley/server"
 	"parley/tracing"
@@ -27,6 +29,9 @@ type ServerOptions struct {
 	Config string
 	// NoApply leaves all definitions as they are, and creates no queue.
 	NoApply bool
+	// FreshDatabases is for tests. In place of each database of the config, the server creates an empty one with Parley's schema, and drops it
+	// when it stops. Server.DatabaseURL names it.
+	FreshDatabases bool
 	// Name identifies the host to operators, and must be unique in the namespace. Defaults to HOSTNAME:PID.
 	Name string
 	// Logger defaults to slog.Default().
@@ -40,10 +45,11 @@ type ServerOptions struct {
 
 // Server is a host inside this process. Register handlers, then call Run, or Start and Shutdown. It runs once, and is safe for concurrent use.
 type Server struct {
-	client *Client
-	opt    ServerOptions
-	done   chan struct{} // closed when a started server has stopped
-	err    error         // why; valid once done is closed
+	client  *Client
+	opt     ServerOptions
+	fixture *postgres.Fixture // nil without FreshDatabases
+	done    chan struct{}     // closed when a started server has stopped
+	err     error             // why; valid once done is closed
 
 	mu       sync.Mutex // guards the fields below
 	handlers []server.Handler
@@ -59,7 +65,11 @@ var (
 
 // NewServer returns a server that uses c. Close c after the server has stopped.
 func NewServer(c *Client, opt ServerOptions) *Server {
-	return &Server{client: c, opt: opt, done: make(chan struct{})}
+	s := &Server{client: c, opt: opt, done: make(chan struct{})}
+	if opt.FreshDatabases {
+		s.fixture = postgres.NewFixture(postgres.OwnDatabase, cmp.Or(opt.Logger, slog.Default()).Warn)
+	}
+	return s
 }
 
 // HandlerOption configures one handler.
@@ -147,6 +157,9 @@ func (s *Server) begin(ctx context.Context) (life context.Context, handlers []se
 }
 
 func (s *Server) finish(err error) {
+	if s.fixture != nil {
+		s.fixture.Close()
+	}
 	s.err = err
 	s.stop()
 	close(s.done)
@@ -163,13 +176,17 @@ func (s *Server) open(ctx context.Context, handlers []server.Handler) (*server.S
 	if namespace := s.client.Namespace(); f != nil && f.Namespace != "" && f.Namespace != namespace {
 		return nil, f.Refuse(broker.ErrInvalid.With("the config is for namespace %s, but the client uses %s: set Options.Namespace", f.Namespace, namespace), "namespace")
 	}
+	if s.opt.FreshDatabases && (f == nil || len(f.Databases) == 0) {
+		return nil, broker.ErrInvalid.With("FreshDatabases is set, but the config has no databases")
+	}
 	var readConfig func() (*config.File, error)
 	if s.opt.ConfigFile != "" {
 		readConfig = s.loadConfig
 	}
 	return server.Open(ctx, server.Options{
 		Client: s.client, Config: f, ReadConfig: readConfig, Handlers: handlers, NoApply: s.opt.NoApply, Name: s.opt.Name, Logger: s.opt.Logger,
-		Telemetry: tracing.Options{TracerProvider: s.opt.TracerProvider, MeterProvider: s.opt.MeterProvider, LoggerProvider: s.opt.LoggerProvider},
+		DatabaseFixture: s.fixture,
+		Telemetry:       tracing.Options{TracerProvider: s.opt.TracerProvider, MeterProvider: s.opt.MeterProvider, LoggerProvider: s.opt.LoggerProvider},
 	})
 }
 
@@ -224,6 +241,14 @@ func (s *Server) Client() *Client {
 		return running.Client()
 	}
 	return s.client
+}
+
+// DatabaseURL returns the URL of the database that ServerOptions.FreshDatabases has made for that name, once Start has returned. Otherwise it is "".
+func (s *Server) DatabaseURL(name string) string {
+	if s.fixture == nil {
+		return ""
+	}
+	return s.fixture.URLs()[name]
 }
 
 func (s *Server) started() *server.Server {

@@ -97,7 +97,12 @@ func (s *Server) openDatabase(ctx context.Context, i int) (*postgres.Database, e
 		return nil, err
 	}
 	opt.Log = s.log
-	db, err := postgres.Open(s.broker, opt)
+	var db *postgres.Database
+	if fixture := s.opt.DatabaseFixture; fixture != nil {
+		db, err = fixture.Open(ctx, s.broker, opt, s.opt.Config.HasHistoryIn(opt.Name))
+	} else {
+		db, err = postgres.Open(s.broker, opt)
+	}
 	if err != nil {
 		return nil, err
 	}

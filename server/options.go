@@ -12,6 +12,7 @@ import (
 	"parley/host"
 	"parley/host/config"
 	"parley/host/native"
+	"parley/host/postgres"
 	"parley/host/redact"
 	"parley/host/registry"
 	"parley/tracing"
@@ -66,6 +67,8 @@ type Options struct {
 	ManualModules bool
 	// NoHeartbeat hides the host from operators and from the in-use guards.
 	NoHeartbeat bool
+	// DatabaseFixture prepares the databases of Config for development or a test. The caller closes it after the server.
+	DatabaseFixture *postgres.Fixture
 }
 
 // Handler puts a native Go handler on a queue.

@@ -59,7 +59,7 @@ func (c *cleaner) clean(ctx context.Context, path string) error {
 	}
 	age := max(c.opt.InboxRetention, oldest.at.Sub(oldest.enqueued), oldest.at.Sub(looks.floor.enqueued)) + time.Millisecond // Redis rounds down
 	for deleted := keysPerDelete; deleted == keysPerDelete && err == nil; {
-		err = c.pool.QueryRow(ctx, "SELECT parley.delete_keys($1, $2, $3)", path, now.Add(-age), keysPerDelete).Scan(&deleted)
+		err = c.pool.QueryRow(ctx, c.opt.schema.in("SELECT parley.delete_keys($1, $2, $3)"), path, now.Add(-age), keysPerDelete).Scan(&deleted)
 	}
 	return err
 }
@@ -114,7 +114,7 @@ func (c *cleaner) renewKeys(ctx context.Context, path, dlq string) error {
 		for i := range page {
 			keys[i], from = keyOf(c.opt.Namespace, path, &page[i]), page[i].SequenceNumber+1
 		}
-		if _, err := c.pool.Exec(ctx, "SELECT parley.keep_keys($1)", keys); err != nil {
+		if _, err := c.pool.Exec(ctx, c.opt.schema.in("SELECT parley.keep_keys($1)"), keys); err != nil {
 			return err
 		}
 	}

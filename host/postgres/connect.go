@@ -91,24 +91,25 @@ func (d *Database) newPool(size int) (*pgxpool.Pool, error) {
 		config.BeforeConnect = d.useCurrentLogin
 	}
 	config.AfterConnect = func(ctx context.Context, conn *pgx.Conn) error {
-		installed, err := describe(ctx, conn)
+		installed, err := describe(ctx, conn, d.opt.schema)
 		if err == nil {
 			err = installed.check(d.opt.Namespace)
 		}
 		if err == nil {
 			d.scopes.setSource(installed.source)
-			conn.PgConn().CustomData()[sessionKey], err = newSession(ctx, conn, installed.source)
+			conn.PgConn().CustomData()[sessionKey], err = newSession(ctx, conn, d.opt.schema, installed.source)
 		}
 		return err
 	}
 	return pgxpool.NewWithConfig(context.Background(), config)
 }
 
-func newSession(ctx context.Context, conn *pgx.Conn, source string) (*session, error) {
+func newSession(ctx context.Context, conn *pgx.Conn, s schema, source string) (*session, error) {
 	// A pooler makes up the process id that it announces, and applies the connection's parameters with SET, which a reset would undo.
 	const query = "SELECT pg_backend_pid(), quote_nullable(jsonb_object_agg(name, setting)) FROM pg_settings WHERE source = 'session'"
 	var backend uint32
 	var kept string
 	err := conn.QueryRow(ctx, query).Scan(&backend, &kept)
-	return &session{source: source, direct: backend == conn.PgConn().PID(), resetSQL: "SELECT parley.reset_session(" + kept + ")", prepared: map[string]*prepared{}}, err
+	resetSQL := s.in("SELECT parley.reset_session(") + kept + ")"
+	return &session{source: source, direct: backend == conn.PgConn().PID(), resetSQL: resetSQL, prepared: map[string]*prepared{}}, err
 }

@@ -37,6 +37,7 @@ type Options struct {
 	Name      string
 	URL       string
 	Namespace string
+	schema    schema
 	// ReadURL, if set, returns the current URL for each new connection, so that a password can be rotated. It must name the same database.
 	ReadURL func() (string, error)
 
@@ -66,6 +67,7 @@ type Database struct {
 	owner     ownership
 	scopes    scopes
 	login     login
+	relays    relayCounts
 	unapplied sync.Map // by queue, the receiptName of the last outbox rows if it is not applied
 
 	attemptPool *pgxpool.Pool // for the inboxes
@@ -159,7 +161,7 @@ func (d *Database) eachQueue(ctx context.Context, nextSQL string, which bool, do
 		step, cancel := context.WithTimeout(ctx, callTimeout)
 		err := d.requireOwner(step)
 		if err == nil {
-			err = d.pool.QueryRow(step, nextSQL, which, queue).Scan(&queue)
+			err = d.pool.QueryRow(step, d.opt.schema.in(nextSQL), which, queue).Scan(&queue)
 		}
 		if err == nil && queue != nil {
 			first = cmp.Or(first, do(step, *queue)) // one failing queue must not starve the others

@@ -54,7 +54,7 @@ func Diagnose(ctx context.Context, url, namespace string) (d Diagnosis) {
 	if d.Problem = checkServerVersion(conn); d.Problem != nil {
 		return d
 	}
-	installed, err := describe(ctx, conn)
+	installed, err := describe(ctx, conn, sharedSchema)
 	if err == nil {
 		err = installed.check(namespace)
 	}

@@ -79,14 +79,14 @@ func isConnectionFailure(err error) bool {
 // queryValue scans the only value of a query into result, or discards it for nil.
 func (h *history) queryValue(ctx context.Context, timeout time.Duration, result any, sql string, args ...any) error {
 	return h.call(ctx, timeout, func(ctx context.Context) error {
-		return holding(ctx, h.calls, func() error { return h.pool.QueryRow(ctx, sql, args...).Scan(result) })
+		return holding(ctx, h.calls, func() error { return h.pool.QueryRow(ctx, h.opt.schema.in(sql), args...).Scan(result) })
 	})
 }
 
 // queryRows runs inside call.
 func (h *history) queryRows(ctx context.Context, sql string, args ...any) (found []jobhistory.Row, err error) {
 	err = holding(ctx, h.calls, func() (err error) {
-		rows, _ := h.pool.Query(ctx, sql, args...) // CollectRows reports the error
+		rows, _ := h.pool.Query(ctx, h.opt.schema.in(sql), args...) // CollectRows reports the error
 		found, err = pgx.CollectRows(rows, func(row pgx.CollectableRow) (r jobhistory.Row, err error) {
 			err = row.Scan(&r.UID, &r.Number, &r.Created, &r.RerunAs, &r.Summary, &r.Detail)
 			return r, err

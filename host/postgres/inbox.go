@@ -240,8 +240,8 @@ func reachedLimit(unit *broker.Unit) bool {
 
 // claim returns the fate of each message that an earlier transaction handled, by key.
 func (in *Inbox) claim(ctx context.Context, tx *transaction) (handled map[string]*fate, err error) {
-	conn := tx.pooled.Conn()
-	for _, text := range []string{beginSQL, claimSQL, sealSQL, commitSQL, reseedSQL, sessionOf(conn).resetSQL} {
+	conn, schema := tx.pooled.Conn(), in.db.opt.schema
+	for _, text := range []string{beginSQL, schema.in(claimSQL), schema.in(sealSQL), commitSQL, reseedSQL, sessionOf(conn).resetSQL} {
 		if _, err := prepare(ctx, conn, text); err != nil {
 			return nil, err
 		}
@@ -258,7 +258,7 @@ func (in *Inbox) claim(ctx context.Context, tx *transaction) (handled map[string
 	var batch pgx.Batch
 	var handledJSON []byte
 	batch.Queue(beginSQL)
-	batch.Queue(claimSQL, tx.path, keys, resubmits, tx.scopes, milliseconds(in.lockTimeout()), milliseconds(in.serverTimeout()), forwarded).
+	batch.Queue(schema.in(claimSQL), tx.path, keys, resubmits, tx.scopes, milliseconds(in.lockTimeout()), milliseconds(in.serverTimeout()), forwarded).
 		QueryRow(func(row pgx.Row) error { return row.Scan(&tx.token, &tx.earlier, &handledJSON) })
 	if sessionOf(conn).handedOver {
 		batch.Queue(reseedSQL, rand.Float64())

@@ -39,24 +39,26 @@ type Migration struct {
 }
 
 // SQL returns the script that performs m in one transaction. It is only a grant if the schema is up to date.
-func (m Migration) SQL() string {
+func (m Migration) SQL() string { return m.script(sharedSchema) }
+
+func (m Migration) script(s schema) string {
 	var script strings.Builder
 	script.WriteString("BEGIN;\n")
 	if m.From == 0 {
 		// IF NOT EXISTS would need the privilege to create a schema even if there is one.
-		script.WriteString("DO $$ BEGIN IF to_regnamespace('parley') IS NULL THEN CREATE SCHEMA parley; END IF; END $$;\n")
+		script.WriteString(s.in("DO $$ BEGIN IF to_regnamespace('parley') IS NULL THEN CREATE SCHEMA parley; END IF; END $$;\n"))
 	}
 	for _, step := range migrations[min(m.From, SchemaVersion):] {
-		script.WriteString("\n" + step + "\n")
+		script.WriteString("\n" + s.in(step) + "\n")
 	}
 	if m.History {
-		script.WriteString("\n" + historySchema + "\n")
+		script.WriteString("\n" + s.in(historySchema) + "\n")
 	}
 	if m.From < SchemaVersion {
-		fmt.Fprintf(&script, "INSERT INTO parley.installation (version, namespace) VALUES (%d, %s)\n    ON CONFLICT (only_row) DO UPDATE SET version = excluded.version;\n",
+		fmt.Fprintf(&script, s.in("INSERT INTO parley.installation (version, namespace) VALUES (%d, %s)\n    ON CONFLICT (only_row) DO UPDATE SET version = excluded.version;\n"),
 			SchemaVersion, quoteLiteral(m.Namespace))
 	}
-	fmt.Fprintf(&script, "GRANT EXECUTE ON ALL FUNCTIONS IN SCHEMA parley TO %s;\nCOMMIT;\n", pgx.Identifier{m.Role}.Sanitize())
+	fmt.Fprintf(&script, s.in("GRANT EXECUTE ON ALL FUNCTIONS IN SCHEMA parley TO %s;\nCOMMIT;\n"), pgx.Identifier{m.Role}.Sanitize())
 	return script.String()
 }
 
@@ -76,15 +78,15 @@ func LoginOf(url string) (role, password string, err error) {
 
 // Migrate connects to ownerURL, creates or upgrades the schema, and lets role use it. With dryRun it only returns what it would do.
 func Migrate(ctx context.Context, ownerURL, namespace, role string, dryRun bool) (Migration, error) {
-	return migrate(ctx, ownerURL, Migration{Namespace: namespace, Role: role}, dryRun)
+	return migrate(ctx, ownerURL, sharedSchema, Migration{Namespace: namespace, Role: role}, dryRun)
 }
 
 // MigrateWithHistory is Migrate for a database that a queue names in jobs.history. Its tables do not change the schema's version.
 func MigrateWithHistory(ctx context.Context, ownerURL, namespace, role string, dryRun bool) (Migration, error) {
-	return migrate(ctx, ownerURL, Migration{Namespace: namespace, Role: role, History: true}, dryRun)
+	return migrate(ctx, ownerURL, sharedSchema, Migration{Namespace: namespace, Role: role, History: true}, dryRun)
 }
 
-func migrate(ctx context.Context, ownerURL string, m Migration, dryRun bool) (Migration, error) {
+func migrate(ctx context.Context, ownerURL string, s schema, m Migration, dryRun bool) (Migration, error) {
 	conn, err := connect(ctx, ownerURL)
 	if err != nil {
 		return m, err
@@ -99,16 +101,16 @@ func migrate(ctx context.Context, ownerURL string, m Migration, dryRun bool) (Mi
 	}
 	wantsHistory := m.History
 	var exists bool
-	if err := conn.QueryRow(ctx, "SELECT EXISTS (SELECT FROM pg_tables WHERE schemaname = 'parley' AND tablename = 'installation')").Scan(&exists); err != nil {
+	if err := conn.QueryRow(ctx, s.in("SELECT EXISTS (SELECT FROM pg_tables WHERE schemaname = 'parley' AND tablename = 'installation')")).Scan(&exists); err != nil {
 		return m, err
 	}
 	if exists {
-		installed, err := describe(ctx, conn)
+		installed, err := describe(ctx, conn, s)
 		if m.From = installed.version; err == nil {
 			err = installed.checkNamespace(m.Namespace)
 		}
 		if err == nil && m.History {
-			err = conn.QueryRow(ctx, historyIsIncompleteSQL).Scan(&m.History)
+			err = conn.QueryRow(ctx, s.in(historyIsIncompleteSQL)).Scan(&m.History)
 		}
 		if err != nil {
 			return m, err
@@ -117,10 +119,10 @@ func migrate(ctx context.Context, ownerURL string, m Migration, dryRun bool) (Mi
 	if dryRun {
 		return m, nil
 	}
-	if _, err := conn.Exec(ctx, m.SQL()); err != nil {
+	if _, err := conn.Exec(ctx, m.script(s)); err != nil {
 		return m, fmt.Errorf("the migration failed and changed nothing%s: %w", migrationAdvice[sqlState(err)], err)
 	}
-	if wantsHistory {
+	if wantsHistory && s == sharedSchema {
 		m.Warning, err = slowSearchWarning(ctx, conn)
 	}
 	return m, err
@@ -138,8 +140,8 @@ type installation struct {
 	namespace, source string
 }
 
-func describe(ctx context.Context, conn *pgx.Conn) (i installation, err error) {
-	err = conn.QueryRow(ctx, "SELECT version, namespace, source FROM parley.describe()").Scan(&i.version, &i.namespace, &i.source)
+func describe(ctx context.Context, conn *pgx.Conn, s schema) (i installation, err error) {
+	err = conn.QueryRow(ctx, s.in("SELECT version, namespace, source FROM parley.describe()")).Scan(&i.version, &i.namespace, &i.source)
 	const noSchema, noFunction, noPrivilege = "3F000", "42883", "42501"
 	if failure, ok := errors.AsType[*pgconn.PgError](err); ok && (failure.Code == noSchema || failure.Code == noFunction || failure.Code == noPrivilege) {
 		err = broker.ErrDatabaseSchema.With("%s", failure.Message).WithHint(": run parley database migrate")

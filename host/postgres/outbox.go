@@ -41,7 +41,7 @@ func (d *Database) runRelay(ctx context.Context) {
 func (d *Database) outboxInserts(ctx context.Context) (count int64, err error) {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
-	err = d.pool.QueryRow(ctx, "SELECT parley.outbox_inserts()").Scan(&count)
+	err = d.pool.QueryRow(ctx, d.opt.schema.in("SELECT parley.outbox_inserts()")).Scan(&count)
 	return count, err
 }
 
@@ -95,7 +95,7 @@ func (d *Database) measureOutbox(ctx context.Context, r *broker.DatabaseReport) 
 	return d.eachQueue(ctx, nextQueueSQL, true, func(ctx context.Context, queue string) error {
 		var lagMS, stuck int64
 		var first []byte
-		err := d.pool.QueryRow(ctx, "SELECT lag_ms, stuck, first_stuck FROM parley.outbox_state($1, $2)", queue, broker.MaxStuckRows-len(r.Stuck)).Scan(&lagMS, &stuck, &first)
+		err := d.pool.QueryRow(ctx, d.opt.schema.in("SELECT lag_ms, stuck, first_stuck FROM parley.outbox_state($1, $2)"), queue, broker.MaxStuckRows-len(r.Stuck)).Scan(&lagMS, &stuck, &first)
 		r.OutboxLag, r.StuckRows = max(r.OutboxLag, time.Duration(lagMS)*time.Millisecond), r.StuckRows+stuck
 		if err != nil || first == nil {
 			return err

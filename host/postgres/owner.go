@@ -63,7 +63,7 @@ func (d *Database) attach(ctx context.Context) (silentSince time.Time, err error
 	}
 	until := time.Now().Add(ownerTrust)
 	var since *time.Time
-	if err := d.pool.QueryRow(ctx, "SELECT parley.attach($1, $2, $3)", identity, previous, milliseconds(ownerLease)).Scan(&since); err != nil {
+	if err := d.pool.QueryRow(ctx, d.opt.schema.in("SELECT parley.attach($1, $2, $3)"), identity, previous, milliseconds(ownerLease)).Scan(&since); err != nil {
 		return silentSince, err
 	}
 	if since != nil {

@@ -39,6 +39,8 @@ func (d *Database) relayBatch(ctx context.Context, queue string, marked bool) (b
 	if caughtUp, err := d.catchUp(ctx, queue); !caughtUp {
 		return batch, err
 	}
+	d.relays.begun.Add(1)
+	defer func() { d.relays.end(len(batch.sent) > 0) }()
 	r, batch, err := d.commitBatch(ctx, queue, marked)
 	if err != nil || r.Effects == nil {
 		return batch, err
@@ -65,6 +67,7 @@ func (d *Database) catchUp(ctx context.Context, queue string) (bool, error) {
 	name := stored.(receiptName)
 	applied, err := d.apply(ctx, name.source, queue, name.number)
 	if applied {
+		d.relays.sent.Add(1)
 		d.unapplied.CompareAndDelete(queue, name)
 	} else if err == nil { // the receipt waits for an earlier one
 		d.hurrySweep()
@@ -83,8 +86,8 @@ func (d *Database) commitBatch(ctx context.Context, queue string, marked bool) (
 			_, _ = conn.Exec(ctx, "ROLLBACK")
 		}
 	}()
-	scope := scopeOf(queue, "outbox")
-	rows, err := takeRows(ctx, conn, queue, scope, marked)
+	scope := scopeOf(d.opt.schema.lockName(queue), "outbox")
+	rows, err := d.takeRows(ctx, conn, queue, scope, marked)
 	if err != nil || len(rows) == 0 {
 		return r, batch, err
 	}
@@ -96,7 +99,7 @@ func (d *Database) commitBatch(ctx context.Context, queue string, marked bool) (
 		return r, batch, err
 	}
 	var commit pgx.Batch
-	commit.Queue("SELECT number, earlier FROM parley.finish_rows($1, $2, $3, $4, $5, $6, $7, $8)",
+	commit.Queue(d.opt.schema.in("SELECT number, earlier FROM parley.finish_rows($1, $2, $3, $4, $5, $6, $7, $8)"),
 		rows[0].token, queue, scope, batch.sent, r.Effects, batch.staying, batch.errors, milliseconds(relayRetry)).
 		QueryRow(func(row pgx.Row) error { return row.Scan(&r.Number, &r.After) })
 	commit.Queue(commitSQL)
@@ -104,10 +107,11 @@ func (d *Database) commitBatch(ctx context.Context, queue string, marked bool) (
 	return r, batch, err
 }
 
-func takeRows(ctx context.Context, conn *pgxpool.Conn, queue string, scope int64, marked bool) (taken []outboxRow, err error) {
+func (d *Database) takeRows(ctx context.Context, conn *pgxpool.Conn, queue string, scope int64, marked bool) (taken []outboxRow, err error) {
 	var batch pgx.Batch
 	batch.Queue(beginSQL)
-	batch.Queue("SELECT "+outboxColumns+" FROM (SELECT token, held, place, (taken).* FROM parley.take_rows($1, $2, $3, $4, $5)) rows", queue, scope, marked, relayRows, relayBytes).
+	const takeSQL = "SELECT " + outboxColumns + " FROM (SELECT token, held, place, (taken).* FROM parley.take_rows($1, $2, $3, $4, $5)) rows"
+	batch.Queue(d.opt.schema.in(takeSQL), queue, scope, marked, relayRows, relayBytes).
 		Query(func(rows pgx.Rows) error {
 			taken, err = pgx.CollectRows(rows, scanOutboxRow)
 			return err

@@ -78,7 +78,7 @@ func (s *sweeper) resign() {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 	defer cancel()
 	if s.leads {
-		_, _ = s.pool.Exec(ctx, leadSQL, s.opt.Name, s.name, 0) // otherwise the lease ends by itself
+		_, _ = s.pool.Exec(ctx, s.opt.schema.in(leadSQL), s.opt.Name, s.name, 0) // otherwise the lease ends by itself
 	}
 }
 
@@ -90,7 +90,7 @@ func (s *sweeper) sweepIfDue(ctx context.Context, hurried bool) error {
 	defer cancel()
 	err := s.requireOwner(step)
 	if err == nil {
-		err = s.pool.QueryRow(step, leadSQL, s.opt.Name, s.name, milliseconds(3*s.interval())).Scan(&s.leads)
+		err = s.pool.QueryRow(step, s.opt.schema.in(leadSQL), s.opt.Name, s.name, milliseconds(3*s.interval())).Scan(&s.leads)
 	}
 	if err == nil && !s.leads && !hurried {
 		return nil
@@ -180,7 +180,7 @@ func (d *Database) collect(ctx context.Context, read func(pgx.Rows) error, query
 		return "", err
 	}
 	defer conn.Release()
-	rows, _ := conn.Query(ctx, query, args...) // the rows have the error too
+	rows, _ := conn.Query(ctx, d.opt.schema.in(query), args...) // the rows have the error too
 	return sessionOf(conn.Conn()).source, read(rows)
 }
 
@@ -222,7 +222,7 @@ func (s *sweeper) sweepQueue(ctx context.Context, queues map[string]*queueSweep,
 	if len(old) > 0 {
 		step, cancel := context.WithTimeout(ctx, callTimeout)
 		defer cancel()
-		if _, err := s.pool.Exec(step, "SELECT parley.retire_receipts($1, $2, $3, $4)", queue, old, last.Number, last.AppliedAt); err != nil {
+		if _, err := s.pool.Exec(step, s.opt.schema.in("SELECT parley.retire_receipts($1, $2, $3, $4)"), queue, old, last.Number, last.AppliedAt); err != nil {
 			q.complete = false
 			return err
 		}

@@ -56,7 +56,7 @@ func newTransaction(in *Inbox, pooled *pgxpool.Conn, inv *host.Invocation) *tran
 	for i := range inv.Unit.Messages {
 		tx.keys = append(tx.keys, keyOf(in.db.opt.Namespace, inv.Queue, &inv.Unit.Messages[i]))
 	}
-	tx.scopes = scopesOf(tx.queue, inv.Unit)
+	tx.scopes = scopesOf(in.db.opt.schema.lockName(tx.queue), inv.Unit)
 	return tx
 }
 
@@ -209,7 +209,8 @@ func (tx *transaction) fates(effects []broker.Effect) any {
 func (tx *transaction) commit(ctx context.Context, r *broker.DatabaseReceipt, fates any) error {
 	var batch pgx.Batch
 	if r.Effects != nil || fates != nil {
-		batch.Queue(sealSQL, tx.token, tx.queue, r.Group, tx.scopes, r.Effects, fates).QueryRow(func(row pgx.Row) error { return row.Scan(&r.Number) })
+		batch.Queue(tx.inbox.db.opt.schema.in(sealSQL), tx.token, tx.queue, r.Group, tx.scopes, r.Effects, fates).
+			QueryRow(func(row pgx.Row) error { return row.Scan(&r.Number) })
 	}
 	session, committed := sessionOf(tx.pooled.Conn()), false
 	if tx.dirty && !session.direct { // a failed COMMIT would skip the reset, and free the session

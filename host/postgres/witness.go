@@ -84,6 +84,6 @@ func (s *sweeper) checkWitness(ctx context.Context, source string, w *witness) (
 		return true, err
 	}
 	s.opt.Log.Error("Redis has lost more than the horizon: effects of committed transactions are gone", "queue", w.Queue, "until", w.AppliedAt)
-	_, err = s.pool.Exec(ctx, "SELECT parley.note_loss($1, $2)", w.Queue, *w.Number)
+	_, err = s.pool.Exec(ctx, s.opt.schema.in("SELECT parley.note_loss($1, $2)"), w.Queue, *w.Number)
 	return true, err
 }

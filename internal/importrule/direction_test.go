@@ -66,7 +66,7 @@ var layers = append([]layer{
 	{"admin", uses(hostParts(), []string{"broker/redisbroker", "client", "internal/activity", "internal/bottleneck", "internal/optionnames"}), "use cases know no front end"},
 	{"host/redact", []string{"host/internal"}, "it only edits text"},
 	{"server", uses(hostParts(), []string{"admin", "broker/redisbroker", "client", "internal/activity", "internal/cgroup", "server/console", "server/health", "server/httpapi", "tracing"}), "one start-up wires the parts of a host"},
-	{".", []string{"broker", "client", "host/config", "host/native", "internal/optionnames", "sdk", "server", "tracing"}, "the library's entry point only simplifies client and server"},
+	{".", []string{"broker", "client", "host/config", "host/native", "host/postgres", "internal/optionnames", "sdk", "server", "tracing"}, "the library's entry point only simplifies client and server"},
 	{"server/httpapi", uses([]string{"admin", "client", "host/signature", "internal/workernote"}), "a front end calls use cases, and never Redis"},
 	{"server/console", uses([]string{"admin", "client", "internal/sso", "server/console/internal/openid", "server/console/internal/view"}), "a front end calls use cases, never Redis or a host"},
 	{"internal/sso", uses(), "the config file and the console check the same rules"},

@@ -26,11 +26,15 @@ type Options struct {
 	Env         map[string]string // wins over the environment and .env
 	Mocks       map[string]string // from an origin in the config file to that of its mock
 	NoSchedules bool              // pause all schedules
+	// FreshDatabases uses an empty temporary database, with Parley's schema, in place of each one in the config file.
+	FreshDatabases bool
 }
 
 // Dev is a broker with its plugins. It ends with the test, or with the test's process.
 type Dev struct {
 	URL, Token string // of the HTTP API
+
+	databaseURLs *map[string]string // a pointer keeps Dev comparable
 
 	t        testing.TB
 	mu       sync.Mutex // held from a request to its reply
@@ -48,6 +52,9 @@ func Start(t testing.TB, o Options) *Dev {
 	}
 	touchInputs(filepath.Dir(o.Config))
 	args := []string{"dev", "--fixture", "--api", "127.0.0.1:0", "-f", o.Config, fmt.Sprint("--no-schedules=", o.NoSchedules)}
+	if o.FreshDatabases {
+		args = append(args, "--fresh-databases")
+	}
 	for origin, mock := range o.Mocks {
 		args = append(args, "--mock", origin+"="+mock)
 	}
@@ -71,8 +78,18 @@ func Start(t testing.TB, o Options) *Dev {
 		_ = cmd.Wait() // a failure was logged
 	})
 	ready := d.advance(0)
-	d.URL, d.Token = ready.API, ready.Token
+	d.URL, d.Token, d.databaseURLs = ready.API, ready.Token, &ready.DatabaseURLs
 	return d
+}
+
+// DatabaseURL returns the URL of a database of the config file, or of its fresh one.
+func (d *Dev) DatabaseURL(name string) string {
+	d.t.Helper()
+	url := (*d.databaseURLs)[name]
+	if url == "" {
+		d.t.Fatalf("the config file has no database %q", name)
+	}
+	return url
 }
 
 func findConfig(t testing.TB) string {
@@ -122,7 +139,10 @@ func (d *Dev) Advance(by time.Duration) {
 	d.advance(by)
 }
 
-type reply struct{ API, Token, Outcome, Text string }
+type reply struct {
+	API, Token, Outcome, Text string
+	DatabaseURLs              map[string]string `json:"database_urls"`
+}
 
 func (d *Dev) advance(by time.Duration) (r reply) {
 	d.t.Helper()

@@ -15,6 +15,8 @@ export interface DevOptions {
   mocks?: Record<string, string> | undefined;
   /** False pauses all schedules. */
   schedules?: boolean | undefined;
+  /** An empty temporary database, with Parley's schema, in place of each one in the config file. */
+  freshDatabases?: boolean | undefined;
 }
 
 /** A client of a broker of its own. */
@@ -22,6 +24,8 @@ export interface Dev<Queues extends object = Record<string, unknown>> extends Cl
   /** For other clients. */
   readonly url: string;
   readonly token: string;
+  /** The URL of a database of the config file, or of its fresh one. Close your connections to that before close. */
+  databaseUrl(name: string): string;
   /** Moves the clock by so many milliseconds, and resolves once everything that became due has happened. With 0 it only waits for that. */
   advance(milliseconds: number): Promise<void>;
   /** Stops this client's workers and the broker. The end of the test's process stops the broker too. */
@@ -31,6 +35,7 @@ export interface Dev<Queues extends object = Record<string, unknown>> extends Cl
 interface Reply {
   api: string;
   token: string;
+  database_urls?: Record<string, string>;
   outcome: string;
   text: string;
 }
@@ -41,9 +46,10 @@ class DevProcess {
   /** Resolves with the reason. */
   readonly #ended: Promise<string>;
 
-  constructor({ config = "parley.yaml", env = {}, mocks = {}, schedules = true, ...rest }: DevOptions) {
+  constructor({ config = "parley.yaml", env = {}, mocks = {}, schedules = true, freshDatabases = false, ...rest }: DevOptions) {
     rejectUnknown(rest);
     const args = ["dev", "--fixture", "--api", "127.0.0.1:0", "-f", config, `--no-schedules=${!schedules}`];
+    if (freshDatabases) args.push("--fresh-databases");
     for (const [origin, mock] of Object.entries(mocks)) args.push("--mock", `${origin}=${mock}`);
     const child = spawn(process.env.PARLEY_BINARY || "parley", args, { env: { ...process.env, ...env } });
     let lastLog = "";
@@ -78,7 +84,8 @@ class DevProcess {
 /** Resolves once the broker runs. It needs the parley command on PATH, or its path in PARLEY_BINARY. */
 export async function startDev<Queues extends object = Record<string, unknown>>(options: DevOptions = {}): Promise<Dev<Queues>> {
   const dev = new DevProcess(options);
-  const { api: url, token } = await dev.advance(0).catch((error) => dev.close().then(() => Promise.reject(error)));
+  const ready = await dev.advance(0).catch((error) => dev.close().then(() => Promise.reject(error)));
+  const { api: url, token, database_urls: databaseUrls = {} } = ready;
   const client = new Client<Queues>({ url, token });
   const workers = new Map<Worker, string>();
   let failure: unknown;
@@ -102,6 +109,11 @@ export async function startDev<Queues extends object = Record<string, unknown>>(
   return Object.assign(client, {
     url,
     token,
+    databaseUrl(name: string) {
+      const found = databaseUrls[name];
+      if (typeof found !== "string") throw new Error(`the config file has no database "${name}"`);
+      return found;
+    },
     work: tracked(client.work),
     workflow: tracked(client.workflow),
     async advance(milliseconds: number) {

@@ -21,6 +21,7 @@ import (
 // devFixture drives dev --fixture as the packaged fixtures do.
 type devFixture struct {
 	cli
+	stop     func()
 	requests io.Writer
 	replies  *json.Decoder
 	stderr   *safeBuffer
@@ -29,16 +30,17 @@ type devFixture struct {
 func startDevFixture(t *testing.T, config string, flags ...string) *devFixture {
 	stdin, requests := io.Pipe()
 	replies, stdout := io.Pipe()
-	f := &devFixture{cli{t, "", "shop"}, requests, json.NewDecoder(replies), &safeBuffer{}}
+	stop := func() {
+		_ = requests.Close()
+		_, _ = io.Copy(io.Discard, replies) // the end of stdin alone ends dev
+	}
+	f := &devFixture{cli{t, "", "shop"}, stop, requests, json.NewDecoder(replies), &safeBuffer{}}
 	args := append([]string{"dev", "--fixture", "--namespace", f.ns, "-f", writeFile(t, "shop.yaml", config)}, flags...)
 	go func() {
 		run(context.Background(), args, stdout, f.stderr, stdin)
 		_, _ = stdin.Close(), stdout.Close()
 	}()
-	t.Cleanup(func() {
-		_ = requests.Close()
-		_, _ = io.Copy(io.Discard, replies) // the end of stdin alone ends dev
-	})
+	t.Cleanup(stop)
 	f.redis = f.advance("0s").Redis
 	return f
 }
@@ -111,6 +113,7 @@ func TestDevFixtureEndsOnMistakes(t *testing.T) {
 	for want, flags := range map[string][]string{
 		"missing.wasm":       nil,
 		"cannot be combined": {"--clock"},
+		"has no databases":   {"--fresh-databases"},
 		"two origins":        {"--mock", "https://api.example.com/v1=http://127.0.0.1:1"},
 		"no plugin has it":   {"--mock", "https://api.example.com=http://127.0.0.1:1"},
 	} {

@@ -35,16 +35,21 @@ var projects = []project{
 
 // create runs init in an empty folder, and adds the tests of testdata/projects.
 func (p project) create(t testing.TB) (shell func(script string, env ...string)) {
+	_, shell = p.createWith(t, "testdata/projects/")
+	return shell
+}
+
+func (p project) createWith(t testing.TB, files string) (folder string, shell func(script string, env ...string)) {
 	binary, err := compiled.Parley(t.Context())
 	must(t, err)
-	folder := t.TempDir()
+	folder = t.TempDir()
 	path := "PATH=" + filepath.Dir(binary) + ":" + pythonTools + ":" + os.Getenv("PATH")
 	shell = func(script string, env ...string) {
 		t.Helper()
 		run(t, folder, append([]string{path, "DAYS=3"}, env...), "sh", "-ec", script)
 	}
 	shell("parley init --lang " + p.lang + "\n" + p.install)
-	more := os.DirFS("testdata/projects/" + p.lang)
+	more := os.DirFS(files + p.lang)
 	must(t, fs.WalkDir(more, ".", func(name string, entry fs.DirEntry, err error) error {
 		if err != nil || entry.IsDir() {
 			return err
@@ -53,7 +58,7 @@ func (p project) create(t testing.TB) (shell func(script string, env ...string))
 		must(t, err)
 		return os.WriteFile(filepath.Join(folder, strings.TrimSuffix(name, ".txt")), text, 0o600)
 	}))
-	return shell
+	return folder, shell
 }
 
 func TestProjects(t *testing.T) {

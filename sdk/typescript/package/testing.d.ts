@@ -9,6 +9,8 @@ export interface DevOptions {
   mocks?: Record<string, string>;
   /** False pauses all schedules. */
   schedules?: boolean;
+  /** An empty temporary database, with Parley's schema, in place of each one in the config file. */
+  freshDatabases?: boolean;
 }
 
 /** A broker with its plugins. */
@@ -16,6 +18,8 @@ export interface Dev {
   /** Of the HTTP API. */
   readonly url: string;
   readonly token: string;
+  /** The URL of a database of the config file, or of its fresh one. Close your connections to that before close. */
+  databaseUrl(name: string): string;
   /** Starts a job with the input as JSON. */
   startJob<Result = unknown>(queue: string, input: unknown, options?: { type?: string; id?: string }): Promise<Job<Result>>;
   /** Moves the clock by so many milliseconds, and resolves once everything that became due has happened. With 0 it only waits for that. */

@@ -9,9 +9,10 @@ function rejectUnknown(rest) {
 }
 
 /** @param {DevOptions} options */
-function startProcess({ config = "parley.yaml", env = {}, mocks = {}, schedules = true, ...rest }) {
+function startProcess({ config = "parley.yaml", env = {}, mocks = {}, schedules = true, freshDatabases = false, ...rest }) {
   rejectUnknown(rest);
   const args = ["dev", "--fixture", "--api", "127.0.0.1:0", "-f", config, `--no-schedules=${!schedules}`];
+  if (freshDatabases) args.push("--fresh-databases");
   for (const [origin, mock] of Object.entries(mocks)) args.push("--mock", `${origin}=${mock}`);
   const child = spawn(process.env.PARLEY_BINARY || "parley", args, { env: { ...process.env, ...env } });
   let lastLog = "";
@@ -50,7 +51,7 @@ function startProcess({ config = "parley.yaml", env = {}, mocks = {}, schedules 
  */
 export async function startDev(options = {}) {
   const { advance, close } = startProcess(options);
-  const { api: url, token } = await advance(0).catch((error) => close().then(() => Promise.reject(error)));
+  const { api: url, token, database_urls: databaseUrls = {} } = await advance(0).catch((error) => close().then(() => Promise.reject(error)));
 
   /**
    * @param {string} method
@@ -88,5 +89,11 @@ export async function startDev(options = {}) {
     };
   }
 
-  return { url, token, startJob, advance: async (milliseconds) => void (await advance(milliseconds)), close };
+  /** @type {Dev["databaseUrl"]} */
+  function databaseUrl(name) {
+    if (typeof databaseUrls[name] !== "string") throw new Error(`the config file has no database "${name}"`);
+    return databaseUrls[name];
+  }
+
+  return { url, token, databaseUrl, startJob, advance: async (milliseconds) => void (await advance(milliseconds)), close };
 }

@@ -20,6 +20,7 @@ class Dev(Client):
 
     It needs the parley command on PATH, or its path in PARLEY_BINARY. schedules=False pauses all schedules. env and mocks are for the
     plugins of the config file: env wins over the environment and .env, and mocks maps an origin in that file to that of its mock.
+    fresh_databases=True uses an empty temporary database, with Parley's schema, in place of each one in the config file.
     Other options are those of Client.
     """
 
@@ -33,10 +34,13 @@ class Dev(Client):
         env: Mapping[str, str] | None = None,
         mocks: Mapping[str, str] | None = None,
         schedules: bool = True,
+        fresh_databases: bool = False,
         **options: Any,
     ) -> None:
         command = [os.environ.get("PARLEY_BINARY") or "parley", "dev", "--fixture", "--api", "127.0.0.1:0", "-f", os.fspath(config)]
         command += [f"--no-schedules={not schedules}", *(f"--mock={origin}={mock}" for origin, mock in (mocks or {}).items())]
+        if fresh_databases:
+            command.append("--fresh-databases")
         pipe = subprocess.PIPE
         try:
             self._process = subprocess.Popen(
@@ -55,10 +59,17 @@ class Dev(Client):
         try:
             ready = self._request("0s")
             self.url, self.token = ready["api"], ready["token"]
+            self._database_urls: dict[str, str] = ready.get("database_urls", {})
             super().__init__(self.url, self.token, **options)
         except BaseException:
             self._end_process()
             raise
+
+    def database_url(self, name: str) -> str:
+        """The URL of a database of the config file, or of its fresh one."""
+        if name not in self._database_urls:
+            raise ValueError(f'the config file has no database "{name}"')
+        return self._database_urls[name]
 
     def start_worker(self, run: Callable[..., None], queue: str, *args: Any, **options: Any) -> None:
         """Calls work or workflow in a thread until close, as in dev.start_worker(dev.workflow, "orders", checkout)."""
@@ -94,7 +105,7 @@ class Dev(Client):
         if self._failures:
             raise self._failures.pop(0)
 
-    def _request(self, request: str) -> dict[str, str]:
+    def _request(self, request: str) -> dict[str, Any]:
         assert self._process.stdin and self._process.stdout
         line = ""
         with self._requesting, contextlib.suppress(OSError, ValueError):  # the last log line says why the pipes are closed
@@ -106,7 +117,7 @@ class Dev(Client):
         if not line:
             self._end_process()
             raise RuntimeError(f"parley dev has ended: {self._last_log}")
-        reply: dict[str, str] = json.loads(line)
+        reply: dict[str, Any] = json.loads(line)
         if reply["outcome"] == "failed":
             raise RuntimeError(reply["text"])
         return reply

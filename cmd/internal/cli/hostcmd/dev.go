@@ -43,6 +43,8 @@ version keeps running. A warning names each key that has no effect in dev, excep
 Secrets from environment variables can also be in .env, beside the config file or in DIR. The real environment wins,
 and an edit is applied.
 
+Parley's schema is created or upgraded in each database of the config file, as by parley database migrate.
+
 With --data, the data, the ports and the token survive a restart. That needs redis-server or valkey-server on PATH,
 which dev starts and stops.
 
@@ -54,7 +56,7 @@ unless the queue sets a retention.
 --fixture is what the test fixtures start; see parley docs testing. Each line of stdin is a duration by which to advance
 the clock, and optionally a JSON array of the queues that have workers. A JSON line with the API's URL and token answers it
 once everything that became due has happened. Logs and failed attempts go to stderr. The end of stdin, or
-a failed build, ends the command.`,
+a failed build, ends the command. A fixture keeps Parley's PostgreSQL tables in a temporary schema.`,
 		Args: cmdutil.Between(0, "DIR"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := d.checkClockFlags(); err != nil {
@@ -92,6 +94,7 @@ a failed build, ends the command.`,
 	cmd.Flags().BoolVar(&d.clocked, "clock", false, "when idle, advance the clock to the next timer, retry or schedule")
 	cmd.Flags().BoolVar(&d.fixture, "fixture", false, "run for a test fixture, which advances the clock through stdin")
 	cmd.Flags().BoolVar(&d.noSchedules, "no-schedules", false, "with --clock or --fixture, pause all schedules")
+	cmd.Flags().BoolVar(&d.freshDatabases, "fresh-databases", false, "with --fixture, use an empty temporary database in place of each one in the config file")
 	cmd.Flags().StringArrayVar(&d.mocks, "mock", nil, "replace an API's origin in the plugins' config and grants, as ORIGIN=ORIGIN; may be repeated")
 	cmd.Flags().StringVar(&d.dataDir, "data", "", "keep data, ports and token in this folder; needs an installed Redis or Valkey")
 	return cmd

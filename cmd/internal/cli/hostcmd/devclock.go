@@ -1,6 +1,7 @@
 package hostcmd
 
 import (
+	"cmp"
 	"context"
 	"runtime"
 	"time"
@@ -35,6 +36,8 @@ func (d *developer) checkClockFlags() error {
 		return cmdutil.Usagef("--clock and --fixture cannot be combined with --data, because only the embedded server's clock can be set")
 	case d.noSchedules && !d.clocked && !d.fixture:
 		return cmdutil.Usagef("--no-schedules needs --clock or --fixture; otherwise use parley schedule pause")
+	case d.freshDatabases && !d.fixture:
+		return cmdutil.Usagef("--fresh-databases needs --fixture")
 	}
 	d.clocked = d.clocked || d.fixture
 	return nil
@@ -134,8 +137,13 @@ func (d *developer) stepClock(ctx context.Context, idle *idleness, choose func([
 	b := d.client.Broker()
 	var by time.Duration
 	var needsMaintenance bool
+	var outboxErr error
+	checkOutbox := d.databases.WatchOutbox()
 	jumped, err := b.JumpClock(ctx, func(work []pending.Work) time.Duration {
 		if step.waitsFor, needsMaintenance = idle.check(work, d.now()); step.waitsFor != "" {
+			return 0
+		}
+		if step.waitsFor, outboxErr = checkOutbox(ctx); step.waitsFor != "" || outboxErr != nil {
 			return 0
 		}
 		if by = choose(work); by <= 0 {
@@ -156,7 +164,7 @@ func (d *developer) stepClock(ctx context.Context, idle *idleness, choose func([
 	if err == nil && (jumped || needsMaintenance) {
 		_, err = b.Maintain(ctx)
 	}
-	return step, err
+	return step, cmp.Or(err, outboxErr)
 }
 
 const waitsForBuild = "a plugin is not built"

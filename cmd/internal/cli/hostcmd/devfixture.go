@@ -8,7 +8,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
+	"os/signal"
 	"strings"
+	"syscall"
 	"time"
 
 	"parley/api"
@@ -23,6 +26,13 @@ const advanceTimeout = time.Minute
 
 // runFixture runs until stdin ends, which also happens when the test's process is killed.
 func (d *developer) runFixture(ctx context.Context, f *config.File, stdin io.Reader, replies io.Writer) error {
+	if d.freshDatabases && len(f.Databases) == 0 {
+		return cmdutil.Usagef("fresh databases were asked for, but the config file has no databases")
+	}
+	// A log line to a killed test must not end dev before it has dropped its databases.
+	brokenPipes := make(chan os.Signal, 1)
+	signal.Notify(brokenPipes, syscall.SIGPIPE)
+	defer signal.Stop(brokenPipes)
 	ctx, end := context.WithCancel(ctx)
 	defer end()
 	failure := make(chan error, 1)
@@ -69,7 +79,7 @@ func (d *developer) serveAdvances(ctx context.Context, idle *idleness) {
 		case <-ctx.Done():
 			return
 		case request := <-d.advances:
-			reply := DevJSON{Step: "advanced", API: d.server.APIURL(), Token: d.apiToken, Redis: d.client.Options().URL}
+			reply := DevJSON{Step: "advanced", API: d.server.APIURL(), Token: d.apiToken, Redis: d.client.Options().URL, DatabaseURLs: d.databases.URLs()}
 			if err := d.advance(ctx, idle, request); err != nil {
 				reply.Outcome, reply.Text = "failed", "cannot advance the clock: "+err.Error()
 			}

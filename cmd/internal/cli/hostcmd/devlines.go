@@ -38,6 +38,8 @@ type DevJSON struct {
 	Token    string   `json:"token,omitempty"`
 	Console  string   `json:"console,omitempty"`      // of ready and config: a link that logs in once
 	Type     string   `json:"message_type,omitempty"` // of an attempt, unless it is the default
+
+	DatabaseURLs map[string]string `json:"database_urls,omitempty"` // of advanced, by name
 }
 
 // devPrinter prints what happens in dev, and observes its attempts.

@@ -20,6 +20,7 @@ import (
 	"parley/cmd/runtime/watch"
 	"parley/host"
 	"parley/host/config"
+	"parley/host/postgres"
 	"parley/server"
 )
 
@@ -34,16 +35,18 @@ type developer struct {
 	clocked    bool              // --clock
 	values     map[string]string // --config
 
-	fixture     bool        // --fixture
-	noSchedules bool        // --no-schedules
-	mocks       []string    // --mock
-	advances    chan string // the requests of a fixture
-	replies     io.Writer   // to those
-	apiToken    string
+	fixture        bool        // --fixture
+	noSchedules    bool        // --no-schedules
+	mocks          []string    // --mock
+	freshDatabases bool        // --fresh-databases
+	advances       chan string // the requests of a fixture
+	replies        io.Writer   // to those
+	apiToken       string
 
 	log         *slog.Logger
 	tell        *devPrinter
 	client      *client.Client
+	databases   *postgres.Fixture
 	store       *devstore.Store // nil without --data
 	configFiles watch.List
 	env         dotenv
@@ -80,6 +83,8 @@ func (d *developer) run(ctx context.Context, f *config.File) (err error) {
 	}
 	defer func() { _ = d.client.Close() }() // its server ends too
 	opt.URL = d.client.Options().URL
+	d.databases = postgres.NewFixture(d.isolation(), d.Out.Warn)
+	defer d.databases.Close()
 	token, err := d.token(ctx)
 	if err != nil {
 		return err
@@ -94,6 +99,16 @@ func (d *developer) run(ctx context.Context, f *config.File) (err error) {
 		d.closeSources()
 	}
 	return err
+}
+
+func (d *developer) isolation() postgres.Isolation {
+	switch {
+	case d.freshDatabases:
+		return postgres.OwnDatabase
+	case d.fixture:
+		return postgres.OwnSchema
+	}
+	return postgres.InPlace
 }
 
 func (d *developer) namespaceOf(f *config.File) string {
@@ -130,6 +145,7 @@ func (d *developer) openServer(ctx context.Context, f *config.File) error {
 	o.Client, o.Runners, o.ManualModules, o.Getenv = d.client, placeholders(f), true, d.env.getenv
 	o.Observer, o.PluginLogger = d.tell, slog.New(slog.DiscardHandler) // each attempt prints its own log lines
 	o.NoHeartbeat = d.clocked                                          // a jump of the clock would expire it
+	o.DatabaseFixture = d.databases
 	opened, err := server.Open(ctx, o)
 	if err != nil {
 		return err

@@ -168,6 +168,7 @@ node-client: clients/node/$(NPM)
 test-clients: tools node-client ## the Node and Python clients: one list of scenarios against a real host; CLIENTS=-short runs most
 	@.ci/tools npm node20 node26 postgresql pyclient pynewest
 	cd clients/python && for python in pyclient pynewest; do PYTHONPATH=src /opt/$$python/bin/pytest -q tests/test_properties.py || exit; done
+	cd clients/python && PYTHONPATH=src /opt/pyclient/bin/pytest -q tests/test_results.py
 	$(GOTEST) -parallel 12 -tags clients $(CLIENTS) ./internal/testkit/clients
 
 test-frameworks: tools node-client ## the clients inside Django, SQLAlchemy, Jest, Next.js, Prisma, Drizzle and other libraries, which it installs

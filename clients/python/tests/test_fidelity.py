@@ -86,7 +86,7 @@ def test_stated_conversions_stay() -> None:
         got: list[object] = [
             await w.step("parse", lambda: {"reference": "x"}, returns=Paid),
             await w.step("parse", lambda: ["1.10"], returns=list[Decimal]),
-            await w.step("mapping", lambda: defaultdict(int, a=1)),
+            await w.step("mapping", lambda: defaultdict(lambda: 0, a=1)),
             await w.step("default", lambda: {1}),
             await w.step("constructor", lambda: Tagged({"a"})),
         ]
@@ -94,6 +94,15 @@ def test_stated_conversions_stay() -> None:
 
     client = Client(httpx_options=NO_TLS, json_default=as_list)
     assert run(flow, client=client) == repr([Paid("x"), [Decimal("1.10")], {"a": 1}, [1], Tagged({"a"})])
+
+
+def test_a_conversion_is_logged_once(caplog: pytest.LogCaptureFixture) -> None:
+    async def flow(w: Workflow) -> None:
+        for page in 1, 2:
+            await w.step(f"sums {page}", lambda: [defaultdict(lambda: 0)] * 2)
+
+    run(flow)
+    assert caplog.messages == ['step "sums 1": result[0] is a defaultdict, and arrives as a dict; convert it in the step']
 
 
 @pytest.mark.parametrize("name", ["password", "token"])

@@ -51,6 +51,7 @@ if sys.version_info >= (3, 15):  # conda-forge has no pydantic for it yet
 SCALARS = [
     *("Decimal('1.10')", "uuid.UUID(int=1)", "Size.LARGE", "pathlib.Path('a')", "datetime.date(2030, 1, 2)", "datetime.timedelta(1, 2, 3)"),
     *("datetime.datetime(2030, 10, 27, 2, 30, fold=1, tzinfo=zoneinfo.ZoneInfo('Europe/Berlin'))", "datetime.time(1, 2)", "-0.0", "'1'"),
+    *("collections.Counter('aab')", "collections.defaultdict(list, a=[(1,)])"),
 ]
 REJECTED = ["Text('a')", "frozenset()", "b'a'", "float('nan')", "{1: 1, '1': 2}", "{None: 1}", "datetime.timedelta(999999, 0, 1)"]
 

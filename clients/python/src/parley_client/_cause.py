@@ -3,7 +3,7 @@
 The details are for every runtime. Their member _python, which earlier releases ignore, has what only Python can use:
 
     classes   the full names of its class and of the bases
-    values    by attribute, its shape, and its JSON unless the details have that
+    values    by attribute, its shape, and its JSON unless the details have that; then both again, if it has an extended shape
     lost      the names of attributes that were not kept
     errors    of a pydantic ValidationError: its title, and the type, place and message of each error
     group     of an ExceptionGroup: its own cause, with members. The cause around it is that of its first member
@@ -134,15 +134,18 @@ def _details_of(error: BaseException, room: int) -> dict[str, Any]:
             text = to_json(plain)
             plain = json.loads(text)
             Comparison(allows_conversions=True).check(value, shapes.join(plain, shape), name)
-            size = _size([name, name, plain, shape])
+            extended_plain, extended_shape = shapes.split(value, None, extended=True)
+            extended = [extended_shape, extended_plain] if extended_shape != shape else []
+            size = _size([name, name, plain, shape, *extended, *(extended and [plain])])
             if size > (min(room, _MAX_FIELD) if name in fields else room) or _CREDENTIALS.search(text):
                 continue
             room -= size
             if name in fields or '["record",' in to_json(shape):
-                python["values"][name] = [shape, plain]
+                python["values"][name] = [shape, plain, *extended]
             else:
                 details[name] = plain
-                python["values"] |= {name: [shape]} if shape else {}
+                if shape or extended:
+                    python["values"][name] = [shape, plain, *extended] if extended else [shape]
             python["lost"].remove(name)
     return details
 

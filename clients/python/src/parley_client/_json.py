@@ -36,6 +36,16 @@ def convert_scalar(value: object) -> object:
     raise TypeError(f"Object of type {type(value).__name__} is not JSON serializable; convert it, or pass the option json_default")
 
 
+def is_converted_by(default: JsonDefault, value: object) -> bool:
+    if not default or isinstance(value, str | int | float | list | tuple | dict):  # json asks it only about other classes
+        return False
+    try:
+        default(value)
+    except TypeError:
+        return False
+    return True
+
+
 def convert(value: Any, default: JsonDefault) -> object:
     if default:
         with contextlib.suppress(TypeError):

@@ -1,16 +1,28 @@
-"""Under parley dev, warns of calls that do not do what they seem to. It reads the caller's source, so it is off in production."""
+"""Warns of code that does not do what it seems to. What reads the caller's source is only for parley dev."""
 
 import ast
 import functools
 import inspect
 import linecache
 import os
+import re
 import traceback
 
 from .._locks import log
 
 _NOT_AWAITED = "w.sleep is not awaited, so the workflow does not wait; put await before it"
 _IN_FINALLY = "a cancel skips this step, because it is in finally; register it with w.undo too"
+_INDEXES = re.compile(r"\[.*?\]|\d+")
+_MAX_WARNINGS = 1000
+_warned: set[str] = set()
+
+
+def warn_once(where: str, warning: str) -> None:
+    """The rows of a list, and steps whose names differ only by a number, share one warning."""
+    key = _INDEXES.sub("", where + warning)
+    if key not in _warned and len(_warned) < _MAX_WARNINGS:
+        _warned.add(key)
+        log.warning("%s: %s", where, warning)
 
 
 @functools.cache

@@ -14,6 +14,7 @@ from .._locks import clip, log
 from .._threads import Threads
 from .._trace import in_trace_of_step
 from . import results
+from .advice import warn_once
 from .failures import failure_of
 from .recorded import timeout_cause
 from .step import Body, Step
@@ -147,9 +148,13 @@ class StepAttempt:
 
     def _returned(self, value: object) -> _Ending:
         try:
-            return results.encode(value, self.body.returns, self.step._json_default)
+            return results.encode(value, self.body.returns, self.step._json_default, self._warn)
         except Exception as error:
             return "" if self.body.is_undo else {"kind": "invalid", "message": clip(error)}  # only the timeline shows an undo's result
+
+    def _warn(self, warning: str) -> None:
+        if not self.body.is_undo:
+            warn_once(self.body.description, warning)
 
     def _raised(self, error: BaseException) -> _wire.TaskFailure:
         failure = failure_of(error, in_step=True)

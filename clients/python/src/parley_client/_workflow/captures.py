@@ -10,7 +10,6 @@ import inspect
 import itertools
 import re
 import sys
-import sysconfig
 import zlib
 from collections.abc import Iterable
 from datetime import date, time
@@ -23,6 +22,7 @@ from uuid import UUID
 
 from .classes import is_model, is_record
 from .closures import variables_of
+from .libraries import application_packages, is_installed
 
 IDS, TIMES = "ids or strings", "times"
 
@@ -33,7 +33,6 @@ _TIME_IN_TEXT = re.compile(
     r"(?=\d)(\d{4}-\d\d-\d\d(?:[T ][\d:.]+)?|\d\d:\d\d:\d\d[.\d]*"
     r"|(?<![\da-f])(?:20\d\d[01]\d[0-3]\d(?:[-_T]?\d{4,12})?|(?:1[7-9]|2[01])\d{8}(?:\d{3}){0,3}(?:\.\d+)?)(?![\da-f]))"
 )
-_LIBRARIES = tuple(sysconfig.get_path(name) for name in ("stdlib", "purelib", "platlib"))
 
 
 def _checksum(parts: Iterable[str]) -> str:
@@ -68,11 +67,12 @@ class Program:
                 roots += [part for part in _parts_of(root) if not any(part is each for each in roots)]
         modules = [module for root in roots if callable(root) and (module := sys.modules.get(getattr(root, "__module__", "")))]
         own_package = getattr(inspect.unwrap(getattr(function, "func", function)), "__module__", "").partition(".")[0]  # type: ignore[arg-type]
+        application_packages.add(own_package)
         sources: dict[ModuleType, str] = {}
         self._shared = {id(root): root for root in roots}  # settings and caches, which may differ between processes
         for module in modules:
             path = vars(module).get("__file__") or ""
-            is_library = path.startswith(_LIBRARIES) or "-packages" in path or module.__name__.startswith("parley_client")
+            is_library = is_installed(path) or module.__name__.startswith("parley_client")
             if module in sources or (is_library and module.__name__.partition(".")[0] != own_package):
                 continue
             with contextlib.suppress(OSError):

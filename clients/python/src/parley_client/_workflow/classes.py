@@ -1,5 +1,6 @@
-"""How a journal names a class. A name is looked up among the loaded modules, and never causes an import."""
+"""How a journal names a class. A name is looked up among the loaded modules, and the parts of loaded libraries."""
 
+import collections
 import dataclasses
 import functools
 import sys
@@ -11,6 +12,8 @@ from enum import Enum
 from pathlib import Path, PurePath
 from typing import Any
 from uuid import UUID
+
+from .libraries import is_library, load_part_of_library
 
 
 class MissingClass(Exception):
@@ -52,6 +55,30 @@ def _name_of(kind: type) -> str | None:
 name_of: Callable[[type], str | None] = functools.lru_cache(maxsize=1024)(_name_of)
 
 
+def is_made_per_query(kind: type) -> bool:
+    """Whether it is a named tuple that a library defines at run time, as database drivers do for rows."""
+    return hasattr(kind, "_fields") and is_library(kind) and loaded_class(name_of(kind) or "") is not kind
+
+
+@functools.lru_cache(maxsize=1024)
+def row_class(name: str, fields: tuple[str, ...]) -> Any:
+    module, _, path = name.partition(":")
+    return collections.namedtuple(path.rpartition(".")[2], fields, rename=True, module=module)
+
+
+def _without_parameters(kind: type) -> type:
+    return getattr(kind, "__pydantic_generic_metadata__", {}).get("origin") or kind
+
+
+def stands_for(got: Any, sent: Any) -> bool:
+    """Whether a class takes the place of a library's that no name finds."""
+    if issubclass(sent, UUID):
+        return issubclass(got, UUID)
+    if is_model(sent):
+        return is_library(sent) and _without_parameters(got) is _without_parameters(sent)
+    return is_made_per_query(sent) and got is row_class(name_of(sent), sent._fields)
+
+
 def aliased_by(kind: Any) -> Any:
     """The type behind a NewType or a type statement, or None."""
     return None if isinstance(kind, type) else getattr(kind, "__supertype__", None) or getattr(kind, "__value__", None)
@@ -64,18 +91,26 @@ def _classes_in(annotation: Any) -> list[Any]:
     return [part for part in parts if is_data(part) and part not in (int, float, bool)]
 
 
-def class_named(name: str, annotation: Any) -> Any:
-    """The annotation supplies a class that is local, has moved, or is the only one there and so has been renamed."""
+def loaded_class(name: str) -> type | None:
     module, _, path = name.partition(":")
     found = sys.modules.get("__main__" if module == _main_module_name() else module)
     for part in path.split("."):
         found = getattr(found, "__dict__", {}).get(part)  # a module's __getattr__ could import
-    if isinstance(found, type) and name_of(found):
+    return found if isinstance(found, type) and name_of(found) else None
+
+
+def class_named(name: str, annotation: Any) -> Any:
+    """The annotation supplies a class that is local, has moved, or is the only one there and so has been renamed."""
+    module, _, path = name.partition(":")
+    load_part_of_library(module)
+    if found := loaded_class(name):
         return found
     annotated = _classes_in(annotation)
     candidates = [kind for kind in annotated if kind.__qualname__ == path] or annotated
     if len(candidates) == 1:
         return candidates[0]
     if "[" in path:  # it exists only once some code has named its parameters, which a replay may skip
+        if (generic := loaded_class(name.partition("[")[0])) and is_library(generic):
+            return generic
         raise MissingClass(f"the generic class {name} cannot be found by name; annotate the step's function with it, or pass returns=")
     raise MissingClass(f"the class {name} is not loaded; define or import it at the top of a module, or name it with returns=")

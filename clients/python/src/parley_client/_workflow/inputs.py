@@ -1,12 +1,12 @@
 """An input or a signal is plain JSON, since any runtime may read it. So its sender checks that each record can be read back from that."""
 
-import contextlib
 import json
 from collections.abc import Mapping
 
-from .._json import JsonDefault, to_json
+from .._json import JsonDefault, is_converted_by, to_json
 from . import losses, values
 from .classes import is_record
+from .libraries import is_library
 from .sameness import Comparison
 
 NOT_REBUILDABLE = " \t"  # after a result; to every other reader it is white space in JSON
@@ -19,15 +19,15 @@ def check(value: object, default: JsonDefault) -> None:
         for member in value.values() if isinstance(value, Mapping) else value:
             check(member, default)
     elif is_record(kind):
-        if default:
-            with contextlib.suppress(TypeError):
-                default(value)
-                return  # the caller has chosen another form
-        plain = json.loads(to_json(value, default))
+        if is_converted_by(default, value):
+            return  # the caller has chosen another form
+        plain, got = json.loads(to_json(value, default)), None
         try:
             got = values.restore(plain, kind)
             Comparison(allows_conversions=True, is_input=True, default=default).check(value, got, kind.__name__)
         except Exception as error:
+            if got is None and is_library(kind):
+                return  # API clients do not validate their responses, and a reader that does gets this error
             raise TypeError(f"a {kind.__name__} does not survive JSON: {error}; change the field, or send a dict") from None
 
 

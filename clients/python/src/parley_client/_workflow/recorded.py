@@ -91,7 +91,8 @@ def _instance(kind: Any, base: type[_Recorded], cause: dict[str, Any], python: d
 def _attributes(details: dict[str, Any], python: dict[str, Any]) -> tuple[dict[str, Any], set[str]]:
     """Returns those that were kept, and the names of the others."""
     kept, lost = {name: value for name, value in details.items() if not name.startswith("_")}, set(python.get("lost", ()))
-    for name, (shape, *own) in python.get("values", {}).items():
+    for name, stored in python.get("values", {}).items():
+        shape, *own = stored[-2:]
         try:
             kept[name] = shapes.join(own[0] if own else kept.pop(name), shape)
         except Exception:  # its class is gone

@@ -3,25 +3,27 @@
     JSON                                                      read by the step's annotation, if it has one
     {"$python":names,"value":JSON}                            without an annotation; a record is built by its constructor
     {"$python":[shape, own JSON?],"$python":names,"value":JSON}   see shapes.py
+    {"$python":[shape, own JSON?],"$python":[extended shape, own JSON?],"$python":names,"value":JSON}
 
-Workers of earlier releases accept only those two members, and of a repeated one they read the last. So they can share a job with this one.
+Of the repeated member, release 0.5 reads the last, and 0.6 the first. So their workers can share a job with this one.
 """
 
-import contextlib
 import json
 import types
 import typing
-from collections.abc import Iterator, Mapping
-from typing import Any
+from collections import deque
+from collections.abc import Callable, Iterator, Mapping
+from typing import Any, NamedTuple
 
 from typing_extensions import is_typeddict
 
-from .._json import JsonDefault, to_json
+from .._json import JsonDefault, convert, is_converted_by, to_json
 from . import shapes, values
 from .classes import aliased_by, is_data, name_of
 from .sameness import Comparison
 
 _PREFIX = '{"$python":'
+_REPEATED = ',"$python":'
 _DECODER = json.JSONDecoder()
 
 
@@ -72,22 +74,48 @@ def _fits(value: Any, kind: Any) -> bool:
     return not isinstance(value, list | tuple) or all(_fits(member, first) for member in value)
 
 
-def _forms(value: object, default: JsonDefault, inferred: str, rest: str) -> Iterator[tuple[str, bool]]:
-    """Yields the ways to store the value, best first, each with whether it may convert a class."""
-    plain, shape = shapes.split(value, default)
-    shape_text = to_json(shape) if shape else "null"
-    has_records = '["record",' in shape_text
-    for converts in False, True:
-        if not has_records:
-            yield inferred, converts
-        yield f'{_PREFIX}[{shape_text}],"$python":{rest}', converts
-        yield f'{_PREFIX}[{shape_text},{to_json(plain)}],"$python":{rest}', converts
-        if has_records and not converts:
-            yield inferred, converts  # a constructor can rebuild what no shape describes, such as a private attribute
+class _Form(NamedTuple):
+    text: str
+    runs_constructors: bool = False
 
 
-def encode(value: object, declared: Any, default: JsonDefault) -> str:
-    data = values.encode(value, default)
+def _with_deques(default: JsonDefault) -> JsonDefault:
+    return lambda part: list(part) if type(part) is deque and not is_converted_by(default, part) else convert(part, default)
+
+
+def _forms(value: object, default: JsonDefault, data: str, inferred: str, rest: str) -> Iterator[_Form]:
+    """Yields the ways to store the value, best first. It ends with an error if the value has no shape."""
+
+    def stored(*members: list[Any]) -> str:
+        return _PREFIX + "".join(to_json(member) + _REPEATED for member in members) + rest
+
+    def by_constructors() -> Iterator[_Form]:
+        """They can rebuild what no shape describes, such as a private attribute."""
+        yield _Form(inferred, runs_constructors=True)
+        if built := shapes.built(value, names := _names_in(value)):
+            yield _Form(stored([names], [built]), runs_constructors=True)
+
+    try:
+        plain, shape = shapes.split(value, _with_deques(default))
+    except Exception:
+        yield from by_constructors()
+        raise
+    has_records = '["record",' in to_json(shape)
+    if not has_records:
+        yield _Form(inferred)
+    yield _Form(stored([shape]))
+    if to_json(plain) != data:
+        yield _Form(stored([shape, plain]))
+    extended_plain, extended_shape = shapes.split(value, default, extended=True)
+    if extended_shape != shape:
+        both = (shape, plain), (extended_shape, extended_plain)
+        yield _Form(stored(*([each] if to_json(own) == data else [each, own] for each, own in both)))
+    if has_records:
+        yield from by_constructors()
+
+
+def encode(value: object, declared: Any, default: JsonDefault, warn: Callable[[str], None] = lambda _: None) -> str:
+    data = values.encode(value, _with_deques(default))
     if not data:
         return data
     names = _names_in(value) if _is_vague(declared) else None
@@ -100,29 +128,46 @@ def encode(value: object, declared: Any, default: JsonDefault) -> str:
         except Exception as error:
             raise TypeError(f"the result does not fit {declared}: {error}") from None
         return inferred
+    form, conversions = _choose(_forms(value, default, data, inferred, rest), value, declared, default)
+    for warning in filter(None, conversions):
+        warn(warning)
+    return form.text
+
+
+def _choose(forms: Iterator[_Form], value: object, declared: Any, default: JsonDefault) -> tuple[_Form, list[str]]:
+    """Returns the first exact form, or else the one with the fewest conversions."""
+    inexact: list[tuple[_Form, list[str]]] = []
     problem: Exception | None = None
     try:
-        for form, converts in _forms(value, default, inferred, rest):
+        for form in forms:
+            comparison = Comparison(allows_conversions=True, default=default)
             try:
-                Comparison(converts, default=default).check(value, decode(form, declared), "result")
-                return form
+                comparison.check(value, decode(form.text, declared), "result")
             except Exception as error:
-                problem = error
-    except Exception as error:  # it has no shape, but its constructor may rebuild it
+                problem = problem if form.runs_constructors else error  # a validator's message may have a secret
+                continue
+            if not comparison.conversions:
+                return form, []
+            inexact.append((form, comparison.conversions))
+    except Exception as error:
         problem = error
-        with contextlib.suppress(Exception):
-            Comparison(True, default=default).check(value, decode(inferred, declared), "result")
-            return inferred
-    raise TypeError(f"{problem}; return plain data in its place")
+    if not inexact:
+        raise TypeError(f"{problem}; return plain data in its place")
+    # A constructor at least gives a library's object the bookkeeping of a new one.
+    return min(inexact, key=lambda each: (len(each[1]), not each[0].runs_constructors))
 
 
 def decode(data: str, declared: Any) -> Any:
     value, names = values.parse(data), None
     if data.startswith(_PREFIX):
         names, value = value.values()
-        first, end = _DECODER.raw_decode(data, len(_PREFIX))
-        if data.startswith(',"$python":', end):
-            shape, *own = first
+        member, end = _DECODER.raw_decode(data, len(_PREFIX))
+        described = None
+        while data.startswith(_REPEATED, end):
+            described = member
+            member, end = _DECODER.raw_decode(data, end + len(_REPEATED))
+        if described:
+            shape, *own = described
             return shapes.join(own[0] if own else value, shape, declared)
     if names and _is_vague(declared):
         return shapes.join(value, names)

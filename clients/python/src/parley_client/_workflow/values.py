@@ -10,6 +10,7 @@ import re
 import sys
 import types
 import typing
+from collections import Counter, OrderedDict, deque
 from collections.abc import Awaitable, Callable, Collection, Coroutine, Iterator, Mapping
 from datetime import date, time, timedelta
 from decimal import Decimal
@@ -169,8 +170,9 @@ def _restore_instance(value: Any, kind: Any, arguments: tuple[Any, ...], exact: 
         return tuple(restore(item, each, exact) for item, each in zip(_expect(value, list), arguments, strict=True))
     first, second, *_ = *arguments, Any, Any
     if issubclass(kind, Mapping):
-        return {restore_key(key, first): restore(member, second, exact) for key, member in _expect(value, dict).items()}
-    if kind in (list, tuple, set, frozenset) or (arguments and issubclass(list, kind) and issubclass(kind, Collection)):
+        members = {restore_key(key, first): restore(member, second, exact) for key, member in _expect(value, dict).items()}
+        return kind(members) if kind in (Counter, OrderedDict) else members
+    if kind in (list, tuple, set, frozenset, deque) or (arguments and issubclass(list, kind) and issubclass(kind, Collection)):
         items = [restore(item, first, exact) for item in _expect(value, list)]
         return items if inspect.isabstract(kind) else kind(items)
     return value

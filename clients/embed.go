@@ -10,3 +10,9 @@ import "embed"
 //go:embed python/README.md python/pyproject.toml python/src/parley_client/py.typed
 //go:embed python/src/parley_client/*.py python/src/parley_client/*/*.py
 var Sources embed.FS
+
+// SharedWithPlugins holds the part of the Node client that the runtime of TypeScript plugins imports. It is apart from Sources, so that a
+// program that only builds plugins does not link both clients.
+//
+//go:embed node/src/shared
+var SharedWithPlugins embed.FS

@@ -17,6 +17,7 @@ import (
 	"strings"
 	"sync"
 
+	"parley/clients"
 	"parley/sdk"
 	"parley/sdk/abi"
 )
@@ -62,7 +63,7 @@ func compileTypeScript(ctx context.Context, dir, temp string) ([]byte, error) {
 	out := filepath.Join(temp, "plugin.wasm")
 	// The script opens no connection, and loading extra certificates would take a third of its time.
 	node := tool{program: "node", dir: dir, env: []string{"NODE_EXTRA_CA_CERTS="}, errors: complaintsScript}
-	if err := node.run(ctx, filepath.Join(toolchain, "build", "build.mjs"), dir, firstFile(dir, slices.Concat(typeScriptEntries, javaScriptEntries)...), out); err != nil {
+	if err := node.run(ctx, filepath.Join(toolchain, "sdk", "typescript", "build", "build.mjs"), dir, firstFile(dir, slices.Concat(typeScriptEntries, javaScriptEntries)...), out); err != nil {
 		return nil, errors.New(strings.ReplaceAll(strings.TrimPrefix(err.Error(), "error: "), "; error: ", "; "))
 	}
 	return os.ReadFile(out)
@@ -103,24 +104,27 @@ func installPackages(ctx context.Context, dir string) error {
 	return nil
 }
 
-// toolchainFiles returns the files that describe the npm packages, and the SDK's sources, each by path.
+// toolchainFiles returns the files that describe the npm packages, by name, and the SDK's sources. Those have their paths in the repository,
+// because the runtime imports a folder of the Node client.
 func toolchainFiles() (packages, sources map[string][]byte, err error) {
 	packages, sources = map[string][]byte{}, map[string][]byte{}
-	if sources["build/abi.json"], err = json.Marshal(abi.Functions); err != nil {
+	if sources["sdk/typescript/build/abi.json"], err = json.Marshal(abi.Functions); err != nil {
 		return nil, nil, err
 	}
-	err = fs.WalkDir(sdk.TypeScriptToolchain, ".", func(path string, entry fs.DirEntry, err error) error {
-		if err != nil || entry.IsDir() {
+	add := func(folder string, files fs.FS) error {
+		return fs.WalkDir(files, ".", func(path string, entry fs.DirEntry, err error) error {
+			if err != nil || entry.IsDir() {
+				return err
+			}
+			name, into := folder+path, sources
+			if strings.HasPrefix(path, "typescript/package") {
+				name, into = entry.Name(), packages
+			}
+			into[name], err = fs.ReadFile(files, path)
 			return err
-		}
-		name, into := strings.TrimPrefix(path, "typescript/"), sources
-		if strings.HasPrefix(name, "package") {
-			into = packages
-		}
-		into[name], err = sdk.TypeScriptToolchain.ReadFile(path)
-		return err
-	})
-	return packages, sources, err
+		})
+	}
+	return packages, sources, errors.Join(add("sdk/", sdk.TypeScriptToolchain), add("clients/", clients.SharedWithPlugins))
 }
 
 // ensureFolder returns a folder in parent that has files and is named by their digest. A new one is completed by finish and then renamed into

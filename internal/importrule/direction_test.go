@@ -57,7 +57,7 @@ var layers = append([]layer{
 	{"host/manifest", uses(hostParts()), "a plugin's own description"},
 	{"host/signature", uses(), "signatures of modules"},
 	{"host/registry", uses(hostParts()), "OCI registries"},
-	{"host/pluginbuild", uses(hostParts(), []string{"sdk"}), "compiles plugin folders"},
+	{"host/pluginbuild", uses(hostParts(), []string{"clients", "sdk"}), "compiles plugin folders"},
 	{"host/cases", uses(hostParts(), []string{"broker/redisbroker"}), "runs plugins against test cases, and workflows on the embedded broker"},
 	{"host/deploy", uses(hostParts()), "chooses the version of each plugin, against the broker interfaces"},
 	{"api", uses(), "every front end shares these types, so they link no runtime and no Redis"},

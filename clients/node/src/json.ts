@@ -1,5 +1,5 @@
 import { bytesOf } from "./bytes.js";
-import { describeLoss, findLoss, type Loss } from "./lossy.js";
+import { describeLoss, findLoss, type Loss } from "./shared/lossy.js";
 
 // JSON that keeps 64-bit integers. Node 20 can neither read a number's source text nor write one, so they pass through JSON as marked strings.
 

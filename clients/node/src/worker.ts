@@ -3,11 +3,11 @@ import { DeadLetter, errorText, isDenied, isTransient, ParleyError, requestedSet
 import { workerHeaders } from "./identity.js";
 import { jsonOnly, stringify } from "./json.js";
 import { Lock, Locks, lockDuration, maxBatch } from "./locks.js";
-import { causeOf } from "./lossy.js";
 import { Message } from "./message.js";
 import { rejectUnknown } from "./outgoing.js";
 import { OutputWriter } from "./output.js";
 import { inOwnScope } from "./scope.js";
+import { causeOf } from "./shared/lossy.js";
 import { drainOnSignals } from "./shutdown.js";
 import { atMost, backoff, checkMilliseconds, nextTurn, now, sleep } from "./time.js";
 import { inTraceOf } from "./trace.js";

@@ -3,13 +3,11 @@
 package hosttest
 
 import (
-	"bytes"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"os"
 	"path/filepath"
-	"regexp"
 	"testing"
 
 	"parley/api"
@@ -58,15 +56,4 @@ func TestTypeScriptValuesAndErrors(t *testing.T) {
 	x.start("plain", `"12345"`)
 	job := x.ends("plain", "completed: 12345")
 	x.equal("the result in JSON", string(api.NewJob("in", &job).Result), `"12345"`)
-}
-
-func TestPluginsAndTheNodeClientShareOneRule(t *testing.T) {
-	imports := regexp.MustCompile(`(?m)^(import .*)?\n`)
-	for _, name := range []string{"lossy.ts", "classes.ts", "workflow/arguments.ts", "workflow/calls.ts", "workflow/interest.ts", "workflow/random.ts"} {
-		plugin, _ := os.ReadFile("../../../sdk/typescript/runtime/" + filepath.Base(name))
-		client, err := os.ReadFile("../../../clients/node/src/" + name)
-		if err != nil || !bytes.Equal(imports.ReplaceAll(plugin, nil), imports.ReplaceAll(client, nil)) {
-			t.Errorf("the copies of %s differ (%v)", name, err)
-		}
-	}
 }

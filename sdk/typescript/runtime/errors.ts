@@ -1,5 +1,5 @@
 // The errors that the SDK throws, and those that a handler throws to choose an outcome.
-import { milliseconds } from "./arguments";
+import { milliseconds } from "../../../clients/node/src/shared/arguments";
 
 export const ERR_INDEX = -2;
 export const ERR_NOT_FOUND = -4;

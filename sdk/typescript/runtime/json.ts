@@ -1,5 +1,5 @@
 // JSON that loses neither data nor digits.
-import { describeLoss, findLoss } from "./lossy";
+import { describeLoss, findLoss } from "../../../clients/node/src/shared/lossy";
 
 /** No retry can help, so a handler that lets it escape makes a dead letter. */
 export class NotJson extends TypeError {}

@@ -1,6 +1,6 @@
 // Messages and their conversations. parley.d.ts documents the members.
 import type * as api from "parley";
-import { integer, milliseconds, optionalText, PROPERTY_BOOLEAN, PROPERTY_FLOAT, PROPERTY_INTEGER, PROPERTY_TIME } from "./arguments";
+import { integer, milliseconds, optionalText, PROPERTY_BOOLEAN, PROPERTY_FLOAT, PROPERTY_INTEGER, PROPERTY_TIME } from "../../../clients/node/src/shared/arguments";
 import { hostFor } from "./attempt";
 import { decode, decodeStrictly, unpackPairs } from "./bytes";
 import { checked, ERR_FORMAT, ERR_INDEX, HostError, optional, required } from "./errors";

@@ -1,6 +1,6 @@
 // Prepares the body and the properties of a message for a send.
 import type { Body, SendOptions } from "parley";
-import { optionalText, priorityOf, typedProperty } from "./arguments";
+import { optionalText, priorityOf, typedProperty } from "../../../clients/node/src/shared/arguments";
 import { viewOf } from "./bytes";
 import { host, type Input } from "./host";
 import { stringify } from "./json";

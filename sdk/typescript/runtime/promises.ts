@@ -1,5 +1,5 @@
 // Makes promises report who awaits whom while a workflow's own code runs. The order of their callbacks stays the engine's.
-import { Interest } from "./interest";
+import { Interest } from "../../../clients/node/src/shared/interest";
 
 type Callback = (value: unknown) => unknown;
 type AsyncBody = (...args: unknown[]) => Generator;

@@ -1,5 +1,5 @@
 // The time and the random numbers that a workflow sees outside its steps, which are the same in every replay.
-import { seededRandom } from "./random";
+import { seededRandom } from "../../../clients/node/src/shared/random";
 
 export interface Timeline {
   readonly seed: string;

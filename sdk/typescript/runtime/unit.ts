@@ -1,6 +1,6 @@
 // The unit of work and its state. parley.d.ts documents the members.
 import type * as api from "parley";
-import { integer, milliseconds, optionalText } from "./arguments";
+import { integer, milliseconds, optionalText } from "../../../clients/node/src/shared/arguments";
 import { currentAttempt, hostFor } from "./attempt";
 import { toJson, viewOf } from "./bytes";
 import { checked, DeadLetter, HostError, optional, required } from "./errors";

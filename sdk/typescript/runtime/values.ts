@@ -1,10 +1,10 @@
 // How values and errors travel through a workflow's journal.
-import { lineageIn, lineages, wasInstance } from "./classes";
+import { lineageIn, lineages, wasInstance } from "../../../clients/node/src/shared/classes";
 import { console } from "./console";
 import { DeadLetter, HostError, Postpone, RetryAfter } from "./errors";
 import { host } from "./host";
 import { NotJson, parse, stringify } from "./json";
-import { type Cause, causeOf, chainOf, messageOf, restoreDetails, restoreMembers } from "./lossy";
+import { type Cause, causeOf, chainOf, messageOf, restoreDetails, restoreMembers } from "../../../clients/node/src/shared/lossy";
 
 const DO_TYPED_OUTCOMES = 20;
 const DO_CAUSE = 21;

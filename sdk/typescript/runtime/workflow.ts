@@ -2,15 +2,15 @@
 import type * as api from "parley";
 import { isDetached } from "./attempt";
 import { decode } from "./bytes";
-import { type Command, checkNoOptions, childCommand, decodeInput, NO_TIMEOUT, signalCommand, sleepCommand, sleepUntilCommand, stepCommand } from "./calls";
+import { type Command, checkNoOptions, childCommand, decodeInput, NO_TIMEOUT, signalCommand, sleepCommand, sleepUntilCommand, stepCommand } from "../../../clients/node/src/shared/calls";
 import { checked, DeadLetter, Fatal, HostError, Postpone, required } from "./errors";
 import { host } from "./host";
-import type { Interest } from "./interest";
+import type { Interest } from "../../../clients/node/src/shared/interest";
 import { NotJson } from "./json";
 import { hasTimers } from "./loop";
 import { chainOf } from "./outcome";
 import { EnginePromise, interestIfTracked, observePromises, type RaceObserver } from "./promises";
-import { uuidFrom } from "./random";
+import { uuidFrom } from "../../../clients/node/src/shared/random";
 import { unhandled } from "./rejections";
 import { onTimeline, type Timeline } from "./replayable";
 import { settle } from "./settle";
@@ -170,7 +170,7 @@ class Run implements Timeline {
       sleep: (name, duration, extra?: unknown) => call("sleep", name, () => sleepCommand(name, duration, extra)),
       sleepUntil: (name, date, extra?: unknown) => call("sleep", name, () => sleepUntilCommand(name, date, extra)),
       signal: (name, options) => call("signal", name, () => signalCommand(name, options)),
-      child: (name, queue, input, options) => call("child", name, () => childCommand(name, queue, input, options)),
+      child: (name, queue, input, options) => call("child", name, () => childCommand(name, queue, encodeValue(input), options)),
       changed: (label) => this.issue(DO.changed, label, () => ({})) !== 0,
       restart: (input, extra?: unknown) => {
         this.issue(DO.restart, "", () => {
@@ -210,7 +210,7 @@ class Run implements Timeline {
   async start(definition: (w: api.Workflow, input: never) => unknown, message: api.Message, input: string): Promise<void> {
     let result: unknown;
     try {
-      result = await definition(this.methods(message), this.valid(() => decodeInput(input)) as never);
+      result = await definition(this.methods(message), this.valid(() => decodeInput(input, decodeValue)) as never);
     } catch (thrown) {
       if (isBug(thrown)) this.bug ??= { thrown };
       else this.issue(DO.throw, "", () => ({ data: encodeFailure(thrown) }));

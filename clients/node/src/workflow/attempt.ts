@@ -1,11 +1,11 @@
 import { ParleyError } from "../errors.js";
 import { asBatchItem, outgoing } from "../outgoing.js";
 import type { OutputWriter } from "../output.js";
+import { optionalText } from "../shared/arguments.js";
 import { after, now } from "../time.js";
 import { inTraceOf, traceHeaders } from "../trace.js";
 import type * as wire from "../wire.js";
 import { adviseOnResult, isAdvising } from "./advice.js";
-import { optionalText } from "./arguments.js";
 import type { Body } from "./run.js";
 import type { Step, StepSendOptions } from "./types.js";
 import { encodeValue, failureOf } from "./values.js";

@@ -1,6 +1,6 @@
 // Tracks who awaits whom in a workflow's own code. V8's promise hooks show async functions, and stand-ins for Promise and its then show the
 // rest. Both are in place only while nothing else can run, so the rest of the program never meets them.
-import { Interest } from "./interest.js";
+import { Interest } from "../shared/interest.js";
 
 type Callback = (value: unknown) => unknown;
 type Executor = (resolve: Callback, reject: Callback) => unknown;

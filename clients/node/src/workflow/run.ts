@@ -1,13 +1,13 @@
 // One job's function: it is fed the events of tasks, and collects the calls that the host does not have yet.
 import { errorText } from "../errors.js";
 import { withCallersStores } from "../scope.js";
+import * as calls from "../shared/calls.js";
+import type { Interest } from "../shared/interest.js";
+import { seededRandom, uuidFrom } from "../shared/random.js";
 import { activeTrace } from "../trace.js";
 import type * as wire from "../wire.js";
 import { adviseOnBigint, adviseOnStep, isAdvising, watchUnrepeatable } from "./advice.js";
-import * as calls from "./calls.js";
-import type { Interest } from "./interest.js";
 import { interestIn, sourcePromise, untilBlocked } from "./promises.js";
-import { seededRandom, uuidFrom } from "./random.js";
 import type { Step, StepOptions, Workflow, WorkflowFunction } from "./types.js";
 import { decodeFailure, decodeValue, encodeThrown, encodeValue, failureOf, isBug, isInstance, messageOfThrown, NotJson } from "./values.js";
 
@@ -155,7 +155,7 @@ export class Run {
     try {
       const result = await definition(
         this.#methods(seededRandom(seed)),
-        this.#valid(() => calls.decodeInput(data)),
+        this.#valid(() => calls.decodeInput(data, decodeValue)),
       );
       this.#issue("return", "", () => ({ data: encodeValue(result) }));
       if (this.#isAdvising) adviseOnBigint("a workflow's result", result);
@@ -256,7 +256,7 @@ export class Run {
       sleep: (name, duration, extra?: unknown) => call("sleep", name, () => calls.sleepCommand(name, duration, extra)),
       sleepUntil: (name, date, extra?: unknown) => call("sleep", name, () => calls.sleepUntilCommand(name, inUtc(date), extra)),
       signal: (name, options) => call("signal", name, () => calls.signalCommand(name, options)),
-      child: (name, queue, input, options) => call("child", name, () => calls.childCommand(name, queue, input, options)),
+      child: (name, queue, input, options) => call("child", name, () => calls.childCommand(name, queue, encodeValue(input), options)),
       changed: (label) => this.#issue("changed", label, () => ({})) !== 0,
       restart: (input, extra?: unknown) =>
         call("restart", "", () => {

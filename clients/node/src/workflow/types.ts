@@ -1,4 +1,7 @@
 import type { MessageOptions } from "../outgoing.js";
+import type { ChildOptions, StepOptions } from "../shared/calls.js";
+
+export type { ChildOptions, StepOptions };
 
 /** What a value becomes by a round trip through JSON, as far as types can tell. */
 export type Journaled<T> = T extends { toJSON(): infer Json } ? Json : T extends object ? { [Key in keyof T]: Journaled<T[Key]> } : T;
@@ -36,24 +39,6 @@ export interface Workflow {
   changed(label: string): boolean;
   /** Begins again with that input and an empty journal. Return it. */
   restart(input?: unknown): Promise<never>;
-}
-
-export interface StepOptions {
-  /** Without it, a step that keeps failing parks the job until an operator retries it. */
-  attempts?: number;
-  /** Of one attempt, in milliseconds. The attempt then fails and its abortSignal aborts. */
-  timeout?: number;
-  /** In place of the queue's. A number is a fixed delay. */
-  backoff?: number | { initial: number; max?: number; multiplier?: number; jitter?: number };
-}
-
-export interface ChildOptions {
-  type?: string;
-  /** Added to its parent's. */
-  properties?: Readonly<Record<string, string | number | bigint | boolean | Date | undefined>>;
-  priority?: number;
-  /** Its dead letter is not yet a failure. */
-  awaitRetry?: boolean;
 }
 
 /** `ttl` is a plugin's name for `timeToLive`. */

@@ -1,9 +1,9 @@
 // How values and errors travel through a workflow's journal.
 import { currentBuild } from "../build.js";
-import { lineageIn, lineages, wasInstance } from "../classes.js";
 import { errorText, isError, ParleyError, requestedFailure, stackOf } from "../errors.js";
 import { jsonOnly, parse, stringify } from "../json.js";
-import { type Cause, causeOf, chainOf, messageOf, restoreDetails, restoreMembers } from "../lossy.js";
+import { lineageIn, lineages, wasInstance } from "../shared/classes.js";
+import { type Cause, causeOf, chainOf, messageOf, restoreDetails, restoreMembers } from "../shared/lossy.js";
 import type * as wire from "../wire.js";
 import { warnCaller } from "./advice.js";
 

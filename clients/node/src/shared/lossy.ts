@@ -1,4 +1,4 @@
-// The rule for values that JSON would empty or change beyond use. The plugin runtime and the Node client have identical copies of this file.
+// The rule for values that JSON would empty or change beyond use.
 import { classesOf, lineageOf } from "./classes.js";
 
 /** By class. JSON keeps nothing useful of these, even if they have properties. */

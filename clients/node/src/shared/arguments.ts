@@ -1,4 +1,4 @@
-// Checks of single arguments. The Node client and the plugin runtime have the same file.
+// Checks of single arguments.
 
 export const PROPERTY_INTEGER = 1;
 export const PROPERTY_FLOAT = 2;
@@ -15,7 +15,8 @@ export function milliseconds(duration: number): number {
 
 /** Validates a number that must not be rounded or wrapped on its way to the host. */
 export function integer(value: number, name: string, max = 2 ** 31 - 1): number {
-  if (!Number.isInteger(value) || value < 0 || value > max) throw new RangeError(`${name} must be an integer from 0 to ${max}, but is ${String(value)}`);
+  if (!Number.isInteger(value) || value < 0 || value > max)
+    throw new RangeError(`${name} must be an integer from 0 to ${max}, but is ${String(value)}`);
   return value;
 }
 

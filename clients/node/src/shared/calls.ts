@@ -1,7 +1,24 @@
 // Checks the arguments of a workflow's calls, and turns them into the parts of a command. An option has an effect or is rejected.
-import type * as api from "parley";
-import { integer, milliseconds, optionalText, priorityOf, typedProperty } from "./arguments";
-import { decodeValue, encodeValue } from "./values";
+
+import { integer, milliseconds, optionalText, priorityOf, typedProperty } from "./arguments.js";
+
+export interface StepOptions {
+  /** Without it, a step that keeps failing parks the job until an operator retries it. */
+  attempts?: number;
+  /** Of one attempt, in milliseconds. The attempt then fails and its abortSignal aborts. */
+  timeout?: number;
+  /** In place of the queue's. A number is a fixed delay. */
+  backoff?: number | { initial: number; max?: number; multiplier?: number; jitter?: number };
+}
+
+export interface ChildOptions {
+  type?: string;
+  /** Added to its parent's. */
+  properties?: Readonly<Record<string, string | number | bigint | boolean | Date | undefined>>;
+  priority?: number;
+  /** Its dead letter is not yet a failure. */
+  awaitRetry?: boolean;
+}
 
 export interface Command {
   queue?: string;
@@ -28,24 +45,27 @@ export function checkNoOptions(extra: unknown, what: string): void {
 /** The time until a date that has passed is no error. */
 const waitOf = (duration: number) => milliseconds(typeof duration === "number" ? Math.max(duration, 0) : duration);
 
-function backoffOf(backoff: NonNullable<api.StepOptions["backoff"]>): object {
+function backoffOf(backoff: NonNullable<StepOptions["backoff"]>): object {
   if (typeof backoff === "number") return backoff === 0 ? {} : { initial: milliseconds(backoff), multiplier: 1 };
   checkKeys(backoff, "a backoff", "initial", "max", "multiplier", "jitter");
   const { initial, max, multiplier, jitter } = backoff;
   if (initial === undefined) throw new TypeError("a backoff needs the option initial");
   for (const [key, value] of Object.entries({ max, multiplier })) {
-    if (value !== undefined && !(Number.isFinite(value) && value > 0)) throw new RangeError(`the ${key} of a backoff must be a number above 0`);
+    if (value !== undefined && !(Number.isFinite(value) && value > 0))
+      throw new RangeError(`the ${key} of a backoff must be a number above 0`);
   }
   if (jitter !== undefined && !Number.isFinite(jitter)) throw new RangeError("the jitter of a backoff must be a number from 0 to 1");
   return { initial: milliseconds(initial), max: max && milliseconds(max), multiplier, jitter };
 }
 
-export function stepCommand(kind: "step" | "undo", name: string, body: unknown, options: api.StepOptions | undefined): Command {
-  if (typeof body !== "function") throw new TypeError(`the body of "${name}" must be a function, such as (s) => work(s), and not its result; options come after it`);
+export function stepCommand(kind: "step" | "undo", name: string, body: unknown, options: StepOptions | undefined): Command {
+  if (typeof body !== "function")
+    throw new TypeError(`the body of "${name}" must be a function, such as (s) => work(s), and not its result; options come after it`);
   if (options === undefined) return {};
   checkKeys(options, `${kind} "${name}"`, ...(kind === "step" ? ["attempts"] : []), "timeout", "backoff");
   const { attempts, timeout, backoff } = options;
-  if (attempts !== undefined && integer(attempts, "attempts") === 0) throw new RangeError("attempts must be at least 1; leave it out for the queue's limit");
+  if (attempts !== undefined && integer(attempts, "attempts") === 0)
+    throw new RangeError("attempts must be at least 1; leave it out for the queue's limit");
   if (timeout === undefined && backoff === undefined) return { number: attempts };
   if (timeout === 0) throw new RangeError("the timeout of a step must be above 0; leave it out for none of its own");
   return {
@@ -70,7 +90,8 @@ export function sleepUntilCommand(name: string, date: unknown, extra: unknown): 
   checkNoOptions(extra, `sleep "${name}"`);
   const isDate = date instanceof Date || typeof date === "number" || (typeof date === "string" && isIsoDate(date));
   const until = isDate ? new Date(date).getTime() : Number.NaN;
-  if (Number.isNaN(until)) throw new RangeError(`sleep "${name}" needs a Date, Unix milliseconds or an ISO 8601 date, but has ${String(date)}`);
+  if (Number.isNaN(until))
+    throw new RangeError(`sleep "${name}" needs a Date, Unix milliseconds or an ISO 8601 date, but has ${String(date)}`);
   return { options: { until } };
 }
 
@@ -80,7 +101,7 @@ export function signalCommand(name: string, options: { timeout?: number } = {}):
   return { number: timeout === Infinity ? NO_TIMEOUT : waitOf(timeout) };
 }
 
-function propertiesOf(given: NonNullable<api.ChildOptions["properties"]>): object {
+function propertiesOf(given: NonNullable<ChildOptions["properties"]>): object {
   if (Object.prototype.toString.call(given) !== "[object Object]") throw new TypeError("the properties of a child must be a plain object");
   const properties: Record<string, string> = Object.create(null);
   const types: Record<string, number> = Object.create(null);
@@ -92,9 +113,9 @@ function propertiesOf(given: NonNullable<api.ChildOptions["properties"]>): objec
   return { properties, property_types: types };
 }
 
-export function childCommand(name: string, queue: string, input: unknown, options: api.ChildOptions | undefined): Command {
+export function childCommand(name: string, queue: string, data: string | undefined, options: ChildOptions | undefined): Command {
   if (typeof queue !== "string") throw new TypeError(`the second argument of child "${name}" must be the name of a queue`);
-  const command: Command = { queue, data: encodeValue(input) };
+  const command: Command = { queue, data };
   if (options === undefined) return command;
   checkKeys(options, `child "${name}"`, "type", "properties", "priority", "awaitRetry");
   const { type, properties, priority, awaitRetry } = options;
@@ -113,7 +134,7 @@ const WRAPPERS: [pattern: RegExp, name: string][] = [
 ];
 
 /** Other text is taken as a string, but text that only looks like an object or an array is a sender's mistake. */
-export function decodeInput(body: string): unknown {
+export function decodeInput(body: string, decodeValue: (data: string) => unknown): unknown {
   const remedy = "start the job again with a corrected body";
   const data = body.startsWith("\ufeff") ? body.slice(1) : body;
   const value = decodeValue(data);

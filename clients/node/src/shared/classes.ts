@@ -1,4 +1,4 @@
-// Which classes an error had, so that instanceof can answer for its copy. The plugin runtime and the Node client have identical copies of this file.
+// Which classes an error had, so that instanceof can answer for its copy.
 
 type Class = { name: string; prototype: object };
 

@@ -1,4 +1,4 @@
-// The random values of a workflow, which are the same in every replay. The Node client and the plugin runtime have the same file.
+// The random values of a workflow, which are the same in every replay.
 
 /** sfc32, whose 128 bits of state are those of a UUID. */
 export function seededRandom(uuid: string): () => number {

@@ -2,10 +2,15 @@ package flow
 
 import (
 	"context"
+	"encoding/json"
+	"errors"
 	"fmt"
+	"io"
+	"log"
 	"strings"
 	"testing"
 	"time"
+	_ "time/tzdata"
 
 	"parley/sdk/abi"
 )
@@ -60,6 +65,7 @@ func TestAStepResultIsCheckedBeforeItCommits(t *testing.T) {
 		Extra   map[string]any
 		Skipped int `json:"-"`
 		cached  int
+		Total   json.Number
 	}
 	stated := order{ID: 1, At: time.Now(), Items: []string{}, Note: new(string), Extra: map[string]any{"n": 1, "c": customer{2}}, Skipped: 3, cached: 4}
 	if got := rejectionOf(t, stated) + rejectionOf[any](t, stated) + rejectionOf(t, []byte{0xff}); got != "" {
@@ -75,5 +81,51 @@ func TestAStepResultIsCheckedBeforeItCommits(t *testing.T) {
 		if !strings.Contains(got, want) {
 			t.Errorf("got %q, want %q", got, want)
 		}
+	}
+}
+
+func TestATimeThatLosesItsZoneIsWarnedOfOnce(t *testing.T) {
+	var logged strings.Builder
+	defer log.SetOutput(log.Writer())
+	log.SetOutput(&logged)
+	warnedTypes.Clear()
+	type booking struct{ At []time.Time }
+	zone, _ := time.LoadLocation("Australia/Lord_Howe")
+	for _, in := range []*time.Location{time.UTC, time.Local, time.FixedZone("", 3600), zone, zone} {
+		rejectionOf(t, booking{[]time.Time{{}, time.Now().In(in)}})
+	}
+	if got := logged.String(); strings.Count(got, "\n") != 1 || !strings.Contains(got, "value.At[1]") || !strings.Contains(got, "Lord_Howe") {
+		t.Errorf("logged %q", got)
+	}
+}
+
+func TestBytesThatAreNotUTF8AreKeptOrRejected(t *testing.T) {
+	t.Parallel()
+	if _, err := encodeValue(nil, []string{"\uFFFD", "\xe9"}, nil, "the result"); err == nil || !strings.Contains(err.Error(), "value[1] is not UTF-8") {
+		t.Errorf("a result: %v", err)
+	}
+	latin1 := []byte("{\"ID\": 1, \"Name\": \"\xe9\"}")
+	if decode(latin1, new(struct{ Name string })) == nil {
+		t.Error("a name arrives with U+FFFD")
+	}
+	if err := errors.Join(decode(latin1, new(struct{ ID int })), decode(latin1, new(json.RawMessage))); err != nil {
+		t.Errorf("nothing is changed, but: %v", err)
+	}
+}
+
+type quotaError struct{ Left int }
+
+func (quotaError) Error() string { return "quota" }
+
+func TestJoinedErrorsAreAllKept(t *testing.T) {
+	t.Parallel()
+	recorded := func(err error) error {
+		return decodeFailure("s", &abi.Instruction{Text: abi.RejectStep + "\n" + EncodeCause(err)})
+	}
+	first := recorded(fmt.Errorf("both: %w", errors.Join(io.EOF, quotaError{2})))
+	passedOn := recorded(errors.Join(first, io.ErrClosedPipe))
+	quota, _ := errors.AsType[quotaError](passedOn)
+	if quota.Left != 2 || !errors.Is(passedOn, io.EOF) || !errors.Is(passedOn, io.ErrClosedPipe) || errors.Is(first, io.ErrClosedPipe) {
+		t.Errorf("got %s", EncodeCause(passedOn))
 	}
 }

@@ -4,10 +4,12 @@ import (
 	"bytes"
 	"encoding"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"reflect"
 	"strconv"
 	"strings"
+	"unicode/utf8"
 
 	"parley/sdk/abi"
 )
@@ -32,6 +34,8 @@ func encodeValue(h Host, value, into any, what string) ([]byte, error) {
 	}
 	if err == nil && into != nil {
 		err = checkRoundTrip(value, data, into)
+	} else if err == nil && hasReplacement(data) {
+		err = new(comparison).check(value, reflect.Value{})
 	}
 	if err == nil {
 		return data, nil
@@ -41,6 +45,11 @@ func encodeValue(h Host, value, into any, what string) ([]byte, error) {
 		_, _ = h.Do(abi.Command{Kind: abi.DoInvalidValue, Data: []byte(err.Error())}) // the attempt fails anyway
 	}
 	return nil, err
+}
+
+// hasReplacement reports whether JSON has U+FFFD, which json.Marshal writes for a byte that is not UTF-8.
+func hasReplacement(data []byte) bool {
+	return bytes.Contains(data, []byte(`\ufffd`)) || bytes.Contains(data, []byte("\uFFFD"))
 }
 
 func (w *Workflow) encode(value any, what string) []byte {
@@ -120,6 +129,12 @@ func decode(data []byte, into any) error {
 		return nil
 	}
 	err := json.Unmarshal(data, into)
+	if err == nil && !utf8.Valid(data) {
+		// A json.RawMessage keeps the bytes, and a struct may lack the field that has them.
+		if again, _ := json.Marshal(into); bytes.ContainsRune(bytes.ToValidUTF8(again, nil), utf8.RuneError) {
+			return errors.New("it is JSON, but not in UTF-8; have its sender encode it as UTF-8")
+		}
+	}
 	if err == nil {
 		return keepLargeIntegers(data, into)
 	}

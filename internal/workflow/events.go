@@ -3,6 +3,7 @@ package workflow
 import (
 	"encoding/json"
 	"strconv"
+	"unicode/utf8"
 
 	"parley/internal/workflow/journal"
 )
@@ -37,6 +38,9 @@ func (j *liveJournal) taskSince(stamp string, fed int) Task {
 			event.Type, event.Reason, event.Data, event.Cause = "rejected", e.Rejection(), string(e.Data), e.Name
 		default:
 			continue
+		}
+		if hasValue := e.Kind == journal.KindStart || e.Kind == journal.KindResolved; hasValue && !utf8.ValidString(event.Data) {
+			event.DataBase64 = []byte(event.Data) // Data stays, since earlier workers would take its absence for no value
 		}
 		task.Events = append(task.Events, event)
 	}

@@ -41,6 +41,8 @@ type TaskEvent struct {
 	Reason string `json:"reason,omitempty"`
 	Data   string `json:"data,omitempty" doc:"The input, a result or an error's message"`
 	Cause  string `json:"cause,omitempty" doc:"The error as JSON"`
+
+	DataBase64 []byte `json:"data_base64,omitempty" doc:"An input or a result that is not UTF-8, for which data has U+FFFD"`
 }
 
 // TaskStep is an attempt at a step or an undo step.

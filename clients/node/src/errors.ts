@@ -1,4 +1,4 @@
-import { messageText } from "./shared/lossy.js";
+import { messageText } from "./shared/causes.js";
 import { duration } from "./time.js";
 import type * as wire from "./wire.js";
 

@@ -1,5 +1,5 @@
 import { bytesOf } from "./bytes.js";
-import { describeLoss, findLoss, type Loss } from "./shared/lossy.js";
+import { describeLoss, Inspection, isBoxed, type Loss } from "./shared/lossy.js";
 
 // JSON that keeps 64-bit integers. Node 20 can neither read a number's source text nor write one, so they pass through JSON as marked strings.
 
@@ -28,17 +28,17 @@ export function parse(text: string): unknown {
  * JSON.stringify, except that it rejects a value that has no JSON, and writes a bigint as an integer. A number that parse would take for a
  * bigint gets an exponent.
  */
-export function stringify(value: unknown, isStrict = false): string {
-  const loss = findLoss(value, isStrict);
+export function stringify(value: unknown, { loss, machinery } = new Inspection(value)): string {
   if (loss) throw new TypeError(describeLoss(loss));
   try {
-    const plain = JSON.stringify(value);
+    const plain = machinery ? undefined : JSON.stringify(value);
     if (plain !== undefined && !sixteenDigits.test(plain)) return plain;
   } catch {
-    // A replacer is slow, so only a value with a bigint or a large number gets one. Any other error is thrown again.
+    // A replacer is slow, so only a value with a bigint, a large number or machinery gets one. Any other error is thrown again.
   }
   let mark = "";
-  const text = JSON.stringify(value, (_, member) => {
+  const text = JSON.stringify(value, function (key, member) {
+    if (machinery?.get(this)?.includes(key)) return undefined;
     const isLarge = Number.isInteger(member) && !Number.isSafeInteger(member);
     if (typeof member !== "bigint" && !isLarge) return member;
     mark ||= newMark();
@@ -49,25 +49,28 @@ export function stringify(value: unknown, isStrict = false): string {
 }
 
 /** Returns the path of the first difference, other than the conversions that docs/reference/values.md lists. */
-function findChange(sent: unknown, received: unknown): Loss["path"] | undefined {
+function findChange(sent: unknown, received: unknown, machinery: Inspection["machinery"]): Loss["path"] | undefined {
   if (sent === received || typeof (sent as { toJSON?: unknown } | null | undefined)?.toJSON === "function") return undefined;
   if (sent === undefined || typeof sent === "function") return received === null || received === undefined ? undefined : "";
+  if (isBoxed(sent)) return findChange(sent.valueOf(), received, machinery);
   if (typeof sent === "bigint") return Number(sent) === received ? undefined : "";
   if (typeof sent !== "object" || typeof received !== "object" || sent === null || received === null) return "";
   const isArray = Array.isArray(sent);
   if (isArray !== Array.isArray(received) || (isArray && sent.length !== (received as unknown[]).length)) return "";
   for (const key of isArray ? sent.keys() : Object.keys(sent)) {
-    const path = findChange(Reflect.get(sent, key), Object.hasOwn(received, key) ? Reflect.get(received, key) : undefined);
+    if (machinery?.get(sent)?.includes(key as string)) continue;
+    const path = findChange(Reflect.get(sent, key), Object.hasOwn(received, key) ? Reflect.get(received, key) : undefined, machinery);
     if (path !== undefined) return (isArray ? `[${key}]` : `.${key}`) + path;
   }
   return undefined;
 }
 
 /** The JSON of a job's or workflow's value, checked by reading it back. No content type can tell bytes from it, so they are rejected. */
-export function jsonOnly(what: string, value: unknown): string {
+export function jsonOnly(what: string, value: unknown, subject = what): string {
   if (bytesOf(value)) throw new TypeError(`${what} must be a JSON value: encode bytes as base64`);
-  const json = stringify(value, true);
-  const path = typeof value === "object" ? findChange(value, parse(json)) : undefined;
+  const inspection = new Inspection(value, { subject });
+  const json = stringify(value, inspection);
+  const path = typeof value === "object" ? findChange(value, parse(json), inspection.machinery) : undefined;
   if (path === undefined) return json;
   throw new TypeError(describeLoss({ what: "a value that reads back as another", remedy: "copy its data into a plain object", path }));
 }

@@ -368,6 +368,8 @@ export interface TaskEvent {
   cause?: string;
   /** The input, a result or an error's message */
   data?: string;
+  /** An input or a result that is not UTF-8, for which data has U+FFFD */
+  data_base64?: string;
   kind?: string;
   name?: string;
   queue?: string;

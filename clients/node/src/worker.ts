@@ -7,7 +7,7 @@ import { Message } from "./message.js";
 import { rejectUnknown } from "./outgoing.js";
 import { OutputWriter } from "./output.js";
 import { inOwnScope } from "./scope.js";
-import { causeOf } from "./shared/lossy.js";
+import { causeOf } from "./shared/causes.js";
 import { drainOnSignals } from "./shutdown.js";
 import { atMost, backoff, checkMilliseconds, nextTurn, now, sleep } from "./time.js";
 import { inTraceOf } from "./trace.js";

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { AsyncLocalStorage } from "node:async_hooks";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { describe, type TestContext, test } from "node:test";
 import { inspect } from "node:util";
 import { context, createContextKey, propagation, trace } from "@opentelemetry/api";
@@ -76,6 +76,48 @@ describe("fidelity", { concurrency: 4, timeout: 120_000 }, () => {
       return [error instanceof AggregateError, member instanceof Private, member.issues, text, Object.keys(error)];
     });
     assert.deepEqual(await x.job.result(), [true, true, [{ path: "a" }], "text", ["name"]]);
+  });
+
+  test("an AggregateError keeps members that have headers, are large or are many", async (t) => {
+    const headers = { authorization: "hunter2", "retry-after": "7" };
+    const apiError = (status: number, body = "") => Object.assign(new Error(body), { status, headers, body });
+    const thrown = [
+      [apiError(429), apiError(500)],
+      [apiError(429, "x".repeat(3000)), apiError(500, "x".repeat(3000))],
+      Array.from({ length: 500 }, () => apiError(429)),
+    ];
+    const x = await start(t, async (w) => {
+      const [two, large, many] = await Promise.all(thrown.map(async (errors) => (await failureOf(w, new AggregateError(errors))).errors));
+      const rest = many.pop().message;
+      assert.equal(rest, `${500 - many.length} more errors were not kept`);
+      return [two[0].headers, ...[...two, ...large, many.at(-1)].map((error) => error.status)];
+    });
+    assert.deepEqual(await x.job.result(), [{ "retry-after": "7" }, 429, 500, 429, 500, 429]);
+  });
+
+  test("what a library keeps beside its data is left out, with one warning if a program could read it", async (t) => {
+    const file = deploy(
+      t,
+      `import { Client } from "parley-client"; import { Page, Result } from "./node_modules/vendor.mjs";
+      class Own extends Result { #cents = 1; get cents() { return this.#cents; } }
+      new Client().workflow(process.env.QUEUE, async (w) => {
+        const results = [];
+        for (const i of [1, 2]) results.push(await w.step("page " + i, () => ({ pages: [new Page(), new Page()] })));
+        results.push(await w.step("rows", () => Object.defineProperty([1], "count", { value: 1 })));
+        results.push(await w.step("match", () => /a/.exec("a")), await w.step("query", () => new Result()));
+        return [...results.slice(1), await w.step("own", () => new Own(), { attempts: 1 }).catch((error) => /getter cents/.test(error))];
+      }, { onError() {} });`,
+    );
+    const library = `export class Result { rowCount = 1; _parsers = [String]; }
+      export class Page { id = 1; #next = 2; get next() { return this.#next; } }`;
+    mkdirSync(file.replace("main.js", "node_modules"));
+    writeFileSync(file.replace("main.js", "node_modules/vendor.mjs"), library);
+    const x = await start(t, undefined);
+    const program = launch(t, file, { QUEUE: x.queue });
+    assert.deepEqual(await x.job.result(), [{ pages: [{ id: 1 }, { id: 1 }] }, [1], ["a"], { rowCount: 1 }, true]);
+    await program.stop();
+    const warnings = ['"page 1": the getter next.*at value.pages.0.', '"rows": .*count', '"match": .*index, input'];
+    assert.match(program.printed, new RegExp(`^${warnings.map((each) => `parley: step ${each}.*\n`).join("")}$`));
   });
 
   test("an instanceof or a member that needs lost state fails with the remedy", async (t) => {
@@ -193,7 +235,10 @@ describe("fidelity", { concurrency: 4, timeout: 120_000 }, () => {
     };
     const x = await start(t, (w) => w.step("s", () => [changing]));
     await assert.rejects(x.job.result(), /InvalidResult.*at value\[0\]\.count/);
-    await assert.rejects(parley.startJob(x.queue, { match: /a/.exec("a") }), /groups of an array.*at value\.match/);
+    await assert.rejects(
+      parley.startJob(x.queue, { error: Object.create({ a: 1 }, { b: { value: 1, enumerable: true } }) }),
+      /inherited.*at value\.error/,
+    );
     await assert.rejects(x.job.signal("x", changing), /at value\.count/);
   });
 

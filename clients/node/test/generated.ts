@@ -26,7 +26,7 @@ const same = (value: unknown) => accepted(value, value);
 const isAnyRejected = (cases: Case[]) => cases.some((each) => each.isRejected);
 const number = fc.double({ noNaN: true, noDefaultInfinity: true }).map((n) => accepted(n, n + 0)); // -0 becomes 0
 const lossy = [
-  ...[new Map([[1, 2]]), new Set([1]), Number.NaN, new Error("e"), Buffer.from("a"), new Price(1), /(a)/.exec("a"), Object(1)],
+  ...[new Map([[1, 2]]), new Set([1]), Number.NaN, new Error("e"), Buffer.from("a"), new Price(1)],
   Object.assign(Object.create({ currency: "EUR" }), { cents: 1 }),
 ];
 

@@ -31,6 +31,10 @@ async def echo(w: Workflow, input: object) -> object:
     return await w.step("echo", lambda: asyncio.sleep(0, input))
 
 
+async def hex(w: Workflow, input: bytes) -> str:
+    return (input + bytes(await w.child("more", "latin1"))).hex()
+
+
 async def count(w: Workflow, steps: int) -> int:
     return sum([await w.step("add", lambda: i) for i in range(1, steps + 1)])
 
@@ -116,7 +120,7 @@ async def nan(w: Workflow) -> None:
 
 logging.getLogger("parley_client").disabled = True
 flows: dict[str, Any] = {
-    flow.__name__: flow for flow in (echo, count, retry, order, timers, review, steer, parent, countdown, replay, nested, nan)
+    flow.__name__: flow for flow in (echo, hex, count, retry, order, timers, review, steer, parent, countdown, replay, nested, nan)
 }
 if sys.argv[1] == "asyncio":
     asyncio.run(AsyncClient().workflow("asyncio", flows, mismatch_grace=0))

@@ -166,6 +166,13 @@ def test_an_input_and_an_error_keep_a_counter() -> None:
     assert repr(failure.counts) == repr(Counter("aa"))
 
 
+def test_bytes_are_not_passed_off_as_text() -> None:
+    assert values.restore(values.parse(b"\xe9"), str | bytes) == b"\xe9"
+    for annotation in str, str | None, Report:
+        with pytest.raises(TypeError, match="not UTF-8"):
+            values.restore(values.parse(b"\xe9"), annotation)
+
+
 class Berlin(tzinfo):
     def utcoffset(self, clock: datetime | None) -> timedelta:
         return timedelta(hours=2 if clock and 3 < clock.month < 11 else 1)

@@ -38,6 +38,7 @@ plugins:
   - {name: typescript, queue: typescript, source: %q, capabilities: [clock, random, "queue:*", "signal:typescript"]}
 queues:
   - {name: notes}
+  - {name: latin1, jobs: {}}
 `, compiled.Dir(), compiled.PluginFile(t, "testdata/workflows/go"), typescript)
 	for _, queue := range runtimes {
 		config += "  - {name: " + queue + ", jobs: {}, max_delivery_count: 2, retry: {initial: 1ms, max: 2ms}}\n"
@@ -96,6 +97,7 @@ func startNative(t *testing.T, options parley.Options) {
 	server := parley.NewServer(c, parley.ServerOptions{Logger: slog.New(slog.DiscardHandler)})
 	server.Handle("native", parley.ByType{
 		"echo":      parley.Workflow(f.Echo),
+		"hex":       parley.Workflow(f.Hex),
 		"count":     parley.Workflow(f.Count),
 		"retry":     parley.Workflow(f.Retry),
 		"order":     parley.Workflow(f.Order),
@@ -108,6 +110,7 @@ func startNative(t *testing.T, options parley.Options) {
 		"nested":    parley.Workflow(f.Nested),
 		"nan":       parley.Workflow(f.Nan),
 	})
+	server.HandleFunc("latin1", func(_ context.Context, m *parley.Message) error { return m.SetResult([]byte("\xfc")) })
 	must(t, server.Start(t.Context()))
 	t.Cleanup(func() {
 		_ = server.Shutdown(context.Background())
@@ -129,7 +132,7 @@ func (j flowJob) sub(name string) flowJob { return flowJob{j.session, j.id + "/"
 
 func (j flowJob) start(messageType, input string) flowJob {
 	j.t.Helper()
-	j.api("POST …/batch", text(object{"messages": []object{{"message_id": j.id, "message_type": messageType, "body": input}}}), nil)
+	j.api("POST …/batch", text(object{"messages": []object{{"message_id": j.id, "message_type": messageType, "body_base64": []byte(input)}}}), nil)
 	return j
 }
 

@@ -18,6 +18,11 @@ var workflowScenarios = map[string]func(flowJob){
 			j.sub(fmt.Sprint(i)).start("echo", value).returns(value)
 		}
 	},
+	"Latin-1": func(j flowJob) {
+		j.sub("text").start("hex", "a;\xe9").returns(`"613be9fc"`)
+		j.sub("json").start("echo", "{\"a\": \"\xe9\"}").ends("failed", "InvalidWorkflow", "not in UTF-8")
+		j.sub("signal").start("review", "null").post("signals/approve", "\"\xe9\"").ends("failed", "not in UTF-8")
+	},
 	"many steps": func(j flowJob) { j.start("count", "70").returns("2485") },
 	"attempts beyond the queue's limit": func(j flowJob) {
 		j.start("retry", "5").returns(`"done"`).noted("attempt 4")

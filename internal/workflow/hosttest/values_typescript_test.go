@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+	"testing/fstest"
 
 	"parley/api"
 	"parley/internal/testkit/compiled"
@@ -16,8 +17,11 @@ import (
 
 func TestTypeScriptValuesAndErrors(t *testing.T) {
 	x := newRig(t)
-	source, err := filepath.Abs("../testdata/values")
-	x.check(err)
+	source := t.TempDir()
+	x.check(os.CopyFS(source, os.DirFS("../testdata/values")))
+	x.check(os.CopyFS(source, fstest.MapFS{"node_modules/vendor/index.js": {
+		Data: []byte("export class Result { rowCount = 1; _parsers = [String]; #next; get next() { return this.#next } }"),
+	}}))
 	secret := filepath.Join(t.TempDir(), "key")
 	x.check(os.WriteFile(secret, []byte("a secret value"), 0o600))
 	remote := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() }))
@@ -35,6 +39,8 @@ func TestTypeScriptValuesAndErrors(t *testing.T) {
 		"hidden":   `[[1],true,true,0,false,["name"]]`,
 		"ownTest":  `[true,true,true,false]`,
 		"harmless": `{"empty":{},"url":"a:b"}`,
+		"library":  `[[{"rowCount":1},[1]],["getter next,at value[0]","count,at value[1]"]]`,
+		"members":  `[[429,{"retry-after":"7"}],[500,{"retry-after":"7"}]]`,
 		"set":      `InvalidResult: step "tags": a Set cannot be written as JSON; convert it to an array (at value.tags)`,
 		"result":   "InvalidResult: before its first step: a Map cannot",
 		"undo":     `failed: step "charge" failed: CardError at handler.ts:`,

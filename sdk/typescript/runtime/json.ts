@@ -1,5 +1,6 @@
 // JSON that loses neither data nor digits.
-import { describeLoss, findLoss } from "../../../clients/node/src/shared/lossy";
+import { describeLoss, Inspection } from "../../../clients/node/src/shared/lossy";
+import { mapPositions } from "./stack";
 
 /** No retry can help, so a handler that lets it escape makes a dead letter. */
 export class NotJson extends TypeError {}
@@ -10,16 +11,21 @@ const exact = JSON as unknown as {
   parse(text: string, reviver: (key: string, value: unknown, context: { source: string }) => unknown): unknown;
 };
 
-/** JSON.stringify, except that it rejects what JSON would empty or change beyond use, and writes a bigint as an integer. */
-export function stringify(value: unknown, isStrict = false): string {
-  const loss = findLoss(value, isStrict);
+/** JSON.stringify, except that it rejects what JSON would empty or change beyond use, and writes a bigint as an integer. A job's value has a subject for warnings. */
+export function stringify(value: unknown, subject?: string): string {
+  const { loss, machinery } = new Inspection(value, subject === undefined ? undefined : { subject, mapSources: mapPositions });
   if (loss) throw new NotJson(describeLoss(loss));
+  const withReplacer = () =>
+    JSON.stringify(value, function (key, member) {
+      if (machinery?.get(this)?.includes(key)) return undefined;
+      return typeof member === "bigint" ? exact.rawJSON(String(member)) : member;
+    });
   let json: string | undefined;
   try {
-    json = JSON.stringify(value);
+    json = machinery ? withReplacer() : JSON.stringify(value);
   } catch {
-    // A replacer is slow, so only a value with a bigint gets one. Any other error is thrown again.
-    json = JSON.stringify(value, (_, member) => (typeof member === "bigint" ? exact.rawJSON(String(member)) : member));
+    // A replacer is slow, so only a value with a bigint or machinery gets one. Any other error is thrown again.
+    json = withReplacer();
   }
   if (json === undefined) throw new NotJson("undefined cannot be written as JSON; use null for none");
   return json;

@@ -3,7 +3,7 @@ import { inspect } from "./console";
 import { DeadLetter, ERR_CONVERSATION_STATE, HostError, Postpone, RetryAfter } from "./errors";
 import { host, LEVEL_ERROR } from "./host";
 import { NotJson } from "./json";
-import { messageOf } from "../../../clients/node/src/shared/lossy";
+import { messageOf } from "../../../clients/node/src/shared/causes";
 import { placeOf } from "./stack";
 import { encodeCause, rejectInStep } from "./values";
 

@@ -121,7 +121,7 @@ export class Unit implements api.Unit {
 
   signal(queue: string, id: string, name: string, value?: unknown) {
     const [to, job] = [optionalText(queue, "the queue"), optionalText(id, "the job id")];
-    const json = value === undefined ? undefined : stringify(value, true);
+    const json = value === undefined ? undefined : stringify(value, "a signal");
     checked(hostFor(this.#attempt).job_signal(to, job, optionalText(name, "the signal name"), json), `signal job ${job} of ${to}`);
   }
 

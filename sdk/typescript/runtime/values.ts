@@ -4,7 +4,7 @@ import { console } from "./console";
 import { DeadLetter, HostError, Postpone, RetryAfter } from "./errors";
 import { host } from "./host";
 import { NotJson, parse, stringify } from "./json";
-import { type Cause, causeOf, chainOf, messageOf, restoreDetails, restoreMembers } from "../../../clients/node/src/shared/lossy";
+import { type Cause, causeOf, chainOf, messageOf, restoreDetails, restoreMembers } from "../../../clients/node/src/shared/causes";
 
 const DO_TYPED_OUTCOMES = 20;
 const DO_CAUSE = 21;
@@ -23,9 +23,9 @@ export function requestTypes(inputType: number, input: string): string {
 /** Reports whether the host takes the error as the last failure of a step, which the function can catch. */
 export const rejectInStep = (error: NotJson): boolean => tellHost(DO_INVALID_VALUE, error.message) === 0;
 
-export function encodeValue(value: unknown): string | undefined {
+export function encodeValue(value: unknown, subject = "a workflow's value"): string | undefined {
   if (value === undefined) return undefined;
-  const json = stringify(value, true);
+  const json = stringify(value, subject);
   if (host.contains(json, '{"type":"Buffer",')) JSON.stringify(value, rejectBuffer);
   return json;
 }

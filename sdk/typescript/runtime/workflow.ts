@@ -1,8 +1,8 @@
 // Suspends and resumes the functions of workflows as the host instructs. The host has the journal; docs/reference/abi.md has the protocol.
 import type * as api from "parley";
 import { isDetached } from "./attempt";
-import { decode } from "./bytes";
-import { type Command, checkNoOptions, childCommand, decodeInput, NO_TIMEOUT, signalCommand, sleepCommand, sleepUntilCommand, stepCommand } from "../../../clients/node/src/shared/calls";
+import { decode, decodeStrictly } from "./bytes";
+import { type Command, checkNoOptions, childCommand, decodeInput, misencodedJson, NO_TIMEOUT, signalCommand, sleepCommand, sleepUntilCommand, stepCommand } from "../../../clients/node/src/shared/calls";
 import { checked, DeadLetter, Fatal, HostError, Postpone, required } from "./errors";
 import { host } from "./host";
 import type { Interest } from "../../../clients/node/src/shared/interest";
@@ -31,6 +31,8 @@ interface Instruction {
   time: number;
   text: string;
   data: string;
+  /** The data, if it is not UTF-8. */
+  bytes: Uint8Array | undefined;
 }
 
 type Body = (step: api.Step) => unknown;
@@ -81,7 +83,7 @@ function explained(bug: unknown): unknown {
   return bug;
 }
 
-const resultOf = async (body: Body | undefined, key: string) => encodeValue(await body?.(new Step(key)));
+const resultOf = async (body: Body | undefined, key: string, name = "") => encodeValue(await body?.(new Step(key)), `step "${name}"`);
 
 function rejectName(name: unknown): never {
   throw new TypeError(`the first argument must be a name, but is of type ${typeof name}`);
@@ -207,10 +209,10 @@ class Run implements Timeline {
     this.changed.clear();
   }
 
-  async start(definition: (w: api.Workflow, input: never) => unknown, message: api.Message, input: string): Promise<void> {
+  async start(definition: (w: api.Workflow, input: never) => unknown, message: api.Message, input: string, bytes: Uint8Array | undefined): Promise<void> {
     let result: unknown;
     try {
-      result = await definition(this.methods(message), this.valid(() => decodeInput(input, decodeValue)) as never);
+      result = await definition(this.methods(message), this.valid(() => decodeInput(input, bytes, decodeValue)) as never);
     } catch (thrown) {
       if (isBug(thrown)) this.bug ??= { thrown };
       else this.issue(DO.throw, "", () => ({ data: encodeFailure(thrown) }));
@@ -239,7 +241,7 @@ class Run implements Timeline {
   }
 
   runStep({ command, text: key }: Instruction): void {
-    const ending = settle(resultOf(this.bodies.get(command), key));
+    const ending = settle(resultOf(this.bodies.get(command), key, this.pending.get(command)?.name));
     if (ending.state === "stuck") throw new Error("the step's promise never settles: no timer or fetch is left that could resolve it");
     if (ending.state === "rejected" || unhandled.size > 0) {
       const thrown = ending.state === "rejected" ? ending.reason : unhandled.values().next().value;
@@ -259,7 +261,7 @@ class Run implements Timeline {
     this.resume(outcome.time);
   }
 
-  conclude(pending: Pending, { kind, text: reason, data }: Instruction): void {
+  conclude(pending: Pending, { kind, text: reason, data, bytes }: Instruction): void {
     if (kind === NEXT.reject && reason === "Lost") {
       pending.closedUntil = Number(data);
       this.changed.add(pending);
@@ -269,7 +271,8 @@ class Run implements Timeline {
       pending.interest.step = 0;
       pending.interest.onChange = undefined;
     }
-    if (kind === NEXT.resolve) pending.resolve(data === "" && pending.kind === "signal" ? true : decodeValue(data));
+    if (kind === NEXT.resolve && bytes && decodeValue(data) !== data) pending.reject(misencodedJson(`the value of ${pending.kind} "${pending.name}"`));
+    else if (kind === NEXT.resolve) pending.resolve(bytes ?? (data === "" && pending.kind === "signal" ? true : decodeValue(data)));
     else if (reason === "Timeout") pending.resolve(undefined);
     else pending.reject(decodeFailure(`${pending.kind} "${pending.name}"`, reason, data));
   }
@@ -280,13 +283,15 @@ function nextInstruction(): Instruction | undefined {
   if (bytes.length === 0) return undefined;
   const view = new DataView(bytes.buffer, bytes.byteOffset);
   const textEnd = HEADER_BYTES + view.getUint32(12, true);
+  const data = textEnd === bytes.length ? "" : decodeStrictly(bytes.subarray(textEnd));
   return {
     kind: view.getUint32(0, true),
     handle: view.getUint32(4, true),
     command: view.getUint32(8, true),
     time: view.getUint32(16, true) + view.getUint32(20, true) * 2 ** 32,
     text: textEnd === HEADER_BYTES ? "" : decode(bytes.subarray(HEADER_BYTES, textEnd)),
-    data: textEnd === bytes.length ? "" : decode(bytes.subarray(textEnd)),
+    data: data ?? decode(bytes.subarray(textEnd)),
+    bytes: data === undefined ? bytes.slice(textEnd) : undefined,
   };
 }
 
@@ -303,7 +308,7 @@ export function workflow<Input>(definition: (w: api.Workflow, input: Input) => u
         const run = new Run(text, time);
         runs.set(handle, run);
         current = run;
-        run.resume(time, () => run.start(definition, message, requestTypes(next.command, data)));
+        run.resume(time, () => run.start(definition, message, requestTypes(next.command, data), next.bytes));
       } else if (kind === NEXT.run) {
         current?.runStep(next);
       } else {

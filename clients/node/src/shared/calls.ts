@@ -1,6 +1,7 @@
 // Checks the arguments of a workflow's calls, and turns them into the parts of a command. An option has an effect or is rejected.
 
 import { integer, milliseconds, optionalText, priorityOf, typedProperty } from "./arguments.js";
+import { warnOfChange } from "./lossy.js";
 
 export interface StepOptions {
   /** Without it, a step that keeps failing parks the job until an operator retries it. */
@@ -133,17 +134,27 @@ const WRAPPERS: [pattern: RegExp, name: string][] = [
   [/^(?:\ufffd\ufffd)?(?:[[{]\0|\0[[{])/, "UTF-16"],
 ];
 
-/** Other text is taken as a string, but text that only looks like an object or an array is a sender's mistake. */
-export function decodeInput(body: string, decodeValue: (data: string) => unknown): unknown {
+/** Its strings would arrive with U+FFFD, and as bytes its fields would read as undefined. */
+export const misencodedJson = (what: string) => new TypeError(`${what} is JSON, but not in UTF-8; have its sender encode it as UTF-8`);
+
+/**
+ * Other text is taken as a string, but text that only looks like an object or an array is a sender's mistake. `bytes` is the input if that is
+ * not UTF-8, and `body` then has U+FFFD.
+ */
+export function decodeInput(body: string, bytes: Uint8Array | undefined, decodeValue: (data: string) => unknown): unknown {
   const remedy = "start the job again with a corrected body";
   const data = body.startsWith("\ufeff") ? body.slice(1) : body;
   const value = decodeValue(data);
+  if (value !== data && bytes) throw misencodedJson("the job's input");
   if (value !== data) return value;
   const wrapper = WRAPPERS.find(([pattern]) => pattern.test(data));
   if (wrapper) throw new TypeError(`the job's input is in ${wrapper[1]}, and must be plain JSON; ${remedy}`);
   try {
-    return /^\s*"?[[{]/.test(data) ? JSON.parse(data) : data;
+    if (/^\s*"?[[{]/.test(data)) return JSON.parse(data);
   } catch (error) {
     throw new TypeError(`the job's input is malformed JSON (${(error as Error).message}); ${remedy}`);
   }
+  if (bytes)
+    warnOfChange("a workflow's input", "it is not UTF-8, so it arrives as a Uint8Array; send UTF-8, or decode it with a TextDecoder");
+  return bytes ?? data;
 }

@@ -1,5 +1,5 @@
 // The rule for values that JSON would empty or change beyond use.
-import { classesOf, lineageOf } from "./classes.js";
+import { hasLibraryGetters, type SourceMapper } from "./libraries.js";
 
 /** By class. JSON keeps nothing useful of these, even if they have properties. */
 const remedies: Record<string, string | undefined> = {
@@ -38,307 +38,140 @@ function lossOfInstance(value: object, prototype: object): Loss | undefined {
   return loss(withArticle(value.constructor?.name || tag), "it has no public properties, so copy its data into an object or an array");
 }
 
-/** Data that a reader of the value sees, and that JSON would leave out. Methods are no data. */
-function lossOfShape(value: object, prototype: object): Loss | undefined {
-  if (Array.isArray(value)) {
-    const last = Object.keys(value).pop() ?? "0"; // named properties follow the indexes
-    return /^\d+$/.test(last) ? undefined : loss(`the property ${last} of an array`, "copy the items with [...array], or use an object");
-  }
-  if (value instanceof Number || value instanceof String || value instanceof Boolean) return loss("a boxed primitive", "use its valueOf()");
-  for (let from = prototype; Object.getPrototypeOf(from) !== null; from = Object.getPrototypeOf(from)) {
-    for (const [key, member] of Object.entries(Object.getOwnPropertyDescriptors(from))) {
-      const isData = member.get !== undefined || (member.enumerable && member.value !== undefined && typeof member.value !== "function");
-      if (isData && !Object.hasOwn(value, key)) {
-        return loss(
-          `the ${member.get ? "getter" : "inherited property"} ${key}`,
-          "copy the data into a plain object, or add a toJSON method",
-        );
-      }
-    }
-  }
-  return undefined;
+/** For the values of jobs and workflows, whose reader expects the value itself and not its JSON. */
+export interface Strictness {
+  /** Names the value in a warning, such as `step "charge"`. */
+  subject: string;
+  mapSources?: SourceMapper;
 }
 
-function lossOfMembers(value: object, isStrict: boolean, ancestors: object[]): Loss | undefined {
-  if (Array.isArray(value)) {
-    for (let i = 0; i < value.length; i++) {
-      const found = findLoss(value[i], isStrict, ancestors);
-      if (found) return { ...found, path: `[${i}]${found.path}` };
+export const isBoxed = (value: unknown) => value instanceof Number || value instanceof String || value instanceof Boolean;
+
+const isData = ({ get, value }: PropertyDescriptor) => get !== undefined || (value !== undefined && typeof value !== "function");
+const isScalar = (value: unknown) => typeof value === "string" || typeof value === "boolean" || Number.isFinite(value);
+const pathOf = (key: string | number) => (typeof key === "number" ? `[${key}]` : `.${key}`);
+const aFunction = "a value of type function";
+
+const maxWarnings = 1000;
+const warned = new Set<string>();
+
+/** Steps whose names differ only by a number share one warning. */
+export function warnOfChange(subject: string, change: string, path = ""): void {
+  const key = subject.replace(/\d+/g, "") + change;
+  if (warned.has(key) || warned.size >= maxWarnings) return;
+  warned.add(key);
+  console.warn("%s", `parley: ${subject}: ${change}${path && ` (at value${path})`}`);
+}
+
+/** One walk through a value that is about to become JSON. */
+export class Inspection {
+  /** The first part that JSON cannot hold. */
+  readonly loss: Loss | undefined;
+  /** By instance, its private properties that hold functions, such as the parsers of node-postgres. Like methods, they are left out. */
+  machinery: Map<unknown, string[]> | undefined;
+
+  private readonly ancestors: object[] = [];
+  private readonly keys: (string | number)[] = [];
+  private changes: Map<string, string> | undefined;
+
+  constructor(
+    value: unknown,
+    private readonly strictness?: Strictness,
+  ) {
+    this.loss = this.findLoss(value);
+    if (!this.loss && strictness) for (const [change, path] of this.changes ?? []) warnOfChange(strictness.subject, change, path);
+  }
+
+  /** An object with toJSON, such as a Date, chooses its own form. */
+  private findLoss(original: unknown): Loss | undefined {
+    const convertible = original as { toJSON?: (key: string) => unknown } | null | undefined;
+    const value = typeof convertible?.toJSON === "function" ? convertible.toJSON("") : original;
+    if (typeof value === "number") return Number.isFinite(value) ? undefined : loss(String(value), "use null or a string");
+    if (typeof value === "function" || typeof value === "symbol") return loss(`a value of type ${typeof value}`, "use null for none");
+    if (typeof value !== "object") return undefined;
+    if (value === null) return original instanceof Date ? loss("Invalid Date", "use null or a string") : undefined;
+    if (this.ancestors.includes(original as object)) return loss("a circular reference", "leave it out");
+
+    const prototype = Object.getPrototypeOf(value);
+    const isInstance = prototype !== Object.prototype && prototype !== null && !Array.isArray(value);
+    const isShapeChecked = this.strictness && value === original;
+    this.ancestors.push(original as object);
+    if (isShapeChecked && Array.isArray(value)) this.noteNamedProperties(value);
+    const found =
+      (isInstance ? lossOfInstance(value, prototype) : undefined) ??
+      (isShapeChecked && isInstance ? this.lossOfInherited(value, prototype) : undefined) ??
+      (Array.isArray(value) ? this.lossOfItems(value) : this.lossOfMembers(value, isInstance));
+    this.ancestors.pop();
+    return found;
+  }
+
+  private lossAt(key: string | number, member: unknown): Loss | undefined {
+    this.keys.push(key);
+    const found = this.findLoss(member);
+    this.keys.pop();
+    return found && { ...found, path: pathOf(key) + found.path };
+  }
+
+  private lossOfItems(items: unknown[]): Loss | undefined {
+    for (let i = 0; i < items.length; i++) {
+      const found = isScalar(items[i]) ? undefined : this.lossAt(i, items[i]);
+      if (found) return found;
     }
     return undefined;
   }
-  const keys = Object.keys(value);
-  for (let i = 0; i < keys.length; i++) {
-    const key = keys[i] as string;
-    const member = (value as Record<string, unknown>)[key];
-    if (typeof member === "string" || typeof member === "boolean" || Number.isFinite(member)) continue;
-    const isMethodBesideData = typeof member === "function" && Object.values(value).some((other) => typeof other !== "function");
-    const found = isMethodBesideData ? undefined : findLoss(member, isStrict, ancestors);
-    if (found) return { ...found, path: `.${key}${found.path}` };
+
+  private lossOfMembers(value: object, isInstance: boolean): Loss | undefined {
+    const keys = Object.keys(value);
+    for (let i = 0; i < keys.length; i++) {
+      const key = keys[i] as string;
+      const member = (value as Record<string, unknown>)[key];
+      if (isScalar(member)) continue;
+      const isMethodBesideData = typeof member === "function" && Object.values(value).some((other) => typeof other !== "function");
+      const found = isMethodBesideData ? undefined : this.lossAt(key, member);
+      if (!found) continue;
+      const isMachinery = isInstance && key.startsWith("_") && found.what === aFunction && keys.some((other) => !other.startsWith("_"));
+      if (!isMachinery) return found;
+      this.machinery ??= new Map();
+      this.machinery.set(value, [...(this.machinery.get(value) ?? []), key]);
+    }
+    return undefined;
   }
-  return undefined;
-}
 
-/**
- * Returns the first part of a value that JSON cannot hold. An object with toJSON, such as a Date, chooses its own form. `isStrict` is for
- * the values of jobs and workflows, whose reader expects the value itself and not its JSON.
- */
-export function findLoss(original: unknown, isStrict = false, ancestors: object[] = []): Loss | undefined {
-  const convertible = original as { toJSON?: (key: string) => unknown } | null | undefined;
-  const value = typeof convertible?.toJSON === "function" ? convertible.toJSON("") : original;
-  if (typeof value === "number") return Number.isFinite(value) ? undefined : loss(String(value), "use null or a string");
-  if (typeof value === "function" || typeof value === "symbol") return loss(`a value of type ${typeof value}`, "use null for none");
-  if (typeof value !== "object") return undefined;
-  if (value === null) return original instanceof Date ? loss("Invalid Date", "use null or a string") : undefined;
-  if (ancestors.includes(original as object)) return loss("a circular reference", "leave it out");
+  /** Data that a reader of the instance sees, and that JSON would leave out. It is an error where the application can add a toJSON. */
+  private lossOfInherited(value: object, prototype: object): Loss | undefined {
+    if (isBoxed(value)) return void this.noteChange("a boxed primitive arrives as its valueOf()");
+    for (let from = prototype; Object.getPrototypeOf(from) !== null; from = Object.getPrototypeOf(from)) {
+      for (const [key, member] of Object.entries(Object.getOwnPropertyDescriptors(from))) {
+        if (!isData(member) || !(member.get || member.enumerable) || Object.hasOwn(value, key)) continue;
+        const what = `the ${member.get ? "getter" : "inherited property"} ${key}`;
+        const isClassConstant = !member.get && Object.hasOwn(from, "constructor");
+        if (!isClassConstant && !hasLibraryGetters(from, this.strictness?.mapSources)) {
+          return loss(what, "copy the data into a plain object, or add a toJSON method");
+        }
+        if (!key.startsWith("_")) this.noteChange(`${what} arrives as undefined; if you read it, copy it into a plain object`);
+      }
+    }
+    return undefined;
+  }
 
-  const prototype = Object.getPrototypeOf(value);
-  const isInstance = prototype !== Object.prototype && prototype !== null && !Array.isArray(value);
-  ancestors.push(original as object);
-  const found =
-    (isInstance ? lossOfInstance(value, prototype) : undefined) ??
-    (isStrict && value === original && (isInstance || Array.isArray(value)) ? lossOfShape(value, prototype) : undefined) ??
-    lossOfMembers(value, isStrict, ancestors);
-  ancestors.pop();
-  return found;
+  /** Such as the count of postgres.js, or the groups of a match. */
+  private noteNamedProperties(array: unknown[]): void {
+    const own = Object.getOwnPropertyNames(array);
+    const named = own.slice(own.lastIndexOf("length") + 1).filter((key) => isData(Object.getOwnPropertyDescriptor(array, key) ?? {}));
+    // Array.prototype is itself an array, also that of another realm.
+    for (let from = Object.getPrototypeOf(array); from && !Array.isArray(from); from = Object.getPrototypeOf(from)) {
+      named.push(...Object.getOwnPropertyNames(from).filter((key) => Object.getOwnPropertyDescriptor(from, key)?.get));
+    }
+    if (named.length > 0)
+      this.noteChange(`an array arrives without its properties ${named.join(", ")}; if you read one, return it in an object`);
+  }
+
+  private noteChange(change: string): void {
+    this.changes ??= new Map();
+    if (!this.changes.has(change)) this.changes.set(change, this.keys.map(pathOf).join(""));
+  }
 }
 
 export function describeLoss({ what, remedy, path }: Loss): string {
   return `${what} cannot be written as JSON; ${remedy}${path ? ` (at value${path})` : ""}`;
-}
-
-/** An error as data, for the workflow that catches it. */
-export interface Cause {
-  name: string;
-  message: string;
-  code?: string;
-  details?: Record<string, unknown>;
-  cause?: Cause;
-}
-
-// The host keeps less than this, but cuts only after it has redacted secrets.
-const maxCauses = 5;
-const maxMessage = 2048;
-const maxDetails = 4096;
-
-const notDetails = ["name", "message", "stack", "cause", "constructor", "hasOwnProperty"];
-
-/** HTTP and database libraries attach the whole call to an error under these, with its credentials. */
-const withCredentials = ["config", "options", "request", "headers"];
-
-/** Describes a property that is hidden, holds errors, or may be missing from the details. */
-type Note = [key: string, isEnumerable: boolean, ...indexesOfErrors: number[]];
-
-const maxNotes = 32;
-
-/** The host drops the largest details of a chain, so one of this size may not arrive. */
-const largeDetail = 256;
-
-/** Of the properties that the copy of an error lacks, for when it is passed on. */
-const missing = new WeakMap<object, Note[]>();
-
-/** The headers of a response that a catch may need. None of them holds a credential. */
-function harmlessHeaders(headers: unknown): [string, unknown][] {
-  if (typeof headers !== "object" || headers === null) return [];
-  const entries = Object.entries(headers instanceof Headers ? Object.fromEntries(headers) : headers);
-  return entries.filter(([name, value]) => typeof value === "string" && /^retry-after|request-?id$|rate-?limit/i.test(name));
-}
-
-/** The getters and symbols of an error and its classes. A getter is not called, because a private field may hold a secret. */
-function unrecordedKeys(from: object | null): string[] {
-  if (!from || from === Error.prototype || from === Object.prototype) return [];
-  const keys = Reflect.ownKeys(from).filter((key) => typeof key === "symbol" || Object.getOwnPropertyDescriptor(from, key)?.get);
-  return [...keys.map(String).filter((key) => !/^Symbol\((parley|Symbol)\./.test(key)), ...unrecordedKeys(Object.getPrototypeOf(from))];
-}
-
-function detailsOf(error: object, stringify: (value: unknown) => string, nest?: (member: Error) => Cause): Record<string, unknown> {
-  const details: Record<string, unknown> = {};
-  const notes = [...(missing.get(error) ?? [])];
-  let room = maxDetails;
-  const add = (key: string, isEnumerable: boolean) => {
-    const note: Note = [key, isEnumerable];
-    try {
-      let value: unknown = Reflect.get(error, key);
-      if (value === undefined || notDetails.includes(key)) return;
-      if (nest && Array.isArray(value)) value = value.map((item, i) => (item instanceof Error && note.push(i) ? nest(item) : item));
-      const text = withCredentials.includes(key) ? undefined : stringify(value);
-      if (text && key.length + text.length <= room && !/"(?:authorization|cookie|headers)":/i.test(text)) {
-        details[key] = value;
-        room -= key.length + text.length;
-        if (isEnumerable && note.length === 2 && text.length < largeDetail) return;
-      }
-    } catch {
-      // One property that is no JSON must not cost the others.
-    }
-    notes.push(key in details ? note : [key, isEnumerable]);
-  };
-  for (const key of Object.keys(error)) add(key, true);
-  const headers = "headers" in error ? harmlessHeaders(error.headers) : [];
-  if (headers.length > 0 && stringify(headers).length <= room) details.headers = Object.fromEntries(headers);
-  for (const [key, { enumerable, value }] of Object.entries(Object.getOwnPropertyDescriptors(error))) {
-    if (!enumerable && value !== undefined && typeof value !== "function" && !(key in details)) add(key, false);
-  }
-  for (const key of unrecordedKeys(error)) {
-    if (!notDetails.includes(key) && !(key in details) && !notes.some(([noted]) => noted === key)) notes.push([key, true]);
-  }
-  // Older workers skip a detail that every error has already.
-  return notes.length > 0 ? Object.assign(details, { hasOwnProperty: notes.slice(0, maxNotes) }) : details;
-}
-
-/** The error of Promise.any says nothing by itself. */
-export function messageOf(error: { message?: unknown }): string {
-  // instanceof would also match a copy, whose message has the reasons already.
-  const isAggregate = Object.prototype.isPrototypeOf.call(AggregateError.prototype, error);
-  const reasons: unknown[] = isAggregate ? (error as AggregateError).errors.slice(0, maxCauses) : [];
-  const texts = reasons.map((reason) => (reason instanceof Error ? reason.message : String(reason)));
-  return [messageText(error.message), ...texts].filter(Boolean).join("; ");
-}
-
-/** Some libraries put a response's body into message. */
-export function messageText(message: unknown): string {
-  if (typeof message !== "object" || message === null) return String(message ?? "");
-  try {
-    return JSON.stringify(message) ?? "";
-  } catch {
-    return "a message that has no text";
-  }
-}
-
-/** `stringify` throws for a value that is no JSON. */
-export function causeOf(thrown: unknown, stringify: (value: unknown) => string, build: () => string, depth = maxCauses): Cause {
-  if (typeof thrown !== "object" || thrown === null) return { name: "Error", message: String(thrown).slice(0, maxMessage) };
-  const { name, code, cause } = thrown as Record<string, unknown>;
-  const mayBeInherited = thrown instanceof Error && thrown.constructor !== Error && (name === "Error" || name === "Fatal");
-  const className = mayBeInherited ? thrown.constructor.name : name;
-  const lineage = lineageOf(thrown, build);
-  // The low depth keeps a cycle through a long array cheap.
-  const nest = depth > 1 ? (member: Error) => causeOf(member, stringify, build, Math.min(depth - 1, 2)) : undefined;
-  const recorded: Cause = {
-    name: String(className || "Error"),
-    message: messageOf(thrown).slice(0, maxMessage),
-    // Hosts keep no other member, and older workers skip a detail that every error has already.
-    details: { ...detailsOf(thrown, stringify, nest), ...(lineage && { constructor: lineage }) },
-    ...((typeof code === "string" || typeof code === "number") && { code: String(code) }),
-    ...(cause !== undefined && cause !== null && depth > 1 && { cause: causeOf(cause, stringify, build, depth - 1) }),
-  };
-  noteDenials(thrown, recorded);
-  return recorded;
-}
-
-/** Notes that say which copies the error's own class denies: the one in `cause`, and the failure around it, which has another name. */
-const deniedCause = "(denied cause)";
-const deniedFailure = "(denied failure)";
-
-/**
- * A class with its own Symbol.hasInstance is asked directly, and a replay may not have the class before that. So it is asked here, about
- * trial copies. If it wrongly denies one, the real copy will throw when a class inspects its prototypes.
- */
-function noteDenials(thrown: object, recorded: Cause): void {
-  const deciders = classesOf(Object.getPrototypeOf(thrown)).filter(
-    (of) => Reflect.get(of, Symbol.hasInstance) !== Error[Symbol.hasInstance],
-  );
-  const findDenier = (name: string) =>
-    deciders.find((of) => {
-      const copy = Object.assign(new Error(recorded.message), { name });
-      restoreDetails(
-        copy,
-        [recorded],
-        () => new Error(),
-        () => {},
-      );
-      try {
-        return !(copy instanceof (of as ErrorConstructor));
-      } catch {
-        return false; // the workflow gets this error too
-      }
-    });
-  for (const [note, name] of Object.entries({ [deniedCause]: recorded.name, [deniedFailure]: "StepFailed" })) {
-    if (!findDenier(name)) continue;
-    Object.assign(recorded.details as object, { hasOwnProperty: [[note, true], ...notesIn(recorded)] });
-    const silent = note === deniedFailure ? findDenier(name) : undefined;
-    if (silent) console.warn(`parley: in a workflow, instanceof ${silent.name} is false for this error; test error.cause.name instead`);
-  }
-}
-
-const notKept = (what: string) =>
-  `${what} was not kept when the error was recorded; catch the error inside the step, and return what you need`;
-
-/** The details of another language's error may have anything under the same key. */
-function notesIn({ details }: Cause): Note[] {
-  const notes: unknown = details?.hasOwnProperty;
-  return Array.isArray(notes) ? notes.filter(Array.isArray).map((note) => note as Note) : [];
-}
-
-/** A frame of a class's own Symbol.hasInstance, and not of the built-in one. */
-const classDecides = /\[Symbol\.hasInstance\] \((?!<anonymous>|native)/;
-
-export const chainOf = (cause: Cause | undefined): Cause[] => (cause ? [cause, ...chainOf(cause.cause)] : []);
-
-/**
- * Gives the copy of an error the code and details of `links`, of which the first takes precedence. Reading a property that was not kept
- * only warns, because code such as `error.response?.status ?? 0` must keep running.
- */
-export function restoreDetails(copy: Error, links: Cause[], rebuild: (cause: Cause) => Error, warn: (text: string) => void): void {
-  for (const link of links) {
-    for (const [key, recorded] of Object.entries<unknown>({ code: link.code, ...link.details })) {
-      if (recorded === undefined || key in copy) continue;
-      const [, enumerable, ...errors] = notesIn(link).find(([noted]) => noted === key) ?? ([key, true] as Note);
-      const value = Array.isArray(recorded) ? recorded.map((item, i) => (errors.includes(i) ? rebuild(item) : item)) : recorded;
-      Reflect.defineProperty(copy, key, { value, enumerable, writable: true, configurable: true });
-    }
-  }
-  const [own = [], ...ofCauses] = links.map((link) => notesIn(link).filter(([key]) => !(key in copy)));
-  // Only libraries read symbols and hidden properties with an underscore, as a class does in its own Symbol.hasInstance.
-  const isInternal = ([key, isEnumerable]: Note) => /^Symbol\(/.test(key) || (!isEnumerable && /^_/.test(key));
-  const lacking = [...own, ...ofCauses.flat().filter((note) => !isInternal(note))];
-  if (lacking.length === 0) return;
-  const denial = copy.name === links[0]?.name ? deniedCause : deniedFailure;
-  const isDenied = own.some(([key]) => key === denial);
-  missing.set(copy, lacking);
-  const get = (target: object, key: string | symbol, receiver: object) => {
-    const note = lacking.find(([noted]) => noted === String(key));
-    if (!note || key in target) return Reflect.get(target, key, receiver);
-    const text = notKept(`the property ${note[0]} of "${links[0]?.name}"`);
-    const error = new TypeError(`${text}; in place of instanceof, test the name of the failure's cause`);
-    const isForInstanceof = own.includes(note) && error.stack?.includes("[Symbol.hasInstance]");
-    if (isForInstanceof || (typeof key === "string" && isInternal(note))) throw error;
-    if (typeof key === "string") warn(text);
-    return undefined;
-  };
-  const getPrototypeOf = (target: object) => {
-    if (!isDenied) return Reflect.getPrototypeOf(target);
-    const error = new TypeError(
-      `${notKept(`the prototype of "${links[0]?.name}"`)}; in place of instanceof, test the name of the failure's cause`,
-    );
-    if (classDecides.test(error.stack ?? "")) throw error;
-    return Reflect.getPrototypeOf(target);
-  };
-  // Unlike getters, a proxy as the prototype is invisible to `in` and to loggers that list the properties.
-  Object.setPrototypeOf(copy, new Proxy(Object.create(Object.getPrototypeOf(copy)), { get, getPrototypeOf }));
-}
-
-function explainingPrivate(key: string, member: () => unknown): () => unknown {
-  return new Proxy(member, {
-    apply(target, self, args) {
-      try {
-        return Reflect.apply(target, self, args);
-      } catch (cause) {
-        const isPrivate =
-          cause instanceof TypeError && /private (member|field|class|method)|Receiver must be|invalid brand/.test(cause.message);
-        throw isPrivate ? new TypeError(notKept(`the private field that ${key} reads`), { cause }) : cause;
-      }
-    },
-  });
-}
-
-/** Gives the copy of an error the methods and getters of its class, once instanceof has named that class. */
-export function restoreMembers(copy: object, prototype: object): void {
-  for (let from = prototype; from && from !== Error.prototype; from = Object.getPrototypeOf(from)) {
-    for (const [key, member] of Object.entries(Object.getOwnPropertyDescriptors(from))) {
-      if (key in copy) continue;
-      if (member.get) member.get = explainingPrivate(key, member.get);
-      if (typeof member.value === "function") member.value = explainingPrivate(key, member.value);
-      Reflect.defineProperty(copy, key, member);
-    }
-  }
 }

@@ -52,7 +52,7 @@ export class Attempt {
       const runBody = () => run(this.#methods());
       const result = await (traceparent ? inTraceOf(traceHeaders(), traceparent, runBody) : runBody());
       hasReturned = true;
-      const data = encodeValue(result) ?? "";
+      const data = encodeValue(result, `step "${this.body.name}"`) ?? "";
       if (!isUndo && isAdvising()) adviseOnResult(this.body.name, result);
       await this.#end({ data, effects: this.#effects });
     } catch (thrown) {

@@ -9,7 +9,18 @@ import type * as wire from "../wire.js";
 import { adviseOnBigint, adviseOnStep, isAdvising, watchUnrepeatable } from "./advice.js";
 import { interestIn, sourcePromise, untilBlocked } from "./promises.js";
 import type { Step, StepOptions, Workflow, WorkflowFunction } from "./types.js";
-import { decodeFailure, decodeValue, encodeThrown, encodeValue, failureOf, isBug, isInstance, messageOfThrown, NotJson } from "./values.js";
+import {
+  bytesIn,
+  decodeFailure,
+  decodeValue,
+  encodeThrown,
+  encodeValue,
+  failureOf,
+  isBug,
+  isInstance,
+  messageOfThrown,
+  NotJson,
+} from "./values.js";
 
 type Kind = wire.TaskCall["kind"];
 
@@ -149,13 +160,14 @@ export class Run {
     };
   }
 
-  async #start({ seed = "", data = "" }: wire.TaskEvent): Promise<void> {
+  async #start(event: wire.TaskEvent): Promise<void> {
+    const { seed = "", data = "" } = event;
     const { definition } = this;
     this.#traceAtStart = activeTrace();
     try {
       const result = await definition(
         this.#methods(seededRandom(seed)),
-        this.#valid(() => calls.decodeInput(data, decodeValue)),
+        this.#valid(() => calls.decodeInput(data, bytesIn(event), decodeValue)),
       );
       this.#issue("return", "", () => ({ data: encodeValue(result) }));
       if (this.#isAdvising) adviseOnBigint("a workflow's result", result);
@@ -171,7 +183,10 @@ export class Run {
     this.#pending.delete(call);
     this.bodies.delete(call);
     if (!pending) return;
-    if (type === "resolved") pending.resolve(data === "" && pending.kind === "signal" ? true : decodeValue(data));
+    const bytes = bytesIn(event);
+    if (bytes && decodeValue(data) !== data) pending.reject(calls.misencodedJson(`the value of ${describe(pending)}`));
+    else if (bytes) pending.resolve(bytes);
+    else if (type === "resolved") pending.resolve(data === "" && pending.kind === "signal" ? true : decodeValue(data));
     else if (reason === "Timeout") pending.resolve(undefined);
     else if (reason === "Lost") this.#closed.set(pending, Number(data));
     else pending.reject(decodeFailure(describe(pending), event));

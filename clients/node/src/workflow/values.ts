@@ -1,19 +1,20 @@
 // How values and errors travel through a workflow's journal.
 import { currentBuild } from "../build.js";
+import { fromBase64 } from "../bytes.js";
 import { errorText, isError, ParleyError, requestedFailure, stackOf } from "../errors.js";
 import { jsonOnly, parse, stringify } from "../json.js";
+import { type Cause, causeOf, chainOf, messageOf, restoreDetails, restoreMembers } from "../shared/causes.js";
 import { lineageIn, lineages, wasInstance } from "../shared/classes.js";
-import { type Cause, causeOf, chainOf, messageOf, restoreDetails, restoreMembers } from "../shared/lossy.js";
 import type * as wire from "../wire.js";
 import { warnCaller } from "./advice.js";
 
 /** No retry can help a value that JSON cannot hold. */
 export class NotJson extends TypeError {}
 
-export function encodeValue(value: unknown): string | undefined {
+export function encodeValue(value: unknown, subject?: string): string | undefined {
   if (value === undefined) return undefined;
   try {
-    const json = jsonOnly("a workflow's value", value);
+    const json = jsonOnly("a workflow's value", value, subject);
     if (json.includes('{"type":"Buffer",')) JSON.stringify(value, rejectBuffer);
     return json;
   } catch (error) {
@@ -34,6 +35,11 @@ export function decodeValue(data: string): unknown {
   } catch {
     return data;
   }
+}
+
+/** The data of an event, if it is not UTF-8. It is no Buffer, which would turn into text with U+FFFD. */
+export function bytesIn({ data_base64 }: wire.TaskEvent): Uint8Array | undefined {
+  return data_base64 ? new Uint8Array(fromBase64(data_base64)) : undefined;
 }
 
 /** For each error that comes from a journal, the copy of the original error that it stands for. */

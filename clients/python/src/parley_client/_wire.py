@@ -325,6 +325,7 @@ TaskEvent = TypedDict("TaskEvent", {
     "call": NotRequired['int'],
     "cause": NotRequired['str'],
     "data": NotRequired['str'],
+    "data_base64": NotRequired['str'],
     "kind": NotRequired['str'],
     "name": NotRequired['str'],
     "queue": NotRequired['str'],

@@ -1,4 +1,5 @@
 import { DeadLetter, Fatal, type Handler, secret, type Workflow, workflow } from "parley";
+import { Result } from "vendor";
 
 class CardError extends TypeError {
   override name = "CardError";
@@ -52,7 +53,7 @@ const lossy = () => [
   ...[new Set([1]), new Map(), new WeakMap(), new CardError(), /a/, Promise.resolve(), new Response(""), new Headers(), new URLSearchParams("a=b")],
   ...[new Uint8Array(1), new ArrayBuffer(1), Buffer.from("a"), new Blob([]), new Hidden(), [1].values(), circular, Number.NaN, 1 / 0, new Date("")],
   ...[() => 1, Symbol("a"), { toJSON: () => new Set() }],
-  ...[Object.assign(new Hidden(), { id: 1 }), /a/.exec("a"), Object(1), Object.assign(Object.create({ inherited: 1 }), { id: 1 })],
+  ...[Object.assign(new Hidden(), { id: 1 }), Object.assign(Object.create({ inherited: 1 }), { id: 1 })],
 ];
 
 function describe(error: CardError & { cause: CardError & { cause: Error } }): string {
@@ -62,6 +63,8 @@ function describe(error: CardError & { cause: CardError & { cause: Error } }): s
 
 /** Hides the error, as API clients do. */
 const call = (w: Workflow, url: string, init?: RequestInit) => w.step("call", () => fetch(url, init).catch(() => Promise.reject(new Error("Connection error."))));
+
+const apiError = (status: number) => Object.assign(new Error(), { status, headers: { authorization: "hidden", "retry-after": "7" } });
 
 const typed = (value: unknown) => `${typeof value} ${value}`;
 
@@ -91,6 +94,18 @@ const scenarios: Record<string, (w: Workflow, input: unknown) => Promise<unknown
     return [isNotKept(() => error instanceof ByName), error.cause instanceof ByName, error instanceof Error, error instanceof Private];
   },
   harmless: (w) => w.step("value", () => ({ absent: undefined, method() {}, empty: new (class {})(), url: new URL("a:b") })),
+  async library(w) {
+    const warnings: string[] = [];
+    const { warn } = console;
+    console.warn = (_, text) => warnings.push(text);
+    const result = await w.step("query", () => [new Result(), Object.defineProperty([1], "count", { value: 1 })]);
+    console.warn = warn;
+    return [result, warnings.map((text) => /getter next|count|at value\[\d\]/g[Symbol.match](text)?.join())];
+  },
+  async members(w) {
+    const error = await w.step("any", () => Promise.reject(new AggregateError([apiError(429), apiError(500)])), { attempts: 1 }).catch((error) => error);
+    return error.errors.map(({ status, headers }: ReturnType<typeof apiError>) => [status, headers]);
+  },
   set: (w) => w.step("tags", () => ({ tags: new Set([1]) })),
   result: async () => new Map(),
   async undo(w) {

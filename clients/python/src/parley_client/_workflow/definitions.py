@@ -45,7 +45,7 @@ class _Definition:
         self._input_type = values.type_of(positional[1].annotation, function) if len(positional) > 1 else Any
         self._has_default = len(positional) > 1 and positional[1].default is not signature.empty
 
-    def start(self, run: Run, w: Workflow, data: str) -> Awaitable[object]:
+    def start(self, run: Run, w: Workflow, data: str | bytes) -> Awaitable[object]:
         if not self._takes_input or (self._has_default and data in ("", "null")):
             return self._function(w)
         try:
@@ -69,7 +69,7 @@ class Definitions:
         id, message_type = job["id"], job["type"]
         key = message_type if message_type in self._by_type else "*"
 
-        async def start(run: Run, data: str) -> object:
+        async def start(run: Run, data: str | bytes) -> object:
             definition = self._by_type[key]
             with in_trace_of(job.get("properties", {}), job.get("traceparent")):
                 return await definition.start(run, Workflow(run, id, message_type, definition.program), data)

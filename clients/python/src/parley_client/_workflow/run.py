@@ -1,6 +1,7 @@
 """One job's function, from its start until the worker drops it. One thread at a time may use a Run."""
 
 import asyncio
+import base64
 import contextvars
 import math
 import random
@@ -44,6 +45,10 @@ def describe(call: _wire.TaskCall | _wire.TaskEvent) -> str:
     return call["kind"] + (f' "{name}"' if name else "") + (f" on {queue}" if queue else "")
 
 
+def _data_of(event: _wire.TaskEvent) -> str | bytes:
+    return base64.b64decode(event["data_base64"]) if "data_base64" in event else event.get("data", "")
+
+
 def _place(stack: traceback.StackSummary) -> str:
     """Names the innermost line of the user's code, which may itself be an installed package."""
     foreign = [frame for frame in stack if not frame.filename.startswith(_OWN_FOLDER)]
@@ -54,7 +59,7 @@ def _place(stack: traceback.StackSummary) -> str:
 
 class Run:
     def __init__(
-        self, job_id: str, start: Callable[["Run", str], Awaitable[object]], context: contextvars.Context, json_default: JsonDefault
+        self, job_id: str, start: Callable[["Run", str | bytes], Awaitable[object]], context: contextvars.Context, json_default: JsonDefault
     ) -> None:
         self.json_default = json_default
         self.stamp = ""
@@ -225,9 +230,9 @@ class Run:
 
     def _begin(self, event: _wire.TaskEvent) -> None:
         self.random.seed(event["seed"])
-        self._context.run(self._loop.create_task, self._main(event.get("data", "")))
+        self._context.run(self._loop.create_task, self._main(_data_of(event)))
 
-    async def _main(self, data: str) -> None:
+    async def _main(self, data: str | bytes) -> None:
         try:
             result = await self._start(self, data)
         except BaseException as error:
@@ -246,7 +251,7 @@ class Run:
         if not pending or pending.outcome.done():
             return
         if event["type"] == "resolved":
-            self._resolve(pending, event.get("data", ""))
+            self._resolve(pending, event)
         elif event["reason"] == "Lost":
             self._closed_waits[pending] = int(event.get("data") or 0)
         elif event["reason"] == "ChildCancelled" and is_cancelling(pending.outcome):
@@ -256,12 +261,12 @@ class Run:
         else:
             pending.outcome.set_exception(recorded_failure(describe(pending.call), event))
 
-    def _resolve(self, pending: Pending, data: str) -> None:
-        is_signal = pending.call["kind"] == "signal"
+    def _resolve(self, pending: Pending, event: _wire.TaskEvent) -> None:
+        data, is_signal = event.get("data", ""), pending.call["kind"] == "signal"
         try:
             if pending.call["kind"] == "step":
                 value = results.decode(data, pending.returns)
-            elif (value := values.parse(data or ("true" if is_signal else ""))) is not None:
+            elif (value := values.parse(_data_of(event) or ("true" if is_signal else ""))) is not None:
                 with values.rejecting_ties(not self.is_replaying):
                     plain, value = value, values.restore(value, pending.returns)
                 if value is not plain and data.endswith(inputs.NOT_REBUILDABLE) and not self.is_replaying:

@@ -61,8 +61,13 @@ def encode(value: object, default: JsonDefault) -> str:
     return "" if value is None else to_json(value, default).encode().decode()  # which rejects unpaired surrogates
 
 
-def parse(data: str, is_input: bool = False) -> Any:
+def parse(data: str | bytes, is_input: bool = False) -> Any:
     """Other senders need not write JSON, so other text is a string. An input that only looks like JSON is its sender's mistake."""
+    if isinstance(data, bytes):  # they are not UTF-8
+        text = data.decode(errors="replace")
+        if parse(text, is_input) != text:
+            raise ValueError("it is JSON, but not in UTF-8; have its sender encode it as UTF-8")
+        return data
     try:
         return _DECODER.decode(data.removeprefix("\ufeff")) if data else None
     except ValueError as error:
@@ -119,6 +124,8 @@ def restore(value: Any, kind: Any, exact: bool = False) -> Any:
     if not isinstance(origin, type):
         aliased = aliased_by(kind)
         return restore(value, aliased, exact) if aliased else value
+    if isinstance(value, bytes) and origin not in (Any, object, bytes):
+        raise TypeError(f"it is not UTF-8, so it arrives as bytes and not as {origin.__name__}; send UTF-8, or annotate it as str | bytes")
     if origin in (str, int, float, bool, types.NoneType):
         return _expect(value, origin, int if origin is float else origin) if exact else value
     return _restore_instance(value, origin, arguments, exact)

@@ -40,6 +40,12 @@ func (Flows) Echo(w *flow.Workflow, input any) (any, error) {
 	return flow.Step(w, "echo", func(*flow.Context) (any, error) { return input, nil })
 }
 
+// Hex returns the bytes of its input and of a child's result.
+func (Flows) Hex(w *flow.Workflow, input string) (string, error) {
+	result, err := flow.Child[string](w, "more", "latin1", nil).Wait()
+	return fmt.Sprintf("%x", input+result), err
+}
+
 func (Flows) Count(w *flow.Workflow, steps int) (sum int, err error) {
 	for i := 1; i <= steps && err == nil; i++ {
 		var term int

@@ -17,6 +17,7 @@ func init() {
 	}
 	sdk.Handle(sdk.ByType{
 		"echo":      flow.Handler(f.Echo),
+		"hex":       flow.Handler(f.Hex),
 		"count":     flow.Handler(f.Count),
 		"retry":     flow.Handler(f.Retry),
 		"order":     flow.Handler(f.Order),

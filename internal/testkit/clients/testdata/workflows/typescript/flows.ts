@@ -14,6 +14,9 @@ export const flows = {
   async echo(w: Workflow, input: unknown) {
     return w.step("echo", async () => input);
   },
+  async hex(w: Workflow, input: Uint8Array) {
+    return [...input, ...(await w.child<Uint8Array>("more", "latin1"))].map((byte) => byte.toString(16)).join("");
+  },
   async count(w: Workflow, steps: number) {
     let sum = 0;
     for (let i = 1; i <= steps; i++) sum += await w.step("add", () => i);

@@ -24,7 +24,8 @@ func TestFrameworks(t *testing.T) {
 	must(t, os.WriteFile(config, []byte(`databases: [{name: shop, url: "env:SHOP_DB", outbox: on}]`), 0o600))
 	namespace := apitest.NewNamespace(t, redistest.Shared(t).URL(), redistest.Namespace(t), database)
 	namespace.Run("database", "migrate", "-f", config)
-	host := namespace.Serve(anyPort + "queues: [{name: jest, jobs: {}}, {name: next, jobs: {}}, {name: flows, jobs: {}}, {name: django, jobs: {}, max_delivery_count: 1}]")
+	host := namespace.Serve(anyPort + "queues: [{name: jest, jobs: {}}, {name: next, jobs: {}}, {name: flows, jobs: {}}, {name: django, jobs: {}, max_delivery_count: 1},\n" +
+		"{name: results-node, jobs: {}, max_delivery_count: 1}, {name: results-python, jobs: {}, max_delivery_count: 1}]")
 	env := []string{database, "SOURCE=" + source, "PARLEY_URL=" + host.URL, "PARLEY_TOKEN=" + namespace.Token}
 
 	// It packs a fresh copy with npm alone. Prisma would download a program that generate does not use.
@@ -36,7 +37,7 @@ func TestFrameworks(t *testing.T) {
 			npm install --silent --ignore-scripts "$COPY"/parley-client-*.tgz
 			npx jest
 			CHECKPOINT_DISABLE=1 PRISMA_SCHEMA_ENGINE_BINARY=/bin/false npx prisma generate
-			node --test --test-force-exit databases.mjs
+			node --test --test-force-exit databases.mjs results.mjs
 			node --test next.mjs`)
 	})
 	t.Run("python", func(t *testing.T) {

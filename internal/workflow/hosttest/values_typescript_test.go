@@ -39,7 +39,7 @@ func TestTypeScriptValuesAndErrors(t *testing.T) {
 		"hidden":   `[[1],true,true,0,false,["name"]]`,
 		"ownTest":  `[true,true,true,false]`,
 		"harmless": `{"empty":{},"url":"a:b"}`,
-		"library":  `[[{"rowCount":1},[1]],["getter next,at value[0]","count,at value[1]"]]`,
+		"library":  `[[{"rowCount":1},[1]],["getter next,at value[0]","properties count,at value[1]","its count","undefined"]]`,
 		"members":  `[[429,{"retry-after":"7"}],[500,{"retry-after":"7"}]]`,
 		"set":      `InvalidResult: step "tags": a Set cannot be written as JSON; convert it to an array (at value.tags)`,
 		"result":   "InvalidResult: before its first step: a Map cannot",

@@ -5,6 +5,7 @@ import { DeadLetter, HostError, Postpone, RetryAfter } from "./errors";
 import { host } from "./host";
 import { NotJson, parse, stringify } from "./json";
 import { type Cause, causeOf, chainOf, messageOf, restoreDetails, restoreMembers } from "../../../clients/node/src/shared/causes";
+import { warnOfChange } from "../../../clients/node/src/shared/lossy";
 
 const DO_TYPED_OUTCOMES = 20;
 const DO_CAUSE = 21;
@@ -28,6 +29,25 @@ export function encodeValue(value: unknown, subject = "a workflow's value"): str
   const json = stringify(value, subject);
   if (host.contains(json, '{"type":"Buffer",')) JSON.stringify(value, rejectBuffer);
   return json;
+}
+
+const OF_ROWS = ["count", "columns"];
+
+/** Most steps that return the rows of s.sql only run a statement. So the warning waits for a read of what the rows lose: see watchRows. */
+export function encodeResult(result: unknown, step: string): string | undefined {
+  const isRows = Array.isArray(result) && OF_ROWS.every((key) => Object.hasOwn(result, key));
+  return encodeValue(isRows ? [...result] : result, `step "${step}"`);
+}
+
+export function watchRows(result: unknown, step: string): unknown {
+  for (const key of Array.isArray(result) ? OF_ROWS : []) {
+    Object.defineProperty(result, key, {
+      get: () => warnOfChange(`step "${step}"`, `an array arrives without its ${key}; return that in an object`, `.${key}`),
+      set: (value) => Object.defineProperty(result, key, { value, writable: true, enumerable: true }),
+      configurable: true,
+    });
+  }
+  return result;
 }
 
 /** A Buffer has a JSON form, but the function would get that form in its place. */

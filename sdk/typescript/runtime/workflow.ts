@@ -17,7 +17,7 @@ import { settle } from "./settle";
 import { placeOf } from "./stack";
 import { endWork } from "./unfinished";
 import { Unit } from "./unit";
-import { decodeFailure, decodeValue, encodeFailure, encodeValue, requestTypes, withOptionalResult } from "./values";
+import { decodeFailure, decodeValue, encodeFailure, encodeResult, encodeValue, requestTypes, watchRows, withOptionalResult } from "./values";
 
 const NEXT = { start: 1, resolve: 2, reject: 3, run: 4, drop: 5 };
 const DO = { step: 1, undo: 2, sleep: 3, signal: 4, child: 5, changed: 6, return: 7, throw: 8, restart: 9, stepResult: 10, stepFatal: 11, options: 12, lose: 13, invalid: 14 };
@@ -83,7 +83,7 @@ function explained(bug: unknown): unknown {
   return bug;
 }
 
-const resultOf = async (body: Body | undefined, key: string, name = "") => encodeValue(await body?.(new Step(key)), `step "${name}"`);
+const resultOf = async (body: Body | undefined, key: string, name = "") => encodeResult(await body?.(new Step(key)), name);
 
 function rejectName(name: unknown): never {
   throw new TypeError(`the first argument must be a name, but is of type ${typeof name}`);
@@ -272,6 +272,7 @@ class Run implements Timeline {
       pending.interest.onChange = undefined;
     }
     if (kind === NEXT.resolve && bytes && decodeValue(data) !== data) pending.reject(misencodedJson(`the value of ${pending.kind} "${pending.name}"`));
+    else if (kind === NEXT.resolve && pending.kind === "step") pending.resolve(watchRows(decodeValue(data), pending.name));
     else if (kind === NEXT.resolve) pending.resolve(bytes ?? (data === "" && pending.kind === "signal" ? true : decodeValue(data)));
     else if (reason === "Timeout") pending.resolve(undefined);
     else pending.reject(decodeFailure(`${pending.kind} "${pending.name}"`, reason, data));

@@ -157,7 +157,10 @@ export class Inspection {
   /** Such as the count of postgres.js, or the groups of a match. */
   private noteNamedProperties(array: unknown[]): void {
     const own = Object.getOwnPropertyNames(array);
-    const named = own.slice(own.lastIndexOf("length") + 1).filter((key) => isData(Object.getOwnPropertyDescriptor(array, key) ?? {}));
+    const named = own.slice(own.lastIndexOf("length") + 1).filter((key) => {
+      const member = Object.getOwnPropertyDescriptor(array, key) ?? {};
+      return isData(member) && (member.enumerable || !member.get); // a plugin's results have hidden getters that only warn
+    });
     // Array.prototype is itself an array, also that of another realm.
     for (let from = Object.getPrototypeOf(array); from && !Array.isArray(from); from = Object.getPrototypeOf(from)) {
       named.push(...Object.getOwnPropertyNames(from).filter((key) => Object.getOwnPropertyDescriptor(from, key)?.get));

@@ -99,8 +99,11 @@ const scenarios: Record<string, (w: Workflow, input: unknown) => Promise<unknown
     const { warn } = console;
     console.warn = (_, text) => warnings.push(text);
     const result = await w.step("query", () => [new Result(), Object.defineProperty([1], "count", { value: 1 })]);
+    const rows = await w.step("rows", () => Object.defineProperties([] as [] & { count: number }, { count: { value: 1 }, columns: { value: [] } }));
+    await w.step("passed on", () => ({ rows }));
+    warnings.push(`count ${rows.count}`);
     console.warn = warn;
-    return [result, warnings.map((text) => /getter next|count|at value\[\d\]/g[Symbol.match](text)?.join())];
+    return [result, warnings.map((text) => /getter next|its count|properties count|undefined$|at value\[\d\]/g[Symbol.match](text)?.join())];
   },
   async members(w) {
     const error = await w.step("any", () => Promise.reject(new AggregateError([apiError(429), apiError(500)])), { attempts: 1 }).catch((error) => error);

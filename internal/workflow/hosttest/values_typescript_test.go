@@ -3,14 +3,13 @@
 package hosttest
 
 import (
-	"bytes"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"os"
 	"path/filepath"
-	"regexp"
 	"testing"
+	"testing/fstest"
 
 	"parley/api"
 	"parley/internal/testkit/compiled"
@@ -18,8 +17,11 @@ import (
 
 func TestTypeScriptValuesAndErrors(t *testing.T) {
 	x := newRig(t)
-	source, err := filepath.Abs("../testdata/values")
-	x.check(err)
+	source := t.TempDir()
+	x.check(os.CopyFS(source, os.DirFS("../testdata/values")))
+	x.check(os.CopyFS(source, fstest.MapFS{"node_modules/vendor/index.js": {
+		Data: []byte("export class Result { rowCount = 1; _parsers = [String]; #next; get next() { return this.#next } }"),
+	}}))
 	secret := filepath.Join(t.TempDir(), "key")
 	x.check(os.WriteFile(secret, []byte("a secret value"), 0o600))
 	remote := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() }))
@@ -37,6 +39,8 @@ func TestTypeScriptValuesAndErrors(t *testing.T) {
 		"hidden":   `[[1],true,true,0,false,["name"]]`,
 		"ownTest":  `[true,true,true,false]`,
 		"harmless": `{"empty":{},"url":"a:b"}`,
+		"library":  `[[{"rowCount":1},[1]],["getter next,at value[0]","properties count,at value[1]","its count","undefined"]]`,
+		"members":  `[[429,{"retry-after":"7"}],[500,{"retry-after":"7"}]]`,
 		"set":      `InvalidResult: step "tags": a Set cannot be written as JSON; convert it to an array (at value.tags)`,
 		"result":   "InvalidResult: before its first step: a Map cannot",
 		"undo":     `failed: step "charge" failed: CardError at handler.ts:`,
@@ -58,15 +62,4 @@ func TestTypeScriptValuesAndErrors(t *testing.T) {
 	x.start("plain", `"12345"`)
 	job := x.ends("plain", "completed: 12345")
 	x.equal("the result in JSON", string(api.NewJob("in", &job).Result), `"12345"`)
-}
-
-func TestPluginsAndTheNodeClientShareOneRule(t *testing.T) {
-	imports := regexp.MustCompile(`(?m)^(import .*)?\n`)
-	for _, name := range []string{"lossy.ts", "classes.ts", "workflow/arguments.ts", "workflow/calls.ts", "workflow/interest.ts", "workflow/random.ts"} {
-		plugin, _ := os.ReadFile("../../../sdk/typescript/runtime/" + filepath.Base(name))
-		client, err := os.ReadFile("../../../clients/node/src/" + name)
-		if err != nil || !bytes.Equal(imports.ReplaceAll(plugin, nil), imports.ReplaceAll(client, nil)) {
-			t.Errorf("the copies of %s differ (%v)", name, err)
-		}
-	}
 }

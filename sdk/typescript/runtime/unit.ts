@@ -1,6 +1,6 @@
 // The unit of work and its state. parley.d.ts documents the members.
 import type * as api from "parley";
-import { integer, milliseconds, optionalText } from "./arguments";
+import { integer, milliseconds, optionalText } from "../../../clients/node/src/shared/arguments";
 import { currentAttempt, hostFor } from "./attempt";
 import { toJson, viewOf } from "./bytes";
 import { checked, DeadLetter, HostError, optional, required } from "./errors";
@@ -121,7 +121,7 @@ export class Unit implements api.Unit {
 
   signal(queue: string, id: string, name: string, value?: unknown) {
     const [to, job] = [optionalText(queue, "the queue"), optionalText(id, "the job id")];
-    const json = value === undefined ? undefined : stringify(value, true);
+    const json = value === undefined ? undefined : stringify(value, "a signal");
     checked(hostFor(this.#attempt).job_signal(to, job, optionalText(name, "the signal name"), json), `signal job ${job} of ${to}`);
   }
 

@@ -1,15 +1,26 @@
 // One job's function: it is fed the events of tasks, and collects the calls that the host does not have yet.
 import { errorText } from "../errors.js";
 import { withCallersStores } from "../scope.js";
+import * as calls from "../shared/calls.js";
+import type { Interest } from "../shared/interest.js";
+import { seededRandom, uuidFrom } from "../shared/random.js";
 import { activeTrace } from "../trace.js";
 import type * as wire from "../wire.js";
 import { adviseOnBigint, adviseOnStep, isAdvising, watchUnrepeatable } from "./advice.js";
-import * as calls from "./calls.js";
-import type { Interest } from "./interest.js";
 import { interestIn, sourcePromise, untilBlocked } from "./promises.js";
-import { seededRandom, uuidFrom } from "./random.js";
 import type { Step, StepOptions, Workflow, WorkflowFunction } from "./types.js";
-import { decodeFailure, decodeValue, encodeThrown, encodeValue, failureOf, isBug, isInstance, messageOfThrown, NotJson } from "./values.js";
+import {
+  bytesIn,
+  decodeFailure,
+  decodeValue,
+  encodeThrown,
+  encodeValue,
+  failureOf,
+  isBug,
+  isInstance,
+  messageOfThrown,
+  NotJson,
+} from "./values.js";
 
 type Kind = wire.TaskCall["kind"];
 
@@ -150,13 +161,14 @@ export class Run {
     };
   }
 
-  async #start({ seed = "", data = "" }: wire.TaskEvent): Promise<void> {
+  async #start(event: wire.TaskEvent): Promise<void> {
+    const { seed = "", data = "" } = event;
     const { definition } = this;
     this.#traceAtStart = activeTrace();
     try {
       const result = await definition(
         this.#methods(seededRandom(seed)),
-        this.#valid(() => calls.decodeInput(data)),
+        this.#valid(() => calls.decodeInput(data, bytesIn(event), decodeValue)),
       );
       this.#issue("return", "", () => ({ data: encodeValue(result) }));
       if (this.#isAdvising) adviseOnBigint("a workflow's result", result);
@@ -172,7 +184,10 @@ export class Run {
     this.#pending.delete(call);
     this.bodies.delete(call);
     if (!pending) return;
-    if (type === "resolved") pending.resolve(data === "" && pending.kind === "signal" ? true : decodeValue(data));
+    const bytes = bytesIn(event);
+    if (bytes && decodeValue(data) !== data) pending.reject(calls.misencodedJson(`the value of ${describe(pending)}`));
+    else if (bytes) pending.resolve(bytes);
+    else if (type === "resolved") pending.resolve(data === "" && pending.kind === "signal" ? true : decodeValue(data));
     else if (reason === "Timeout") pending.resolve(undefined);
     else if (reason === "Lost") this.#closed.set(pending, Number(data));
     else pending.reject(decodeFailure(describe(pending), event));
@@ -257,7 +272,7 @@ export class Run {
       sleep: (name, duration, extra?: unknown) => call("sleep", name, () => calls.sleepCommand(name, duration, extra)),
       sleepUntil: (name, date, extra?: unknown) => call("sleep", name, () => calls.sleepUntilCommand(name, inUtc(date), extra)),
       signal: (name, options) => call("signal", name, () => calls.signalCommand(name, options)),
-      child: (name, queue, input, options) => call("child", name, () => calls.childCommand(name, queue, input, options)),
+      child: (name, queue, input, options) => call("child", name, () => calls.childCommand(name, queue, encodeValue(input), options)),
       changed: (label) => this.#issue("changed", label, () => ({})) !== 0,
       restart: (input, extra?: unknown) =>
         call("restart", "", () => {

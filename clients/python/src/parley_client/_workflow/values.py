@@ -10,6 +10,7 @@ import re
 import sys
 import types
 import typing
+from collections import Counter, OrderedDict, deque
 from collections.abc import Awaitable, Callable, Collection, Coroutine, Iterator, Mapping
 from datetime import date, time, timedelta
 from decimal import Decimal
@@ -60,8 +61,13 @@ def encode(value: object, default: JsonDefault) -> str:
     return "" if value is None else to_json(value, default).encode().decode()  # which rejects unpaired surrogates
 
 
-def parse(data: str, is_input: bool = False) -> Any:
+def parse(data: str | bytes, is_input: bool = False) -> Any:
     """Other senders need not write JSON, so other text is a string. An input that only looks like JSON is its sender's mistake."""
+    if isinstance(data, bytes):  # they are not UTF-8
+        text = data.decode(errors="replace")
+        if parse(text, is_input) != text:
+            raise ValueError("it is JSON, but not in UTF-8; have its sender encode it as UTF-8")
+        return data
     try:
         return _DECODER.decode(data.removeprefix("\ufeff")) if data else None
     except ValueError as error:
@@ -118,6 +124,8 @@ def restore(value: Any, kind: Any, exact: bool = False) -> Any:
     if not isinstance(origin, type):
         aliased = aliased_by(kind)
         return restore(value, aliased, exact) if aliased else value
+    if isinstance(value, bytes) and origin not in (Any, object, bytes):
+        raise TypeError(f"it is not UTF-8, so it arrives as bytes and not as {origin.__name__}; send UTF-8, or annotate it as str | bytes")
     if origin in (str, int, float, bool, types.NoneType):
         return _expect(value, origin, int if origin is float else origin) if exact else value
     return _restore_instance(value, origin, arguments, exact)
@@ -169,8 +177,9 @@ def _restore_instance(value: Any, kind: Any, arguments: tuple[Any, ...], exact: 
         return tuple(restore(item, each, exact) for item, each in zip(_expect(value, list), arguments, strict=True))
     first, second, *_ = *arguments, Any, Any
     if issubclass(kind, Mapping):
-        return {restore_key(key, first): restore(member, second, exact) for key, member in _expect(value, dict).items()}
-    if kind in (list, tuple, set, frozenset) or (arguments and issubclass(list, kind) and issubclass(kind, Collection)):
+        members = {restore_key(key, first): restore(member, second, exact) for key, member in _expect(value, dict).items()}
+        return kind(members) if kind in (Counter, OrderedDict) else members
+    if kind in (list, tuple, set, frozenset, deque) or (arguments and issubclass(list, kind) and issubclass(kind, Collection)):
         items = [restore(item, first, exact) for item in _expect(value, list)]
         return items if inspect.isabstract(kind) else kind(items)
     return value

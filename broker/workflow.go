@@ -56,7 +56,7 @@ type WorkflowStep struct {
 
 // PendingWork is what a workflow does next or awaits.
 type PendingWork struct {
-	Step    WorkflowStep // that its next delivery runs
+	Step WorkflowStep // that its next delivery runs
 	// Signals are the names that it awaits; such a signal is exempt from the limits on unread ones. In its last commit they are the names whose last
 	// wait got no signal. If one of those is unread and came with a start, the next job with its id gets it.
 	Signals []string

@@ -7,8 +7,8 @@ import (
 	"fmt"
 
 	"parley/broker"
-	"parley/internal/workflow"
 	"parley/internal/joboutput"
+	"parley/internal/workflow"
 )
 
 // AppendOutput appends to the output of the job that the attempt runs. It is not part of the transaction, and never waits for the broker.

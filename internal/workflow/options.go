@@ -38,7 +38,7 @@ type childOptions struct {
 	Priority      int                            `json:"priority,omitempty"`
 	Properties    map[string]string              `json:"properties,omitempty"`
 	PropertyTypes map[string]broker.PropertyType `json:"property_types,omitempty"`
-	Version       string                         `json:"version,omitempty"` // parentVersion, which is the default, or deployedVersion
+	Version       string                         `json:"version,omitempty"`     // parentVersion, which is the default, or deployedVersion
 	Fingerprint   string                         `json:"fingerprint,omitempty"` // a worker's, of the input
 }
 

@@ -51,7 +51,7 @@ func (t *taskRound) recordFailure(r *TaskResult, own *backoff) {
 		message, cause = reason+": "+message, cmp.Or(cause, broker.CauseOfReason(reason, message))
 	}
 	isPostponed, next := f.Kind == failedPostponed, t.consequenceOf(r, count)
-	if f.Kind == failedInvalid && f.Reason == broker.ReasonInvalidResult {
+	if f.Kind == failedInvalid {
 		if message += ranInWorkerNote; next.parkReason != "" {
 			message += t.supplyNote()
 		}

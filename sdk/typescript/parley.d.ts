@@ -76,6 +76,8 @@ declare module "parley" {
     priority?: number;
     /** Its dead letter is not yet a failure. */
     awaitRetry?: boolean;
+    /** In its parent's plugin, a child runs its parent's version unless this is "deployed". */
+    version?: "parent" | "deployed";
   }
 
   /** The unit in which a step runs. Its sends and SQL commit with the step's result. */

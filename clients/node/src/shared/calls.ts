@@ -19,6 +19,8 @@ export interface ChildOptions {
   priority?: number;
   /** Its dead letter is not yet a failure. */
   awaitRetry?: boolean;
+  /** In its parent's plugin, a child runs its parent's version unless this is "deployed". */
+  version?: "parent" | "deployed";
 }
 
 export interface Command {
@@ -118,12 +120,13 @@ export function childCommand(name: string, queue: string, data: string | undefin
   if (typeof queue !== "string") throw new TypeError(`the second argument of child "${name}" must be the name of a queue`);
   const command: Command = { queue, data };
   if (options === undefined) return command;
-  checkKeys(options, `child "${name}"`, "type", "properties", "priority", "awaitRetry");
-  const { type, properties, priority, awaitRetry } = options;
+  checkKeys(options, `child "${name}"`, "type", "properties", "priority", "awaitRetry", "version");
+  const { type, properties, priority, awaitRetry, version } = options;
   command.number = awaitRetry ? 1 : 0;
   if (type !== undefined || properties !== undefined || priority !== undefined) {
     command.options = { type: optionalText(type, "type"), priority: priorityOf(priority), ...propertiesOf(properties ?? {}) };
   }
+  if (version !== undefined) command.options = { ...command.options, version: optionalText(version, "version") };
   return command;
 }
 

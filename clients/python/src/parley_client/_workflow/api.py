@@ -11,7 +11,7 @@ from collections.abc import Awaitable, Callable, Iterator, Mapping
 from datetime import datetime, timedelta, timezone
 from random import SystemRandom
 from types import FunctionType
-from typing import Any, NoReturn, overload
+from typing import Any, Literal, NoReturn, overload
 from uuid import UUID
 
 from typing_extensions import Required, TypedDict, TypeVar, Unpack
@@ -57,6 +57,7 @@ class ChildOptions(TypedDict, total=False):
     properties: Properties | None
     priority: int | None
     await_retry: bool
+    version: Literal["parent", "deployed"] | None
 
 
 def _check_names(options: Mapping[str, object], allowed: Any) -> None:
@@ -211,6 +212,7 @@ class Workflow:
         with self._checking({"kind": "child", "name": name, "queue": queue}) as call:
             _check_names(options, ChildOptions)
             call["number"] = 1 if options.pop("await_retry", False) else 0
+            version = options.pop("version", None)
             _, fields = outgoing(None, options, self._run.json_default)
             properties = fields.get("properties", {})
             typed = {key: value for key, value in properties.items() if not isinstance(value, str)}
@@ -222,6 +224,8 @@ class Workflow:
                 "properties": properties | {key: json.dumps(value) for key, value in typed.items()},
                 "property_types": {key: _PROPERTY_TYPES[type(value)] for key, value in typed.items()},
             }
+            if version is not None:  # earlier hosts reject the member
+                call["options"]["version"] = version
         call["data"] = self._run.encode(input, is_input=True)
         call["cause"] = self._program.fingerprint(input, self.id)  # data is taken, and earlier hosts reject a new member
         return self._run.issue(call, returns)

@@ -12,6 +12,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/internal/english"
+	"parley/internal/workflow/journal"
 )
 
 // bulkJobsPage is small, so that a job seldom changes between the search and the action.
@@ -33,7 +34,7 @@ func (a *Admin) PreviewBulkJobs(ctx context.Context, queue string, jobs api.Bulk
 		return api.BulkJobsPreview{}, err
 	}
 	preview := api.BulkJobsPreview{Sample: []api.Job{}, Until: api.Time(jobs.Filter.Until)}
-	var deadLetters, withoutInput int
+	var deadLetters, withoutInput, withoutResult int
 	for req := (api.JobSearchRequest{Queue: queue, Filter: jobs.Filter, Max: broker.MaxJobPage}); ; {
 		page, err := a.searchJobs(ctx, req, false)
 		preview.Matched += int64(len(page.Jobs))
@@ -47,12 +48,18 @@ func (a *Admin) PreviewBulkJobs(ctx context.Context, queue string, jobs api.Bulk
 					withoutInput++
 				}
 			}
+			if jobs.Action == api.JobsRetry && strings.Contains(page.Jobs[i].Stored.Error, journal.SupplyNote) {
+				withoutResult++
+			}
 			if preview.Eligible++; len(preview.Sample) < maxBulkSample {
 				preview.Sample = append(preview.Sample, page.Jobs[i])
 			}
 		}
 		if req.Cursor = page.Next; err != nil || page.Next == "" {
-			preview.Warnings = cancelWarnings(deadLetters, withoutInput)
+			if preview.Warnings = cancelWarnings(deadLetters, withoutInput); withoutResult > 0 {
+				preview.Warnings = append(preview.Warnings, "the retry repeats a step whose body has run in "+english.Plural(withoutResult, "job")+
+					"; parley job retry --result goes on without that")
+			}
 			return preview, err
 		}
 	}

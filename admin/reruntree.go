@@ -195,7 +195,7 @@ func (r *treeReader) readRun(ctx context.Context, child descendant, job *broker.
 	}
 	undoRan := slices.ContainsFunc(steps, func(s api.JobStep) bool { return hasCommitted(s, "undo") })
 	for _, step := range steps {
-		if hasCommitted(step, "step") {
+		if hasCommitted(step, "step") || journal.RanWithoutResult(&step) {
 			r.addStep(child, step, undoRan)
 		}
 	}

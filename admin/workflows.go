@@ -62,6 +62,10 @@ func (a *Admin) SupplyStepResult(ctx context.Context, ref api.JobRef, result []b
 		}
 		step = workflow.StepWithoutResult(history, job.Stored)
 	}
+	if job.Parent != nil && job.Status == broker.JobFailed && !job.Stored.DeadLettered {
+		return api.Job{}, broker.ErrJobStatus.With("job %q takes no result, since its parent %q has been told that it failed; "+
+			"only a child that was started with awaitRetry waits for an operator", job.ID, job.Parent.ID)
+	}
 	if step == 0 || job.Cancelling {
 		return api.Job{}, broker.ErrJobStatus.With("job %q takes no result: only a workflow does that is parked with %s at a step, and is not being cancelled",
 			job.ID, broker.ReasonInvalidResult)

@@ -23,7 +23,7 @@ type RerunPlan struct {
 // ChildStep is a step that a child has committed. A child that is no workflow counts as one, of the kind child.
 type ChildStep struct {
 	JobStep
-	Job     JobRef   `json:"job"`                         // the child
+	Job     JobRef   `json:"child_job"`                   // the child
 	Path    []string `json:"child_path" nullable:"false"` // the names of the calls that lead to it
 	UndoRan bool     `json:"has_undo_run"`                // an undo step of that child has succeeded, perhaps for this step
 }

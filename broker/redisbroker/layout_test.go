@@ -34,7 +34,7 @@ func spelledName(text string, isAboutJobs bool) string {
 var (
 	luaCommentOrString = regexp.MustCompile(`--.*|"(?:[^"\\\n]|\\.)*"|'(?:[^'\\\n]|\\.)*'`)
 	// A comparison, or the kind of a mail item, is about a value that happens to be the name of a field too.
-	valueContext = regexp.MustCompile(`([=~]= |add_mail\(c, job, |signal_name\(m\) or )$`)
+	valueContext = regexp.MustCompile(`([=~]= |add_mail\(c, job, |prepend_mail\(job, |signal_name\(m\) or )$`)
 	// These take names and values in turn, after the arguments that the pattern has.
 	fieldWriter = regexp.MustCompile(`\b(?:write_job\(|store_fields\(|update_job\(c, |(?:move_job|end_job)\(c, [^,]+, )[^,]+, (.*)`)
 	// These take a name first.
@@ -84,11 +84,12 @@ func writtenFields(line string) (names []string) {
 }
 
 func TestNoGoFileSpellsANameOfTheLayout(t *testing.T) {
-	// The first two mean something else by the word. The engine cannot import package layout, so it has two properties of its own.
+	// The first two mean something else by the word. The engine cannot import package layout, so it has three properties of its own.
 	unseen := map[string]bool{
 		`internal/deadletter/bulk.go "jobs"`:                      true,
 		`internal/define/format.go "jobs"`:                        true,
 		`../../internal/workflow/children.go "parley.since"`:      true,
+		`../../internal/workflow/children.go "parley.untied"`:     true,
 		`../../internal/workflow/taskschedule.go "parley.paused"`: true,
 	}
 	exceptions := maps.Clone(unseen)

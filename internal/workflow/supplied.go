@@ -1,7 +1,6 @@
 package workflow
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
@@ -15,18 +14,17 @@ import (
 // ranNote follows the error of such a step. isRolledBack says that it had SQL or messages, which commit only with a result.
 func ranNote(isRolledBack bool) string {
 	if isRolledBack {
-		return ". The step's body ran: its SQL and messages were rolled back, but its other calls have had their effect"
+		return journal.RanNote + ": its SQL and messages were rolled back, but its other calls have had their effect"
 	}
-	return ". The step's body ran, and its calls have had their effect"
+	return journal.RanNote + ", and its calls have had their effect"
 }
 
 // ranInWorkerNote is ranNote for a worker, whose failed step does not tell the host of its messages.
-const ranInWorkerNote = ". The step's body ran, and has had its effect, except for any messages that it gave to Parley"
+const ranInWorkerNote = journal.RanNote + ", and has had its effect, except for any messages that it gave to Parley"
 
 // supplyNote follows ranNote if the job is parked.
 func (d *delivery) supplyNote() string {
-	return fmt.Sprintf("; to go on without repeating it, run parley job retry %s %s --result JSON",
-		english.ShellWord(d.Queue), english.ShellWord(d.Unit.Messages[0].MessageID))
+	return journal.SupplyNote + english.ShellWord(d.Queue) + " " + english.ShellWord(d.Unit.Messages[0].MessageID) + " --result JSON"
 }
 
 // StepWithoutResult returns the number of the step whose invalid result has parked the job, or 0.

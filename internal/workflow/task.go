@@ -90,10 +90,9 @@ func (e *Engine) Task(ctx context.Context, l Lease, parallel int) (Round, error)
 	if len(j.Commands) > 0 {
 		t.reply.Stamp = stampText(j.Stamp)
 	}
-	if t.takeSuppliedResults() > 0 {
-		t.behind = true
-	}
-	t.resume()
+	gotResult := t.takeSuppliedResults() > 0
+	t.behind = t.behind || gotResult
+	t.resume(gotResult)
 	if t.head.Cancel == broker.CancelAtOnce {
 		t.behind = false // there is nothing to undo
 	}
@@ -110,11 +109,13 @@ func (t *taskRound) hasEditedInput() bool {
 	return len(t.journal.Entries) == 1 && len(body) > 0 && !bytes.Equal(body, t.journal.Entries[0].Data)
 }
 
-// resume accounts for how the job's last delivery ended.
-func (t *taskRound) resume() {
+// resume accounts for how the job's last delivery ended. gotResult says that an operator has retried it with the result of a step.
+func (t *taskRound) resume(gotResult bool) {
 	j, m := t.journal, t.message()
+	parkedBy := j.ParkedBy()
 	hasOtherCause := len(t.mail) > 0 || (j.Retries.InterruptAt != 0 && j.Retries.InterruptAt <= t.seen)
 	switch {
+	case gotResult && parkedBy != nil && parkedBy.ParkReason() == broker.ReasonInvalidResult: // a parallel step needs its result too
 	case m.ResubmitCount > 0 && m.DeliveryCount+m.Postponements() == 0:
 		if j.Worker.MismatchSince = 0; len(j.Failures) > 0 {
 			j.Add(journal.Entry{Kind: journal.KindRetried, At: t.now()})

@@ -123,8 +123,12 @@ async def nested(w: Workflow) -> None:
     await w.step("outer", lambda: w.step("inner", lambda: 1))
 
 
+first_results = [math.nan]
+"""A second run of the step would succeed, and so show."""
+
+
 async def nan(w: Workflow) -> None:
-    await w.step("divide", lambda: math.nan)
+    await asyncio.gather(w.step("divide", lambda: math.nan), w.step("again", lambda: first_results.pop() if first_results else 1.0))
 
 
 logging.getLogger("parley_client").disabled = True

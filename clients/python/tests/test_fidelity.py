@@ -177,6 +177,14 @@ def test_a_result_whose_json_lacks_a_field_is_rejected(fields: dict[str, Any], p
         read_child(model.model_validate(fields), model)
 
 
+def test_bytes_in_a_model_name_their_remedy() -> None:
+    class Image(pydantic.BaseModel):
+        data: bytes
+
+    with pytest.raises(errors.JobFailed, match=r"InvalidResult.*bytes field in Image.*ser_json_bytes"):
+        run(lambda w: w.step("load", lambda: Image(data=b"\xff")))
+
+
 def test_a_reader_without_the_lost_fields_gets_the_others() -> None:
     class Notes(pydantic.BaseModel):
         notes: dict[str, Any]

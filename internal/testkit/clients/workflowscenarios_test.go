@@ -64,6 +64,7 @@ var workflowScenarios = map[string]func(flowJob){
 	"a step inside a step": func(j flowJob) { j.start("nested", "null").ends("failed", "InvalidWorkflow", "inside") },
 	"an operator supplies a result that is no JSON": func(j flowJob) {
 		j.start("nan", "null").ends("failed", "InvalidResult", "The step's body ran", "--result JSON")
+		j.post("step-result", "0.5").ends("failed", "InvalidResult", "again")
 		j.post("step-result", "0.5").awaitStatus("completed") // a step that ran again would park it again
 	},
 	"drained signals": drainedSignals,

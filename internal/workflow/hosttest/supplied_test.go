@@ -2,6 +2,7 @@ package hosttest
 
 import (
 	"errors"
+	"fmt"
 	"math"
 	"strings"
 	"testing"
@@ -65,4 +66,51 @@ func TestAnOperatorSuppliesTheResultOfAStepThatRan(t *testing.T) {
 			t.Errorf("job %s: got %v", id, err)
 		}
 	}
+}
+
+func TestNothingRepeatsAStepThatRanWithoutAWarning(t *testing.T) {
+	x := newRig(t)
+	charge := func(w *flow.Workflow, attempts int) (any, error) {
+		return flow.StepWith(w, "charge", flow.StepOptions{Attempts: flow.Attempts(attempts)}, func(*flow.Context) (any, error) { return math.NaN(), nil })
+	}
+	x.host(parley.Workflow(func(w *flow.Workflow, attempts *int) (any, error) {
+		if attempts == nil {
+			return flow.Child[any](w, "kid", "kids", 0).Wait()
+		}
+		return charge(w, *attempts)
+	}), parley.Workflow(charge))
+	a := admin.New(x.client)
+
+	x.start("a", "0")
+	x.await("a", "failed: InvalidResult")
+	preview, err := a.PreviewBulkJobs(x.ctx, "in", api.BulkJobsRequest{Action: api.JobsRetry})
+	x.check(err)
+	x.mentions(strings.Join(preview.Warnings, ""), "a step whose body has run in 1 job")
+	_, err = x.client.CancelJob(x.ctx, jobA)
+	x.check(err)
+	x.await("a", "cancelled")
+
+	x.start("a", "1")
+	x.await("a", "failed")
+	_, warnings := x.treePlan(x.ctx, "charge")
+	x.mentions(warnings, `with new idempotency keys: step "charge"`)
+
+	x.start("a", "null")
+	if text := x.await("a", "The step's body ran").Error; strings.Contains(text, "--result") {
+		t.Errorf("the parent's error offers what its child no longer takes: %s", text)
+	}
+	_, warnings = x.treePlan(x.ctx, "kid")
+	x.mentions(warnings, `step "charge" of child "kid"`)
+	_, err = a.SupplyStepResult(x.ctx, *x.withSteps(x.ctx, jobA).Steps[0].Child, []byte("1"))
+	x.mentions(fmt.Sprint(err), "awaitRetry")
+}
+
+func TestARerunAsAWholeWarnsOfItsSignals(t *testing.T) {
+	x := newRig(t)
+	x.host(parley.Workflow(func(w *flow.Workflow, _ any) (any, error) { return nil, errors.New(awaitSignal(w, "add")) }))
+	x.start("a", "")
+	x.signal("a", "add", `"item"`)
+	x.await("a", "item")
+	_, warnings := x.treePlan(x.ctx, "")
+	x.mentions(warnings, `keeps no signal, so it lacks`, `"add"`)
 }

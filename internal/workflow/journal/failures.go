@@ -1,5 +1,7 @@
 package journal
 
+import "parley/broker"
+
 import "slices"
 
 // StepFailures counts the attempts at one step of a worker. Parallel steps share a message, so its count cannot serve.
@@ -60,15 +62,20 @@ func (j *Journal) FirstRetry() (step int, at int64) {
 	return step, at
 }
 
-// ParkedBy returns the failure of a step that makes a dead letter of the job once no other step runs, or nil.
-func (j *Journal) ParkedBy() *Entry {
+// ParkedBy returns the failure of a step that makes a dead letter of the job once no other step runs, or nil. An invalid result comes first,
+// since a retry for another reason would repeat a step that has done its work.
+func (j *Journal) ParkedBy() (failure *Entry) {
 	if len(j.Failures) == 0 {
 		return nil
 	}
 	for _, n := range j.WantedSteps() {
-		if last := j.Failures[n].last; last != 0 && j.Entries[last].ParkReason() != "" {
+		switch last := j.Failures[n].last; {
+		case last == 0:
+		case j.Entries[last].ParkReason() == broker.ReasonInvalidResult:
 			return &j.Entries[last]
+		case failure == nil && j.Entries[last].ParkReason() != "":
+			failure = &j.Entries[last]
 		}
 	}
-	return nil
+	return failure
 }

@@ -164,7 +164,7 @@ func (r *Rerun) Warnings() (warnings []string) {
 			undone = append(undone, call.String())
 		case r.old.hasResult(n) && r.keeps(n):
 			kept = append(kept, call.String())
-		case r.old.hasResult(n):
+		case r.old.hasResult(n), call.Kind == KindStep && !r.keeps(n) && RanWithoutResult(new(r.old.describe(n, r.job))):
 			repeated = append(repeated, call.String())
 		case wasSignalled && !r.keeps(n):
 			if unread[signal]--; unread[signal] < 0 {
@@ -191,6 +191,7 @@ func (r *Rerun) Warnings() (warnings []string) {
 	warnIf(true, "%s has run and may have undone %s, which the rerun keeps and does not repeat; if so, start from an earlier step", undone, kept)
 	warnIf(true, "the rerun repeats what has already succeeded, with new idempotency keys: %s", repeated)
 	warnIf(r.Request.Input != nil, "the rerun keeps results that came from the old input: %s", kept)
+	warnIf(r.next == nil, "a rerun as a whole keeps no signal, so it lacks %s; send that again, or rerun from a later step", slices.Concat(awaited, dropped))
 	warnIf(r.next != nil, "the rerun waits again for %s; send that again, unless a repeated step causes it", awaited)
 	warnIf(r.next != nil, "the rerun does not keep %s, which the job had not read; send that again, unless a repeated step causes it", dropped)
 	return warnings

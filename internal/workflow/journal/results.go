@@ -40,7 +40,7 @@ func childOutcome(n int, m *broker.JobMail) Entry {
 	case broker.JobCancelled:
 		e.Kind, e.Text, e.Data = KindRejected, abi.RejectCancelled, []byte("it was cancelled")
 	default:
-		e.Kind, e.Text, e.Name = KindRejected, abi.RejectChild, m.Cause
+		e.Kind, e.Text, e.Name, e.Data = KindRejected, abi.RejectChild, m.Cause, withoutSupplyNote(m.Data)
 	}
 	return e
 }

@@ -75,7 +75,7 @@ func (j *Journal) describe(n int, job *broker.Job) api.JobStep {
 			step.Status = "queued"
 		}
 	case final || j.End != 0 && e.Kind != KindUndo && e.Kind != KindChild:
-		if step.Status = "cancelled"; j.Worker.Runs(n) {
+		if step.Status, step.Error = "cancelled", j.invalidResultOf(n, job); j.Worker.Runs(n) {
 			step.Error = "it was still running when the workflow ended, and may have had its effect"
 		}
 	case j.Retries.slotOf(n) >= 0:

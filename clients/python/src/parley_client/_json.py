@@ -46,17 +46,35 @@ def is_converted_by(default: JsonDefault, value: object) -> bool:
     return True
 
 
+def _fields_of(record: Any) -> dict[str, object]:
+    try:
+        return {field.name: getattr(record, field.name) for field in dataclasses.fields(record)}
+    except Exception as error:
+        if "sqlalchemy" not in packages_of(error):
+            raise
+        remedy = "load them while its session is open, or give the session expire_on_commit=False"
+        raise TypeError(f"the fields of {type(record).__name__} cannot be read; {remedy}: {error}") from error
+
+
+def _dump_model(model: Any) -> object:
+    try:
+        return model.model_dump(mode="json", by_alias=True)
+    except UnicodeDecodeError as error:
+        remedy = "set ser_json_bytes and val_json_bytes to 'base64' in its model_config"
+        raise ValueError(f"a bytes field in {type(model).__name__} is not UTF-8; {remedy}") from error
+
+
 def convert(value: Any, default: JsonDefault) -> object:
     if default:
         with contextlib.suppress(TypeError):
             return default(value)
     if dataclasses.is_dataclass(value) and not isinstance(value, type):
-        return {field.name: getattr(value, field.name) for field in dataclasses.fields(value)}
+        return _fields_of(value)
     if isinstance(value, Mapping):
         return dict(value)
     packages = packages_of(value)
     if "pydantic" in packages and hasattr(type(value), "model_dump"):
-        return value.model_dump(mode="json", by_alias=True)
+        return _dump_model(value)
     if "numpy" in packages and hasattr(value, "tolist") and value.dtype.kind in "biufU":
         return value.tolist()
     if "django" in packages and type(value).__name__ == "__proxy__":  # a lazy translation

@@ -39,7 +39,7 @@ func (g commands) retry() *cobra.Command {
 	cmd = g.onJob("retry", "Resubmit a failed job, or end the backoff of a retrying one", `
 
 A workflow goes on at the step where it was parked, and runs that again. If the step has run and only its result could not
-be stored (InvalidResult), give that result with --result, and the step does not run again.`,
+be stored (InvalidResult), give that result with --result, and the step does not run again. That result cannot be changed.`,
 		func(a *admin.Admin, ctx context.Context, ref api.JobRef) (job api.Job, err error) {
 			switch flags := cmd.Flags(); {
 			case flags.Changed("result") && flags.Changed("result-file"):

@@ -32,7 +32,7 @@ local function start_next_job(c, ended, start)
   -- If Redis loses this step and repeats it, the start may be an earlier one. The new job's receipts must find it by its uid all the same.
   local cause = ended.id .. '|' .. random_of(ended.uid)
   local rest = string.gsub(start.rest, '([|&]parley%.uid=)([^&]*)', function(name, uid)
-    return name .. sub(derive_uid(cause, 'next'), 1, 8) .. sub(derive_uid(cause, uid), 1, 16)
+    return name .. sub(derive_uid(cause, 'handover'), 1, 8) .. sub(derive_uid(cause, uid), 1, 16)
   end)
   local dropped = duplicates(c, the_time, {rest})
   if dropped[1] then return end

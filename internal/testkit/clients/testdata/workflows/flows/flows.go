@@ -156,7 +156,11 @@ func (f Flows) Nested(w *flow.Workflow, _ any) (any, error) {
 }
 
 func (Flows) Nan(w *flow.Workflow, _ any) (float64, error) {
-	return flow.Step(w, "divide", func(*flow.Context) (float64, error) { return math.NaN(), nil })
+	divide := func(*flow.Context) (float64, error) { return math.NaN(), nil }
+	if _, err := flow.Step(w, "divide", divide); err != nil {
+		return 0, err
+	}
+	return flow.Step(w, "again", divide)
 }
 
 // Digest sends what it has drained to a queue, and restarts after a full batch.

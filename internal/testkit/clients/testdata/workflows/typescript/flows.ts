@@ -87,6 +87,6 @@ export const flows = {
     await w.step("outer", () => w.step("inner", () => 1));
   },
   async nan(w: Workflow) {
-    await w.step("divide", () => Number.NaN);
+    await Promise.all([w.step("divide", () => Number.NaN), w.step("again", () => Number.NaN)]);
   },
 };

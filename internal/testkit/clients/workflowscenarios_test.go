@@ -18,6 +18,11 @@ var workflowScenarios = map[string]func(flowJob){
 			j.sub(fmt.Sprint(i)).start("echo", value).returns(value)
 		}
 	},
+	"Latin-1": func(j flowJob) {
+		j.sub("text").start("hex", "a;\xe9").returns(`"613be9fc"`)
+		j.sub("json").start("echo", "{\"a\": \"\xe9\"}").ends("failed", "InvalidWorkflow", "not in UTF-8")
+		j.sub("signal").start("review", "null").post("signals/approve", "\"\xe9\"").ends("failed", "not in UTF-8")
+	},
 	"many steps": func(j flowJob) { j.start("count", "70").returns("2485") },
 	"attempts beyond the queue's limit": func(j flowJob) {
 		j.start("retry", "5").returns(`"done"`).noted("attempt 4")
@@ -56,9 +61,10 @@ var workflowScenarios = map[string]func(flowJob){
 		j.post("signals/go", "").returns(fmt.Sprintf("%q", drawn)).noted(drawn)
 		j.contains("changed", strings.ToLower(drawn), "true")
 	},
-	"a step inside a step":     func(j flowJob) { j.start("nested", "null").ends("failed", "InvalidWorkflow", "inside") },
+	"a step inside a step": func(j flowJob) { j.start("nested", "null").ends("failed", "InvalidWorkflow", "inside") },
 	"an operator supplies a result that is no JSON": func(j flowJob) {
 		j.start("nan", "null").ends("failed", "InvalidResult", "The step's body ran", "--result JSON")
+		j.post("step-result", "0.5").ends("failed", "InvalidResult", "again")
 		j.post("step-result", "0.5").awaitStatus("completed") // a step that ran again would park it again
 	},
 	"drained signals": drainedSignals,

@@ -1,111 +1,5 @@
-// The rule for values that JSON would empty or change beyond use. The plugin runtime and the Node client have identical copies of this file.
+// Records an error as data, and gives its copy what was recorded.
 import { classesOf, lineageOf } from "./classes.js";
-
-/** By class. JSON keeps nothing useful of these, even if they have properties. */
-const remedies: Record<string, string | undefined> = {
-  Map: "convert it with Object.fromEntries",
-  Set: "convert it to an array",
-  Error: "throw it, or use its message",
-  Promise: "await it first",
-  Response: "use its status, or await its json() or text()",
-  Request: "use its url",
-  Headers: "convert it with Object.fromEntries",
-  URLSearchParams: "convert it to a string",
-  FormData: "convert it with Object.fromEntries",
-  RegExp: "use its source",
-  ArrayBuffer: "encode bytes as base64",
-  Blob: "await its text()",
-  File: "await its text()",
-  ReadableStream: "read it first",
-};
-
-export interface Loss {
-  what: string;
-  remedy: string;
-  path: string;
-}
-
-const loss = (what: string, remedy: string): Loss => ({ what, remedy, path: "" });
-const withArticle = (name: string) => `${/^[AEIO]/.test(name) ? "an" : "a"} ${name}`;
-
-function lossOfInstance(value: object, prototype: object): Loss | undefined {
-  const tag = value instanceof Error ? "Error" : Object.prototype.toString.call(value).slice("[object ".length, -1);
-  const remedy = remedies[ArrayBuffer.isView(value) ? "ArrayBuffer" : tag];
-  if (remedy) return loss(withArticle(tag), remedy);
-  if (Object.keys(value).length > 0 || ["Number", "String", "Boolean"].includes(tag)) return undefined;
-  const isPlain = tag === "Object" && (Object.getPrototypeOf(prototype) === null || Reflect.ownKeys(prototype).length <= 1);
-  if (isPlain) return undefined;
-  return loss(withArticle(value.constructor?.name || tag), "it has no public properties, so copy its data into an object or an array");
-}
-
-/** Data that a reader of the value sees, and that JSON would leave out. Methods are no data. */
-function lossOfShape(value: object, prototype: object): Loss | undefined {
-  if (Array.isArray(value)) {
-    const last = Object.keys(value).pop() ?? "0"; // named properties follow the indexes
-    return /^\d+$/.test(last) ? undefined : loss(`the property ${last} of an array`, "copy the items with [...array], or use an object");
-  }
-  if (value instanceof Number || value instanceof String || value instanceof Boolean) return loss("a boxed primitive", "use its valueOf()");
-  for (let from = prototype; Object.getPrototypeOf(from) !== null; from = Object.getPrototypeOf(from)) {
-    for (const [key, member] of Object.entries(Object.getOwnPropertyDescriptors(from))) {
-      const isData = member.get !== undefined || (member.enumerable && member.value !== undefined && typeof member.value !== "function");
-      if (isData && !Object.hasOwn(value, key)) {
-        return loss(
-          `the ${member.get ? "getter" : "inherited property"} ${key}`,
-          "copy the data into a plain object, or add a toJSON method",
-        );
-      }
-    }
-  }
-  return undefined;
-}
-
-function lossOfMembers(value: object, isStrict: boolean, ancestors: object[]): Loss | undefined {
-  if (Array.isArray(value)) {
-    for (let i = 0; i < value.length; i++) {
-      const found = findLoss(value[i], isStrict, ancestors);
-      if (found) return { ...found, path: `[${i}]${found.path}` };
-    }
-    return undefined;
-  }
-  const keys = Object.keys(value);
-  for (let i = 0; i < keys.length; i++) {
-    const key = keys[i] as string;
-    const member = (value as Record<string, unknown>)[key];
-    if (typeof member === "string" || typeof member === "boolean" || Number.isFinite(member)) continue;
-    const isMethodBesideData = typeof member === "function" && Object.values(value).some((other) => typeof other !== "function");
-    const found = isMethodBesideData ? undefined : findLoss(member, isStrict, ancestors);
-    if (found) return { ...found, path: `.${key}${found.path}` };
-  }
-  return undefined;
-}
-
-/**
- * Returns the first part of a value that JSON cannot hold. An object with toJSON, such as a Date, chooses its own form. `isStrict` is for
- * the values of jobs and workflows, whose reader expects the value itself and not its JSON.
- */
-export function findLoss(original: unknown, isStrict = false, ancestors: object[] = []): Loss | undefined {
-  const convertible = original as { toJSON?: (key: string) => unknown } | null | undefined;
-  const value = typeof convertible?.toJSON === "function" ? convertible.toJSON("") : original;
-  if (typeof value === "number") return Number.isFinite(value) ? undefined : loss(String(value), "use null or a string");
-  if (typeof value === "function" || typeof value === "symbol") return loss(`a value of type ${typeof value}`, "use null for none");
-  if (typeof value !== "object") return undefined;
-  if (value === null) return original instanceof Date ? loss("Invalid Date", "use null or a string") : undefined;
-  if (ancestors.includes(original as object)) return loss("a circular reference", "leave it out");
-
-  const prototype = Object.getPrototypeOf(value);
-  const isInstance = prototype !== Object.prototype && prototype !== null && !Array.isArray(value);
-  ancestors.push(original as object);
-  const found =
-    (isInstance ? lossOfInstance(value, prototype) : undefined) ??
-    (isStrict && value === original && (isInstance || Array.isArray(value)) ? lossOfShape(value, prototype) : undefined) ??
-    lossOfMembers(value, isStrict, ancestors);
-  ancestors.pop();
-  return found;
-}
-
-export function describeLoss({ what, remedy, path }: Loss): string {
-  return `${what} cannot be written as JSON; ${remedy}${path ? ` (at value${path})` : ""}`;
-}
 
 /** An error as data, for the workflow that catches it. */
 export interface Cause {
@@ -151,18 +45,56 @@ function unrecordedKeys(from: object | null): string[] {
   return [...keys.map(String).filter((key) => !/^Symbol\((parley|Symbol)\./.test(key)), ...unrecordedKeys(Object.getPrototypeOf(from))];
 }
 
-function detailsOf(error: object, stringify: (value: unknown) => string, nest?: (member: Error) => Cause): Record<string, unknown> {
+type Stringify = (value: unknown) => string;
+
+/** Records an error that another has in an array, with at most that many characters of details. */
+type Nest = (member: Error, room: number) => Cause;
+
+const hasCredentials = (json: string) => /"(?:authorization|cookie|headers)":/i.test(json);
+
+/** What each error of an array may keep. The first with which all fit is taken. */
+const roomsOfMembers = [maxDetails, 1024, 384, 128];
+
+/** For the notes and the classes of the error that has the array. */
+const roomBesideMembers = 768;
+
+/** If the errors do not fit even with few details, the last one counts the rest. */
+function recordMembers(items: unknown[], room: number, stringify: Stringify, nest: Nest): unknown[] {
+  let kept: unknown[] = [];
+  for (const roomOfMember of roomsOfMembers) {
+    kept = [];
+    let left = Math.max(room - roomBesideMembers, room / 2);
+    for (const item of items) {
+      const recorded = item instanceof Error ? nest(item, roomOfMember) : item;
+      left -= stringify([recorded]).length;
+      if (left < 0) break;
+      kept.push(recorded);
+    }
+    if (kept.length === items.length) return kept;
+  }
+  return [...kept, { name: "Error", message: `${items.length - kept.length} more errors were not kept` }];
+}
+
+function detailsOf(error: object, stringify: Stringify, size: number, nest?: Nest): Record<string, unknown> {
   const details: Record<string, unknown> = {};
   const notes = [...(missing.get(error) ?? [])];
-  let room = maxDetails;
+  let room = size;
   const add = (key: string, isEnumerable: boolean) => {
     const note: Note = [key, isEnumerable];
     try {
       let value: unknown = Reflect.get(error, key);
       if (value === undefined || notDetails.includes(key)) return;
-      if (nest && Array.isArray(value)) value = value.map((item, i) => (item instanceof Error && note.push(i) ? nest(item) : item));
+      let unscreened: string | undefined;
+      if (nest && Array.isArray(value) && value.some((item) => item instanceof Error)) {
+        const items: unknown[] = value;
+        const members = recordMembers(items, room, stringify, nest);
+        for (const [i, member] of members.entries()) if (!Object.is(member, items[i])) note.push(i);
+        // Each error has dropped its own credentials, and may have kept harmless headers.
+        unscreened = stringify(members.filter((member, i) => Object.is(member, items[i])));
+        value = members;
+      }
       const text = withCredentials.includes(key) ? undefined : stringify(value);
-      if (text && key.length + text.length <= room && !/"(?:authorization|cookie|headers)":/i.test(text)) {
+      if (text && key.length + text.length <= room && !hasCredentials(unscreened ?? text)) {
         details[key] = value;
         room -= key.length + text.length;
         if (isEnumerable && note.length === 2 && text.length < largeDetail) return;
@@ -205,21 +137,21 @@ export function messageText(message: unknown): string {
 }
 
 /** `stringify` throws for a value that is no JSON. */
-export function causeOf(thrown: unknown, stringify: (value: unknown) => string, build: () => string, depth = maxCauses): Cause {
+export function causeOf(thrown: unknown, stringify: Stringify, build: () => string, depth = maxCauses, room = maxDetails): Cause {
   if (typeof thrown !== "object" || thrown === null) return { name: "Error", message: String(thrown).slice(0, maxMessage) };
   const { name, code, cause } = thrown as Record<string, unknown>;
   const mayBeInherited = thrown instanceof Error && thrown.constructor !== Error && (name === "Error" || name === "Fatal");
   const className = mayBeInherited ? thrown.constructor.name : name;
   const lineage = lineageOf(thrown, build);
   // The low depth keeps a cycle through a long array cheap.
-  const nest = depth > 1 ? (member: Error) => causeOf(member, stringify, build, Math.min(depth - 1, 2)) : undefined;
+  const nest: Nest = (member, own) => causeOf(member, stringify, build, Math.min(depth - 1, 2), Math.min(own, room));
   const recorded: Cause = {
     name: String(className || "Error"),
-    message: messageOf(thrown).slice(0, maxMessage),
+    message: messageOf(thrown).slice(0, Math.min(maxMessage, room)),
     // Hosts keep no other member, and older workers skip a detail that every error has already.
-    details: { ...detailsOf(thrown, stringify, nest), ...(lineage && { constructor: lineage }) },
+    details: { ...detailsOf(thrown, stringify, room, depth > 1 ? nest : undefined), ...(lineage && { constructor: lineage }) },
     ...((typeof code === "string" || typeof code === "number") && { code: String(code) }),
-    ...(cause !== undefined && cause !== null && depth > 1 && { cause: causeOf(cause, stringify, build, depth - 1) }),
+    ...(cause !== undefined && cause !== null && depth > 1 && { cause: causeOf(cause, stringify, build, depth - 1, room) }),
   };
   noteDenials(thrown, recorded);
   return recorded;

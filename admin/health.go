@@ -12,7 +12,7 @@ import (
 )
 
 const (
-	lagThreshold = time.Minute     // the age of the oldest message at which a queue is lagging
+	lagThreshold = time.Minute     // the wait for a worker at which a queue is lagging
 	inflowSpan   = 5 * time.Minute // over which new dead letters are counted
 )
 
@@ -82,7 +82,7 @@ func addMemoryHealth(q *api.Queue, memory broker.ServerMemory) {
 
 // healthOf returns the worst trouble of q. stalled says why its plugin cannot run, if so.
 func healthOf(q *api.Queue, stalled string) (health, detail string) {
-	d, age := q.Info.Disabled, q.Info.At.Sub(q.Info.Oldest)
+	d, age := q.Info.Disabled, q.Info.LongestWait()
 	switch off := q.Info.Status == broker.QueueOff; {
 	case off && d != nil:
 		return api.HealthOff, fmt.Sprintf("Message %d failed %s in a row: %s", d.SequenceNumber, english.Plural(d.Failures, "time"), english.Truncate(d.LastError, 300))
@@ -100,7 +100,7 @@ func healthOf(q *api.Queue, stalled string) (health, detail string) {
 		return api.HealthDisabled, "Disabled by an operator"
 	case q.Counts.Ready > 0 && q.Counts.Locked == 0 && len(q.Hosts)+len(q.Workers)+q.Readers == 0 && q.ForwardTo == "" && q.Info.Topic == nil:
 		return api.HealthNoHost, "Messages are ready, and no host has a plugin for this queue"
-	case !q.Info.Oldest.IsZero() && age >= lagThreshold:
+	case age >= lagThreshold:
 		return api.HealthLagging, "The oldest message has waited " + english.Duration(age)
 	case q.RecentDead > 0:
 		return api.HealthFailing, english.Plural(q.RecentDead, "new dead letter") + " in " + english.Duration(inflowSpan)

@@ -19,7 +19,8 @@ func TestHealthIsTheWorstTrouble(t *testing.T) {
 	}{
 		{func() {}, api.HealthOK, ""},
 		{func() { recent = 2 }, api.HealthFailing, "2 new dead letters in 5 min"},
-		{func() { info.Oldest = info.At.Add(-time.Minute) }, api.HealthLagging, "The oldest message has waited 60 s"},
+		{func() { info.Oldest = info.At.Add(-time.Hour) }, api.HealthFailing, "2 new dead letters in 5 min"},
+		{func() { info.WaitingSince = info.At.Add(-time.Minute) }, api.HealthLagging, "The oldest message has waited 60 s"},
 		{func() { info.Counts.Ready = 1 }, api.HealthNoHost, "Messages are ready, and no host has a plugin for this queue"},
 		{func() { info.Status = broker.QueueSendDisabled }, api.HealthDisabled, "Disabled by an operator"},
 		{func() { info.Parked = 1 }, api.HealthBlocked, "1 group parked behind dead letters"},

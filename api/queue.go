@@ -207,7 +207,8 @@ type QueueState struct {
 	HealthDetail string `json:"health_detail"`       // what causes it
 	RecentDead   int64  `json:"recent_dead_letters"` // dead-lettered in the last five minutes
 
-	HeldBack *HeldBack `json:"held_back"` // null unless messages wait for a limit
+	HeldBack     *HeldBack `json:"held_back"`     // null unless messages wait for a limit
+	WaitingSince Time      `json:"waiting_since"` // start of the longest current wait for a worker, without backoffs; null if no message waits for one
 }
 
 // HeldBack is the limit that keeps a queue's messages waiting.
@@ -223,7 +224,7 @@ const (
 	HealthBlocked   = "blocked"    // maintenance cannot proceed, Redis is full, its plugin cannot run, or dead letters park a group
 	HealthDisabled  = "disabled"   // an operator stopped it, or its sends or receives
 	HealthNoHost    = "no_host"    // messages are ready, and nobody receives them
-	HealthLagging   = "lagging"    // its oldest message has waited a minute or more
+	HealthLagging   = "lagging"    // a message has waited for a worker for a minute or more
 	HealthFailing   = "failing"    // it has recent dead letters
 	HealthLowMemory = "low_memory" // its Redis server is nearly full
 	HealthOK        = "healthy"
@@ -244,7 +245,7 @@ type Disabled struct {
 func NewQueueState(q *broker.QueueInfo, serving map[string][]string) *QueueState {
 	s := QueueState{
 		Oldest: Time(q.Oldest), Hosts: append([]string{}, serving[q.Name]...), DeadBy: append([]string{}, serving[broker.FormatDeadLetterPath(q.Name)]...),
-		HeldBy: []Holder{},
+		HeldBy: []Holder{}, WaitingSince: Time(q.WaitingSince),
 	}
 	if d := q.Disabled; d != nil {
 		s.Disabled = &Disabled{Since: Time(d.Since), Reason: d.Reason, Client: d.Client, Failures: d.Failures}

@@ -297,6 +297,18 @@ type QueueInfo struct {
 
 	WaitingWorkflows int64     // their messages are part of Counts.Scheduled
 	WorkflowFailedAt time.Time // when a workflow last ended with an error, which leaves no dead letter
+
+	// WaitingSince is when the longest current wait for a worker began; zero: no message waits for one. Unlike Oldest, it leaves out locked
+	// messages, and time in or behind a backoff.
+	WaitingSince time.Time
+}
+
+// LongestWait is the time since WaitingSince, or 0 if no message waits for a worker.
+func (q *QueueInfo) LongestWait() time.Duration {
+	if q.WaitingSince.IsZero() {
+		return 0
+	}
+	return max(q.At.Sub(q.WaitingSince), 0)
 }
 
 // AdvisedStateSize is the size of a group's state, in bytes, above which hosts warn.

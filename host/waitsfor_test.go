@@ -26,7 +26,7 @@ func (fullServer) RefusedConnections() bool { return true }
 
 func TestAHostReportsTheResourceThatItLacks(t *testing.T) {
 	t.Parallel()
-	q := broker.QueueInfo{Status: broker.QueueActive, Counts: broker.Counts{Ready: 1}, At: time.Now(), Oldest: time.Now().Add(-time.Minute)}
+	q := broker.QueueInfo{Status: broker.QueueActive, Counts: broker.Counts{Ready: 1}, At: time.Now(), WaitingSince: time.Now().Add(-time.Minute)}
 	for _, c := range []struct {
 		database     Database
 		fit, running int

@@ -23,7 +23,7 @@ type queueGauges struct {
 func makeQueueGauges(k *maker) queueGauges {
 	return queueGauges{
 		messages:      k.gauge(metricNames.QueueMessages, "Messages by state"),
-		age:           k.seconds(metricNames.QueueAge, "Age of the oldest message that waits or is held, 0 without one"),
+		age:           k.seconds(metricNames.QueueAge, "Longest current wait of a message for a worker, without backoffs; 0 if none waits"),
 		arrivals:      k.counter(metricNames.QueueArrivals, "Total messages enqueued, including resubmitted ones"),
 		conversations: k.gauge(metricNames.QueueConversations, "Conversation endpoints, open and ended; open ones that only grow are never ended"),
 		off:           k.gauge(metricNames.QueueOff, "1 while the queue is off"),
@@ -75,6 +75,9 @@ func states(c *broker.Counts) map[string]int64 {
 	}
 }
 
+// evictedForMemory is the cause of evictions that raises an alert, so its series starts at 0.
+const evictedForMemory = "maxmemory"
+
 // notTried is the status label for transmissions whose target has not been tried yet.
 const notTried = "not_tried"
 
@@ -90,10 +93,13 @@ func (g *queueGauges) readQueue(q *broker.QueueMeasures, limit *reasonLimit, o m
 	for cause, n := range q.FinishedJobs.EvictedEarly {
 		o.ObserveInt64(g.jobsEvicted, n, metric.WithAttributes(name, attr.Reason.String(cause)))
 	}
+	if _, hasEvicted := q.FinishedJobs.EvictedEarly[evictedForMemory]; q.JobCounts != nil && !hasEvicted {
+		o.ObserveInt64(g.jobsEvicted, 0, metric.WithAttributes(name, attr.Reason.String(evictedForMemory)))
+	}
 	if rate := q.RateLimit.Rate; rate.Per > 0 {
 		o.ObserveFloat64(g.rateLimit, float64(rate.Count)/rate.Per.Seconds(), set)
 	}
-	o.ObserveFloat64(g.age, since(q.Oldest, q.At), set)
+	o.ObserveFloat64(g.age, q.LongestWait().Seconds(), set)
 	o.ObserveInt64(g.arrivals, q.Arrived, set)
 	o.ObserveInt64(g.conversations, q.Open, metric.WithAttributes(name, attr.State.String("open")))
 	o.ObserveInt64(g.conversations, q.Ended, metric.WithAttributes(name, attr.State.String("ended")))
@@ -203,6 +209,9 @@ func (g *gauges) measure(ctx context.Context) reading {
 	g.stale = now.Add(freshFor(time.Since(now), known.Hosts))
 	unanswered := errors.Is(err, broker.ErrUnreachable) || errors.Is(err, context.DeadlineExceeded)
 	g.known = reading{Measures: known, partial: err != nil, up: !(unanswered && len(known.Queues) == 0) && g.check(ctx)}
+	for i := range known.Queues { // a worker may receive from any queue, and a rate query would miss the first increment
+		g.m.leaseLost(known.Queues[i].Name, 0)
+	}
 	if err != nil {
 		g.t.trouble.say("the counts of the queues could not be read", err)
 		g.stale = now.Add(freshFor(0, 0))

@@ -66,7 +66,7 @@ func TestMetricsPage(t *testing.T) {
 		o.Version = "v1.2.3 (commit abc, go1.26)"
 		o.Measure = func(context.Context) (broker.Measures, error) {
 			orders := broker.QueueInfo{
-				QueueSettings: broker.QueueSettings{Name: "orders"}, Status: broker.QueueOff, At: at, Oldest: at.Add(-90 * time.Second), Readers: 6,
+				QueueSettings: broker.QueueSettings{Name: "orders"}, Status: broker.QueueOff, At: at, Oldest: at.Add(-time.Hour), WaitingSince: at.Add(-90 * time.Second), Readers: 6,
 				Counts:      broker.Counts{Ready: 3, DeadLetter: 2},
 				Blocked:     []broker.BlockedTask{{Task: "fan-out"}, {Task: "delivery"}},
 				Transmit:    []broker.TransmitInfo{{Target: "a", Waiting: 4}, {Target: "b", Waiting: 1}, {Target: "c", Waiting: 7, Status: "the queue c is off"}},

@@ -24,6 +24,9 @@ var administrationRules = []test{
 	}},
 	{"why a queue is off", whyOff},
 	{"the oldest message, and who holds it", oldestAndHolder},
+	{"the longest wait leaves out locks and backoffs", waitOfPlainMessages},
+	{"the longest wait leaves out a session in backoff", waitOfSessions},
+	{"the longest wait is found behind many backoffs", waitBehindManyBackoffs},
 	{"every queue at once is shown as one by one", everyQueue},
 }
 

@@ -51,10 +51,8 @@ func Find(q *broker.QueueInfo, monitors []broker.MonitorReport, isPolled bool) *
 	if q.Counts.Ready > 0 && !hasConsumer {
 		return &Bottleneck{NoConsumer, "plugins", "nothing receives from it; add a plugin for the queue under plugins, or start a worker"}
 	}
-	if q.Oldest.IsZero() || q.At.Sub(q.Oldest) < minAge {
-		return nil
-	}
-	if q.Counts.Ready == 0 && !waitsOnAHost(q, monitors) {
+	lockedOnesWait := waitsOnAHost(q, monitors) && !q.Oldest.IsZero() && q.At.Sub(q.Oldest) >= minAge
+	if q.LongestWait() < minAge && !lockedOnesWait {
 		return nil
 	}
 	if busy := busyHosts(monitors); busy != nil || q.Counts.Ready == 0 {

@@ -24,14 +24,10 @@ type queueRow struct {
 }
 
 func newQueueRow(q *api.Queue, monitors []api.HostMonitor) *queueRow {
-	row := &queueRow{
-		Queue: q, Monitors: monitors,
+	return &queueRow{
+		Queue: q, Monitors: monitors, Age: q.Info.LongestWait(),
 		Backlog: q.Counts.Ready + q.Counts.Locked + q.Counts.Retrying, Dead: q.Counts.DeadLetter + q.Counts.TransferDeadLetter,
 	}
-	if !q.Info.Oldest.IsZero() {
-		row.Age = q.Info.At.Sub(q.Info.Oldest)
-	}
-	return row
 }
 
 func (q *queueRow) severity() int { return severityOf(q.Health) }

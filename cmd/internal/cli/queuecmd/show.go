@@ -27,7 +27,7 @@ func (g commands) listOf(what string, shown func(*broker.QueueInfo) bool) *cobra
 	cmd := &cobra.Command{
 		Use:   "list",
 		Short: "List all " + what + " with their counts",
-		Long: "List all " + what + ` with their counts, the age of the oldest waiting or locked message, and their open readers. With no open reader,
+		Long: "List all " + what + ` with their counts, how long their oldest message has waited for a worker (backoffs do not count), and their open readers. With no open reader,
 READERS shows "idle" if a host has a plugin for the queue or a worker polls it (or "fenced", or the status that blocks it), and "no host" otherwise. Notes
 below the table say since when and why a queue is not active, and which queues have transfer dead letters.
 
@@ -53,7 +53,7 @@ failing, low_memory or healthy.`,
 			for _, q := range queues {
 				if n := q.Counts; shown(q.Info) {
 					listed = append(listed, *q.Info)
-					p.Row(q, q.Name, q.Status, n.Ready, n.Locked, n.Retrying, n.Scheduled, n.Deferred, n.DeadLetter, n.Transmission, age(q.Info), ReadersCell(q.Info, slices.Concat(q.Hosts, q.Workers)))
+					p.Row(q, q.Name, q.Status, n.Ready, n.Locked, n.Retrying, n.Scheduled, n.Deferred, n.DeadLetter, n.Transmission, longestWait(q.Info), ReadersCell(q.Info, slices.Concat(q.Hosts, q.Workers)))
 				}
 			}
 			err := p.End("no " + what + " in namespace " + c.Opt.Namespace)
@@ -138,12 +138,12 @@ func times(n int) string {
 	return fmt.Sprintf("%d times", n)
 }
 
-// age is how long the oldest message has been there.
-func age(q *broker.QueueInfo) string {
-	if q.Oldest.IsZero() {
+// longestWait is "" if no message waits for a worker.
+func longestWait(q *broker.QueueInfo) string {
+	if q.WaitingSince.IsZero() {
 		return ""
 	}
-	return RoundDuration(q.At.Sub(q.Oldest))
+	return RoundDuration(q.LongestWait())
 }
 
 // RoundDuration is a duration in its two greatest units, as 3d4h or 12m5s.
@@ -197,7 +197,8 @@ func queueDetail(q *broker.QueueInfo, state *api.QueueState) []any {
 	limit := api.FirstFailureLimit(&q.QueueSettings)
 	pairs := append([]any{"name", q.Name, "status", StatusText(q)}, BlockedPairs(q)...)
 	if !q.Oldest.IsZero() {
-		pairs = append(pairs, "oldest message", age(q)+" old, enqueued "+term.Cell(q.Oldest))
+		pairs = append(pairs, "oldest message", RoundDuration(q.At.Sub(q.Oldest))+" old, enqueued "+term.Cell(q.Oldest))
+		pairs = append(pairs, "longest wait", cmp.Or(longestWait(q), "no message waits for a worker"))
 	}
 	if len(state.Hosts) > 0 || len(state.Workers) == 0 {
 		pairs = append(pairs, "readers", ReadersText(q, state.Hosts))

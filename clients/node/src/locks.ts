@@ -190,7 +190,7 @@ export class Locks {
     const sentAt = now();
     let answer: wire.SettledBatch;
     try {
-      answer = await this.transport.once({
+      answer = await this.transport.untraced({
         method: "POST",
         path: this.path,
         headers: this.headers(),

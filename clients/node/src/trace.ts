@@ -4,7 +4,7 @@
 type Carrier = Record<string, unknown>;
 
 interface OpenTelemetry {
-  context?: { active(): unknown; with<T>(context: unknown, run: () => T): T };
+  context?: { active(): { setValue(key: symbol, value: unknown): unknown }; with<T>(context: unknown, run: () => T): T };
   propagation?: {
     inject(context: unknown, carrier: Carrier, setter: object): void;
     extract(context: unknown, carrier: Carrier, getter: object): unknown;
@@ -44,4 +44,12 @@ export function inTraceOf<T>(properties: Carrier, traceparent: string | undefine
   const carrier = traceparent ? { ...properties, traceparent } : properties;
   const { context, propagation } = openTelemetry();
   return context && propagation ? context.with(propagation.extract(context.active(), carrier, getter), run) : run();
+}
+
+const suppressTracing = Symbol.for("OpenTelemetry SDK Context Key SUPPRESS_TRACING");
+
+/** Runs a worker's own request, which belongs to no message. HTTP instrumentation would start a trace for each. */
+export function untraced<T>(run: () => T): T {
+  const { context } = openTelemetry();
+  return context ? context.with(context.active().setValue(suppressTracing, true), run) : run();
 }

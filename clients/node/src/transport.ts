@@ -2,6 +2,7 @@ import { type Answer, dispatch, dispatcherOfFetch, type RequestOptions } from ".
 import { errorText, isTransient, ParleyError, problemError } from "./errors.js";
 import { parse } from "./json.js";
 import { after, backoff, onAbort, sleep } from "./time.js";
+import { untraced } from "./trace.js";
 import type * as wire from "./wire.js";
 
 /** How long a long poll waits. It is below the read timeouts that proxies have by default. */
@@ -115,6 +116,11 @@ export class Transport {
     } finally {
       attempt.end();
     }
+  }
+
+  /** Like `once`, for the polls and settlements of a worker. */
+  untraced<T>(call: Call): Promise<T> {
+    return untraced(() => this.once<T>(call));
   }
 
   /** Repeats a call after transient failures, until the client's timeout. */

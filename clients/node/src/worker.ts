@@ -147,14 +147,14 @@ export class Worker {
   /** If this fails, as on an older host, the worker only stays listed for longer. */
   async #leave(): Promise<void> {
     const path = `${queuePath(this.#queue)}/worker`;
-    await this.#transport.once({ method: "DELETE", path, headers: workerHeaders(0), timeout: exitReleaseTimeout }).catch(() => {});
+    await this.#transport.untraced({ method: "DELETE", path, headers: workerHeaders(0), timeout: exitReleaseTimeout }).catch(() => {});
   }
 
   #releaseUnfinished(): Promise<unknown> {
     const path = `${queuePath(this.#queue)}/settle`;
     while (this.#unfinished.length > 0) {
       const items = this.#unfinished.splice(0, maxBatch).map((lock) => ({ lock_token: lock.token, action: "release" }));
-      const sent = this.#transport.once({ method: "POST", path, body: JSON.stringify({ items }), timeout: exitReleaseTimeout });
+      const sent = this.#transport.untraced({ method: "POST", path, body: JSON.stringify({ items }), timeout: exitReleaseTimeout });
       this.#releases.push(sent.catch((error) => this.#report(error)));
     }
     return Promise.all(this.#releases);
@@ -177,7 +177,7 @@ export class Worker {
       const wait: number = this.#hasConnected ? longPoll : 0;
       this.#polledAt = now();
       try {
-        const received = await this.#transport.once<wire.ListMessage | wire.TaskList>({
+        const received = await this.#transport.untraced<wire.ListMessage | wire.TaskList>({
           method: "POST",
           path: `${queuePath(this.#queue)}/${poll}&max=${this.#room()}&wait=${wait}ms`,
           headers: workerHeaders(this.#running),
@@ -255,7 +255,8 @@ export class Worker {
     } catch (error) {
       const requested = requestedSettlement(error);
       if (!lock.interruption && (!requested || !message)) this.#report(error, message);
-      settlement = requested ?? { action: "abandon", description: errorText(error), ...(lock.isJob && causeField(error)) };
+      const wantsCause = lock.isJob || raw.traceparent !== undefined;
+      settlement = requested ?? { action: "abandon", description: errorText(error), ...(wantsCause && causeField(error)) };
     }
     // An interrupted handler may return with its work half done.
     if (output?.sending) await output.sending;
@@ -278,7 +279,7 @@ export class Worker {
   }
 }
 
-/** For the job's parent, if it has one, and for its stack trace. Reading a thrown value can throw. */
+/** For the job's parent, if it has one, and for the stack trace of a job or a span. Reading a thrown value can throw. */
 function causeField(thrown: unknown): { cause?: string } {
   try {
     return { cause: stringify({ ...causeOf(thrown, stringify, currentBuild), ...stackOf(thrown) }) };

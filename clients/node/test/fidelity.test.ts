@@ -8,7 +8,7 @@ import { describe, type TestContext, test } from "node:test";
 import { inspect } from "node:util";
 import { context, createContextKey, propagation, trace } from "@opentelemetry/api";
 import { AsyncLocalStorageContextManager } from "@opentelemetry/context-async-hooks";
-import { W3CTraceContextPropagator } from "@opentelemetry/core";
+import { isTracingSuppressed, W3CTraceContextPropagator } from "@opentelemetry/core";
 import { transformSync } from "esbuild";
 import { Client, type Workflow } from "parley-client";
 import { generated } from "./generated.js";
@@ -252,6 +252,22 @@ describe("fidelity", { concurrency: 4, timeout: 120_000 }, () => {
     await x.becomes("waiting");
     await x.job.signal("go");
     assert.deepEqual(await x.job.result(), ["own", 2]);
+  });
+
+  test("tracing is suppressed for a worker's polls and settlements, and not for its handler", async (t) => {
+    context.setGlobalContextManager(new AsyncLocalStorageContextManager());
+    const suppressed: Record<string, boolean> = {};
+    const client = new Client({
+      fetch(url, init) {
+        suppressed[new URL(`${url}`).pathname.replace(/.*\//, "")] = isTracingSuppressed(context.active());
+        return fetch(url, init);
+      },
+    });
+    const x = await start(t, undefined);
+    const worker = client.work(x.queue, () => isTracingSuppressed(context.active()), quiet);
+    assert.equal(await x.job.result(), false);
+    await worker.close();
+    assert.deepEqual(suppressed, { receive: true, settle: true, worker: true });
   });
 
   test("parallel steps are each in the span that the host names", async (t) => {

@@ -450,6 +450,26 @@ def test_parallel_steps_are_each_in_the_span_that_the_host_names(monkeypatch: py
         assert job.result(60) == [1, 2]
 
 
+def test_instrumentation_is_suppressed_for_a_workers_requests_and_not_for_its_code(monkeypatch: pytest.MonkeyPatch) -> None:
+    once, seen = AsyncTransport.once, set()
+
+    def is_suppressed() -> bool:
+        return bool(context.get_value(context._SUPPRESS_INSTRUMENTATION_KEY))
+
+    async def watching(*args: Any, **kwargs: Any) -> Any:
+        seen.add(is_suppressed())
+        return await once(*args, **kwargs)
+
+    async def flow(w: Workflow) -> object:
+        return await w.step("a", is_suppressed)
+
+    monkeypatch.setattr(AsyncTransport, "once", watching)
+    job = start()
+    with working(job, flow):
+        assert job.result(60) is False
+    assert seen == {True}
+
+
 def without_wraps(function: Callable[..., object]) -> Callable[..., object]:
     return lambda *args, **kwargs: function(*args, **kwargs)
 

@@ -49,3 +49,17 @@ def in_trace_of_step(traceparent: str | None) -> Iterator[None]:
         yield
     finally:
         context.detach(token)
+
+
+@contextmanager
+def untraced() -> Iterator[None]:
+    """For a worker's own request, which belongs to no message. HTTP instrumentation would start a trace for each."""
+    if not _INSTALLED:
+        yield
+        return
+    # The API has no public name for the key that every instrumentation checks.
+    token = context.attach(context.set_value(getattr(context, "_SUPPRESS_INSTRUMENTATION_KEY", "suppress_instrumentation"), True))
+    try:
+        yield
+    finally:
+        context.detach(token)

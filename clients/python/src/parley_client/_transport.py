@@ -8,6 +8,7 @@ import httpx
 
 from ._calls import STREAM_SILENCE, Call, Retries, Settings, answer_of, is_event_stream
 from ._exceptions import ParleyError
+from ._trace import untraced
 
 
 class Transport:
@@ -97,3 +98,11 @@ class AsyncTransport:
                     yield chunk
         except httpx.RequestError as cause:
             raise self.settings.unreachable(cause) from cause
+
+
+class WorkerTransport(AsyncTransport):
+    """For the polls and settlements of a worker."""
+
+    async def once(self, call: Call, timeout: float) -> Any:
+        with untraced():
+            return await super().once(call, timeout)

@@ -20,7 +20,7 @@ from ._locks import MAX_BATCH, Lock, Locks, clip, lock_duration, log
 from ._message import Message
 from ._output import OutputWriter
 from ._time import Duration, backoff, seconds
-from ._transport import AsyncTransport
+from ._transport import WorkerTransport
 from ._workflow import inputs
 
 # A younger poll may be about to return messages. Cancelling it would leave them locked, and their expiry counts as a failure.
@@ -52,7 +52,8 @@ class Attempt:
         settlement = self.lock.abandon(type(error).__name__)
         with contextlib.suppress(Exception):  # str of an exception can raise
             settlement = self._settlement_for(error)
-            if self.lock.is_job and settlement["action"] == "abandon":
+            wants_cause = self.lock.is_job or "traceparent" in self.message.raw  # for the stack trace of a job or a span
+            if wants_cause and settlement["action"] == "abandon":
                 settlement["cause"] = to_json(cause_with_stack(error))
         if settlement["action"] == "abandon" and not self.lock.interrupted.is_set():
             log.error("%s, message %s: the handler failed", self._worker.queue, self.message.id, exc_info=error)
@@ -78,7 +79,7 @@ class Worker(abc.ABC):
         self.path = queue_path(queue)
         self._concurrency = concurrency
         self._drain_timeout = seconds("drain_timeout", drain_timeout)
-        self.transport = AsyncTransport(settings)
+        self.transport = WorkerTransport(settings)
         self.locks = Locks(self.transport, queue, self.path + "/settle", self.headers)
         self._changes = self.locks.changes
         self._loop: asyncio.AbstractEventLoop | None = None

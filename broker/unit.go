@@ -112,6 +112,8 @@ type Settlement struct {
 
 	// Cause is the error of a job's failed attempt as data, for the workflow that catches it. BoundCause makes it.
 	Cause string
+	// Stack is the stack trace of a worker's failure, for the attempt's span. The broker does not store it.
+	Stack string
 
 	Ran *Ran // rollback and dead-letter: the handler that ran; nil: none, or it is not known
 }

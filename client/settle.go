@@ -5,11 +5,12 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/workflow"
 )
 
 // Settle ends a delivery. It returns broker.ErrLockLost if the lock has expired or the message is already settled.
 func (c *Client) Settle(ctx context.Context, req api.SettleRequest) (api.Settled, error) {
-	s, err := req.Broker(req.Path)
+	s, err := settlementOf(req)
 	if err != nil {
 		return api.Settled{}, err
 	}
@@ -23,6 +24,12 @@ func (c *Client) Settle(ctx context.Context, req api.SettleRequest) (api.Settled
 	return api.Settled{LockToken: req.LockToken, Outcome: api.Outcome(results[0].Consequence)}, nil
 }
 
+func settlementOf(req api.SettleRequest) (broker.Settlement, error) {
+	s, err := req.Broker(req.Path)
+	s.Stack = workflow.StackIn(req.Cause)
+	return s, err
+}
+
 // SettleMany settles deliveries of one path in as few Redis calls as it can. It returns a result and an error for each request, in order.
 func (c *Client) SettleMany(ctx context.Context, requests []api.SettleRequest) ([]api.Settled, []error) {
 	settled, errs := make([]api.Settled, len(requests)), make([]error, len(requests))
@@ -32,7 +39,7 @@ func (c *Client) SettleMany(ctx context.Context, requests []api.SettleRequest) (
 		var s broker.Settlement
 		if req.Path != requests[0].Path {
 			errs[i] = broker.ErrInvalid.With("one call settles messages of one path, and got %q and %q", requests[0].Path, req.Path)
-		} else if s, errs[i] = req.Broker(req.Path); errs[i] == nil {
+		} else if s, errs[i] = settlementOf(req); errs[i] == nil {
 			batch, places = append(batch, broker.TokenSettlement{Token: req.LockToken, Settlement: s}), append(places, i)
 		}
 	}

@@ -78,3 +78,10 @@ func (p *plugin) commitFailed(s *broker.Settlement) {
 		p.versions.Refused(s.Unit)
 	}
 }
+
+// PoolInfo describes the connections that a host's attempts have to one database.
+type PoolInfo struct {
+	Database        string
+	Used, Idle, Max int
+	Waiting         int // attempts that wait for a connection
+}

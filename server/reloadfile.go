@@ -70,6 +70,7 @@ func (s *Server) applyDiff(ctx context.Context, f *config.File, diff *configDiff
 		return err
 	}
 	serveWebhooks()
+	s.nameServices(f)
 	s.telemetry.Watch(s.plugins.Monitors) // starts the series of new plugins at 0
 	s.host.Heartbeat(ctx)
 	return nil

@@ -145,6 +145,7 @@ func (s *Server) announce(ctx context.Context) error {
 	s.probes.Meet(health.Applied)
 	s.logStart()
 	s.telemetry.Watch(s.plugins.Monitors)
+	s.telemetry.WatchPools(s.pools)
 	s.host.Heartbeat(ctx)
 	s.onClose(func(ctx context.Context) {
 		if !s.ran.Swap(true) { // otherwise the host has done this

@@ -5,6 +5,8 @@ import (
 	"context"
 	"log/slog"
 
+	"parley/host"
+	"parley/host/config"
 	"parley/internal/buildinfo"
 	"parley/tracing"
 )
@@ -18,6 +20,7 @@ func (s *Server) startTelemetry(ctx context.Context) (err error) {
 			s.log.Warn("telemetry shutdown failed", slog.Any("error", err))
 		}
 	})
+	s.nameServices(s.opt.Config)
 	s.records.Use(s.telemetry)
 	s.client = s.client.WithTelemetry(s.telemetry)
 	if observe := s.telemetry.ScriptObserver(); observe != nil {
@@ -43,4 +46,22 @@ func (s *Server) telemetryOptions() tracing.Options {
 		}
 	}
 	return opt
+}
+
+func (s *Server) nameServices(f *config.File) {
+	byQueue := map[string]string{}
+	for i := range f.Plugins {
+		if p := &f.Plugins[i]; p.ServiceName != "" {
+			byQueue[p.Queue] = p.ServiceName
+		}
+	}
+	s.telemetry.NameServices(byQueue)
+}
+
+func (s *Server) pools() []host.PoolInfo {
+	var all []host.PoolInfo
+	for _, db := range s.databases {
+		all = append(all, db.Pool())
+	}
+	return all
 }

@@ -39,6 +39,10 @@ type attempt struct {
 	dead      bool // its host died; nothing but the message is known
 	uncertain bool // it may never have started
 
+	delivered []delivered // its messages; empty without metrics
+	targets   []string    // see appendTargets
+
+	reaped      bool // Redis ended it, because its host died or its lock expired
 	deadLetters bool // its commit dead-letters a message
 	external    bool // its message was received under a lock token
 
@@ -98,6 +102,7 @@ type apart struct {
 	id                  string
 	dead                bool   // it becomes a dead letter; else it is deferred
 	reason, description string // of the dead letter
+	sender              trace.SpanContext
 }
 
 // send is a staged message with its own trace context, or an END or timer that will produce such a message.
@@ -105,8 +110,9 @@ type send struct {
 	kind    string // broker.StepEnd or StepTimer; "" for a message
 	to      peer
 	id      trace.SpanID
-	live    trace.Span // of Options.TracerProvider; it is ended only if the attempt commits
-	message string     // its id, "" when the client will make one
+	live    trace.Span        // of Options.TracerProvider; it is ended only if the attempt commits
+	root    trace.SpanContext // its context if it starts a trace, because that of the attempt is full
+	message string            // its id, "" when the client will make one
 }
 
 // spare pools finished attempts for reuse: they are large, and a host runs a hundred thousand per second.
@@ -114,7 +120,9 @@ var spare = sync.Pool{New: func() any { return new(attempt) }}
 
 // free implements ended. No span or step built from at refers to it.
 func (at *attempt) free() {
-	*at = attempt{}
+	clear(at.delivered)
+	clear(at.targets)
+	*at = attempt{delivered: at.delivered[:0], targets: at.targets[:0]}
 	spare.Put(at)
 }
 
@@ -132,6 +140,11 @@ func (t *Telemetry) newAttempt(a *host.Attempt) *attempt {
 	at := spare.Get().(*attempt)
 	at.t, at.queue, at.plugin, at.digest, at.reader = t, a.Queue, a.Plugin, a.Digest, a.Reader
 	at.number, at.messages, at.start = a.Number, len(a.Unit.Messages), a.Start
+	if t.metrics != nil {
+		for i := range a.Unit.Messages {
+			at.delivered = append(at.delivered, delivered{kind: a.Unit.Messages[i].Type})
+		}
+	}
 	if t.traces {
 		at.identify(a.Unit.Messages)
 	} else {
@@ -219,11 +232,13 @@ func (at *attempt) contextOf(n int) trace.SpanContext {
 	parent := at.parentOf(n)
 	if parent.IsValid() {
 		own.trace = parent.TraceID()
+		return contextOf(own, at.t.flags(own.trace, parent), parent.TraceState())
 	}
-	if at.flow != nil && !parent.IsValid() { // the next trace of a workflow is sampled like the last
-		parent = at.flow.parent
+	var state trace.TraceState
+	if at.flow != nil {
+		state = at.flow.parent.TraceState()
 	}
-	return contextOf(own, at.t.flags(own.trace, parent), parent.TraceState())
+	return contextOf(own, at.t.rootFlags(own.trace, at.predecessor(n)), state)
 }
 
 func contextOf(i ids, flags trace.TraceFlags, state trace.TraceState) trace.SpanContext {
@@ -246,19 +261,17 @@ func (at *attempt) Ran(res *host.Result) {
 
 func (at *attempt) takeResult(res *host.Result) {
 	at.ended = time.Now()
+	at.result = *res
 	if at.context.IsValid() && res.Settlement.Verdict == broker.VerdictCommit {
 		at.injectInto(res.Settlement.Unit, res.Settlement.Effects)
 		at.storeWorkflowTrace(res)
 	}
-	if at.traced && res.Settlement.Verdict == broker.VerdictCommit && res.Settlement.Unit != nil {
+	if res.Settlement.Verdict == broker.VerdictCommit && res.Settlement.Unit != nil {
 		at.setApart(res.Settlement.Unit.Messages, res.Settlement.Effects)
 	}
-	at.result, at.deadLetters = *res, deadLetters(&res.Settlement)
+	at.deadLetters, at.targets = deadLetters(&res.Settlement), appendTargets(at.targets[:0], res.Settlement.Effects)
 	at.result.Settlement.Effects = nil // so that a queued span does not retain them
 	at.result.Settlement.Unit = nil
-	if !at.traced {
-		at.result.Logs, at.result.Spans, at.result.Calls, at.result.Statements = nil, nil, nil, nil
-	}
 }
 
 // deadLetters reports whether one of the effects of s dead-letters a message.
@@ -287,21 +300,43 @@ func (at *attempt) injectInto(u *broker.Unit, effects []broker.Effect) {
 			continue
 		}
 		own := extract(e.Message.Properties)
-		if own.IsValid() && own.TraceID() == at.context.TraceID() && own.SpanID() != at.lead.sender.SpanID() {
+		isOwn := own.IsValid() && own.TraceID() == at.context.TraceID() && own.SpanID() != at.lead.sender.SpanID()
+		state, isFull := at.chainState(e)
+		if isOwn && !isFull {
+			if count := state.Get(chainKey); count != "" {
+				state, _ = own.TraceState().Insert(chainKey, count) // the entry is valid
+				e.Message.Properties = inject(e.Message.Properties, own.WithTraceState(state), "")
+			}
 			continue
 		}
 		s := send{kind: kind, id: childID(at.context, i), message: e.Message.MessageID}
-		if at.live != nil {
-			s.live = at.t.startLive(at.context, s.operation(), trace.SpanKindProducer, at.ended)
-			s.id = s.live.SpanContext().SpanID()
+		sc, parent := contextOf(ids{at.context.TraceID(), s.id}, at.context.TraceFlags(), state), at.context
+		if isFull {
+			sc, parent = sc.WithTraceID(hashed(s.id[:]).trace), trace.SpanContext{}
 		}
-		sc := contextOf(ids{at.context.TraceID(), s.id}, at.context.TraceFlags(), at.context.TraceState())
+		if at.live != nil {
+			s.live = at.t.startLive(parent, s.operation(), trace.SpanKindProducer, at.ended)
+			sc = s.live.SpanContext().WithTraceState(state)
+			s.id = sc.SpanID()
+		}
+		if isFull {
+			s.root = sc
+		}
 		e.Message.Properties = inject(e.Message.Properties, sc, at.baggage)
 		if at.traced {
 			s.to = peerOf(e, u, effects)
 			at.sends = append(at.sends, s)
 		}
 	}
+}
+
+// chainState is extendChain for a message that the attempt stages.
+func (at *attempt) chainState(e *broker.Effect) (_ trace.TraceState, isFull bool) {
+	if !at.traced {
+		return at.context.TraceState(), false
+	}
+	spans := spansPerHop + len(at.result.Spans) + len(at.result.Calls) + len(at.result.Statements)
+	return extendChain(at.context.TraceState(), spans, e.Queue == at.queue || wasStaged(at.lead.sender))
 }
 
 // produced reports whether e results in a message, and the kind of step. Ending a conversation that the far side has already ended sends nothing.
@@ -326,7 +361,11 @@ func (at *attempt) setApart(messages []broker.Message, effects []broker.Effect) 
 	for i := range effects {
 		e := &effects[i]
 		if e.Kind == broker.EffectDeadLetter || e.Kind == broker.EffectDefer {
-			at.apart = append(at.apart, apart{messages[e.Index].MessageID, e.Kind == broker.EffectDeadLetter, e.Reason, e.Text})
+			m, dead := &messages[e.Index], e.Kind == broker.EffectDeadLetter
+			at.apart = append(at.apart, apart{m.MessageID, dead, e.Reason, e.Text, extract(m.Properties)})
+			if e.Index < len(at.delivered) {
+				at.delivered[e.Index].dead = dead
+			}
 		}
 	}
 }
@@ -334,6 +373,12 @@ func (at *attempt) setApart(messages []broker.Message, effects []broker.Effect) 
 // Settled implements host.AttemptSpan.
 func (at *attempt) Settled(s host.Settled) {
 	at.settled = s
+	if at.mustBeExported() {
+		at.sampleFailure()
+	}
+	if !at.traced { // so that a queued step does not retain them
+		at.result.Logs, at.result.Spans, at.result.Calls, at.result.Statements = nil, nil, nil, nil
+	}
 	if !s.Stalled {
 		at.t.metrics.attempt(at)
 	}
@@ -354,6 +399,7 @@ func (t *Telemetry) Died(d *broker.DeadAttempt) {
 	at := &attempt{
 		t: t, queue: d.Queue, reader: d.Reader, number: attemptNumber(&d.Message), messages: 1,
 		start: now, settled: host.Settled{Consequence: d.Consequence}, dead: true, uncertain: d.Uncertain, lead: leadOf([]broker.Message{d.Message}),
+		reaped: true, delivered: []delivered{{kind: d.Message.Type}},
 	}
 	at.result.Settlement.Verdict = broker.VerdictRollback
 	at.result.Settlement.FailReason = broker.ReasonHostCrash
@@ -365,6 +411,9 @@ func (t *Telemetry) Died(d *broker.DeadAttempt) {
 	}
 	if t.traces {
 		at.identify([]broker.Message{d.Message})
+	}
+	if at.mustBeExported() {
+		at.sampleFailure()
 	}
 	if at.traced || at.kept() {
 		t.queue(at)

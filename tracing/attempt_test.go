@@ -295,7 +295,7 @@ func TestProduce(t *testing.T) {
 // TestMessagesThatACommitSetsApartAreEvents: nobody would look for a dead letter behind a commit.
 func TestMessagesThatACommitSetsApartAreEvents(t *testing.T) {
 	effects := []broker.Effect{{Kind: broker.EffectDefer, Index: 0}, {Kind: broker.EffectDeadLetter, Index: 1, Reason: "Unwanted", Text: "twice"}}
-	for c, want := range map[broker.Consequence]string{broker.Committed: "deferred m1, dead_lettered m2 Unwanted twice", broker.Refused: ""} {
+	for c, want := range map[broker.Consequence]string{broker.Committed: "deferred m1, dead_lettered m2 Unwanted twice", broker.Refused: "exception EffectsRefused"} {
 		b := setup(t, nil)
 		b.deliver([]broker.Message{message("m1", 0, nil), message("m2", 0, nil)}, host.Result{Settlement: broker.Settlement{Effects: effects}}, c)
 		var got []string

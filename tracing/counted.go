@@ -2,6 +2,7 @@ package tracing
 
 import (
 	"context"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -19,6 +20,9 @@ type counted struct {
 	attempts, fuel, losses, webhooks, steps family[*counter]
 	process, handler, settle, scripts       family[*histogram]
 	requests, jobs, calls, statements       family[*histogram]
+
+	typeDeliveries, sent, consumed family[*counter]
+	typeDurations, sends           family[*histogram]
 }
 
 // counter is one series of a sum.
@@ -69,7 +73,8 @@ func newFamily[T any](name, what string, create func(attribute.Set) T) family[T]
 
 // Histogram bucket bounds, in seconds. Scripts get fewer buckets, because there are many scripts.
 var (
-	durations       = []float64{.00005, .0001, .00025, .0005, .001, .0025, .005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10, 30}
+	shortDurations  = []float64{.00005, .0001, .00025, .0005, .001, .0025, .005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10, 30}
+	durations       = append(slices.Clip(shortDurations), 60, 120, 300, 900, 3600) // for what takes as long as a handler may
 	scriptDurations = []float64{.0001, .00025, .0005, .001, .0025, .005, .01, .05, .25, 1, 5}
 	jobDurations    = []float64{
 		.005, .025, .1, .25, .5, 1, 2.5, 5, 10, 30, 60, 120, 300, 900, 1800, 3600, 4 * 3600,
@@ -79,7 +84,8 @@ var (
 
 func newCounted() *counted {
 	number := func(attribute.Set) *counter { return new(counter) }
-	usual := func(attribute.Set) *histogram { return newHistogram(durations) }
+	short := func(attribute.Set) *histogram { return newHistogram(shortDurations) }
+	long := func(attribute.Set) *histogram { return newHistogram(durations) }
 	return &counted{
 		start:      time.Now(),
 		attempts:   newFamily(metricNames.Attempts, "Delivery attempts that have ended, by outcome and reason", number),
@@ -87,12 +93,19 @@ func newCounted() *counted {
 		losses:     newFamily(metricNames.LeaseLosses, "Attempts whose reader lost its lease", number),
 		webhooks:   newFamily(metricNames.WebhookRejections, "Incoming webhook deliveries that got an error, by webhook and reason", number),
 		steps:      newFamily(metricNames.WorkflowSteps, "Attempts at the steps and undo steps of workflows that completed or failed", number),
-		process:    newFamily(metricNames.ProcessDuration, "Duration of attempts, from the start of the handler until they were settled", usual),
-		handler:    newFamily(metricNames.HandlerDuration, "Duration of handlers", usual),
-		settle:     newFamily(metricNames.SettleDuration, "Duration of the calls that settled attempts", usual),
-		requests:   newFamily(metricNames.RequestDuration, "Duration of requests to the HTTP API, long polls and streams included", usual),
-		calls:      newFamily(metricNames.CallDuration, "Duration of the HTTP calls of handlers and push endpoints", usual),
-		statements: newFamily(metricNames.StatementDuration, "Duration of the SQL statements of handlers", usual),
+		process:    newFamily(metricNames.ProcessDuration, "Duration of attempts, from the start of the handler until they were settled", long),
+		handler:    newFamily(metricNames.HandlerDuration, "Duration of handlers", long),
+		settle:     newFamily(metricNames.SettleDuration, "Duration of the calls that settled attempts", short),
+		requests:   newFamily(metricNames.RequestDuration, "Duration of requests to the HTTP API, long polls and streams included", short),
+		calls:      newFamily(metricNames.CallDuration, "Duration of the HTTP calls of handlers and push endpoints", long),
+		statements: newFamily(metricNames.StatementDuration, "Duration of the SQL statements of handlers", long),
+
+		typeDeliveries: newFamily(metricNames.TypeDeliveries, "Deliveries of messages that have ended, by message type and outcome", number),
+		typeDurations:  newFamily(metricNames.TypeDuration, "Duration of the attempt of each delivered message, by message type", long),
+		consumed:       newFamily(metricNames.ConsumedMessages, "Messages that were delivered to handlers and workers", number),
+		sent:           newFamily(metricNames.SentMessages, "Messages that clients tried to send, and that handlers committed", number),
+		sends:          newFamily(metricNames.SendDuration, "Duration of the send calls of clients", short),
+
 		jobs: newFamily(metricNames.JobDuration, "Time from when a job was enqueued to the attempt that ended it",
 			func(attribute.Set) *histogram { return newHistogram(jobDurations) }),
 		scripts: newFamily(metricNames.ScriptDuration, "Duration of the calls of the broker's scripts, network included",
@@ -101,11 +114,11 @@ func newCounted() *counted {
 }
 
 func (c *counted) counters() []*family[*counter] {
-	return []*family[*counter]{&c.attempts, &c.fuel, &c.losses, &c.webhooks, &c.steps}
+	return []*family[*counter]{&c.attempts, &c.fuel, &c.losses, &c.webhooks, &c.steps, &c.typeDeliveries, &c.sent, &c.consumed}
 }
 
 func (c *counted) histograms() []*family[*histogram] {
-	return []*family[*histogram]{&c.process, &c.handler, &c.settle, &c.scripts, &c.requests, &c.jobs, &c.calls, &c.statements}
+	return []*family[*histogram]{&c.process, &c.handler, &c.settle, &c.scripts, &c.requests, &c.jobs, &c.calls, &c.statements, &c.typeDurations, &c.sends}
 }
 
 // Produce implements metric.Producer of the SDK.

@@ -6,6 +6,8 @@
 // message the handler staged, if it committed. A producer outside of a handler makes the same PRODUCER span through Telemetry.Produce.
 // Status Error means that the outcome is final: dead-lettered, or the queue turned off. Every attempt carries parley.outcome.
 //
+// Sampling. A retry inherits the decision of its producer, and an attempt that fails for good is exported anyway; see sampling.go.
+//
 // Ids. The ids of an attempt's span are a hash of the namespace, the queue, the message and the attempt's number, so any host can link
 // to the attempt before without anything being stored. An attempt that was released uncounted, or whose reader lost its lease, has a
 // span id of its own, since another one has the same number.

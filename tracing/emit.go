@@ -30,7 +30,7 @@ func (at *attempt) emit() {
 		own = own.WithSpanID(randomIDs().span) // the derived id belongs to the counted attempt with the same number, on whichever host
 	}
 	s := &span{
-		t: at.t, live: at.live, name: clean(at.spanName()), kind: trace.SpanKindConsumer, context: own, parent: at.parent, start: at.start, end: at.end(),
+		t: at.t, res: at.resource(), live: at.live, name: clean(at.spanName()), kind: trace.SpanKindConsumer, context: own, parent: at.parent, start: at.start, end: at.end(),
 		attributes: at.attributes(), links: at.linkList(),
 	}
 	if at.settled.Stalled { // the attempt's span is that of Died, and this one adds what the handler did
@@ -43,9 +43,11 @@ func (at *attempt) emit() {
 	at.addWorkflow(s)
 	within := at.addLogs(s)
 	at.addApart(s)
+	at.addException(s)
 	if at.final() {
 		s.fail(at.reason() + ": " + at.description())
 	}
+	at.emitPointers(s)
 	if !at.dead {
 		at.emitGuest(s, within)
 		at.emitSettle(s)
@@ -230,7 +232,11 @@ func (at *attempt) emitSettle(s *span) {
 
 func (at *attempt) emitSends(s *span, start, end time.Time) {
 	for _, sent := range at.sends {
-		s.child(sent.live, sent.to.spanName(sent.operation()), trace.SpanKindProducer, sent.id, start, end, sent.attributes()...).export()
+		child := s.child(sent.live, sent.to.spanName(sent.operation()), trace.SpanKindProducer, sent.id, start, end, sent.attributes()...)
+		if sent.root.IsValid() {
+			child.startTrace(sent.root)
+		}
+		child.export()
 	}
 }
 

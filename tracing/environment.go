@@ -112,6 +112,11 @@ func (e environment) sampler(ratio float64) (share float64, follow bool) {
 	return ratio, true
 }
 
+// samplesNothing reports whether the sampler is always_off, which unlike the ratio 0 also holds for failures.
+func (e environment) samplesNothing() bool {
+	return strings.HasSuffix(strings.ToLower(e.value("OTEL_TRACES_SAMPLER")), "always_off")
+}
+
 // ratio returns the argument of a ratio-based sampler.
 func (e environment) ratio() float64 {
 	const name = "OTEL_TRACES_SAMPLER_ARG"

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"net/http"
 	"strings"
 	"testing"
 	"unicode/utf8"
@@ -225,6 +226,22 @@ func TestIDsAreTheSameOnEveryHostAndDifferOtherwise(t *testing.T) {
 	elsewhere := message("m1", 5, map[string]string{"event": "push"}) // the counts of the next host, other properties
 	if a, b := attemptIDs("n", "q", m.MessageID, m.SequenceNumber, 1), attemptIDs("n", "q", elsewhere.MessageID, elsewhere.SequenceNumber, 1); a != b {
 		t.Errorf("the same attempt has two identities: %v and %v", a, b)
+	}
+}
+
+// BenchmarkCountedAttempt is what metrics add to each attempt.
+func BenchmarkCountedAttempt(b *testing.B) {
+	tel, err := Setup(b.Context(), Options{Page: func(http.Handler) {}})
+	if err != nil {
+		b.Fatal(err)
+	}
+	told := host.Attempt{Queue: "q", Plugin: "p", Number: 1, Unit: &broker.Unit{Messages: []broker.Message{{Type: "order"}}}, Start: epoch}
+	var res host.Result
+	b.ReportAllocs()
+	for b.Loop() {
+		s := tel.Attempt(&told)
+		s.Ran(&res)
+		s.Settled(host.Settled{Start: epoch, End: epoch})
 	}
 }
 

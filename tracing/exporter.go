@@ -53,10 +53,12 @@ func (e *endpoint) spanExporter(ctx context.Context, retry bool) (sdktrace.SpanE
 	return otlptracehttp.New(ctx, overHTTP...)
 }
 
-// metricExporter makes the OTLP exporter of metrics.
+// metricExporter makes the OTLP exporter of metrics. It overrides the variables for temporality and aggregation, which counted cannot follow.
 func (e *endpoint) metricExporter(ctx context.Context) (sdkmetric.Exporter, error) {
 	if e.grpc {
-		return otlpmetricgrpc.New(ctx, otlpmetricgrpc.WithEndpointURL(e.of(signalMetrics)))
+		return otlpmetricgrpc.New(ctx, otlpmetricgrpc.WithEndpointURL(e.of(signalMetrics)),
+			otlpmetricgrpc.WithTemporalitySelector(sdkmetric.DefaultTemporalitySelector), otlpmetricgrpc.WithAggregationSelector(sdkmetric.DefaultAggregationSelector))
 	}
-	return otlpmetrichttp.New(ctx, otlpmetrichttp.WithEndpointURL(e.of(signalMetrics)))
+	return otlpmetrichttp.New(ctx, otlpmetrichttp.WithEndpointURL(e.of(signalMetrics)),
+		otlpmetrichttp.WithTemporalitySelector(sdkmetric.DefaultTemporalitySelector), otlpmetrichttp.WithAggregationSelector(sdkmetric.DefaultAggregationSelector))
 }

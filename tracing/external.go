@@ -6,6 +6,8 @@ import (
 	"sync"
 	"time"
 
+	"go.opentelemetry.io/otel/trace"
+
 	"parley/broker"
 	"parley/host"
 )
@@ -59,6 +61,11 @@ func (t *Telemetry) Settling(
 	for _, d := range locked(unknown) {
 		attempts[d.Token] = t.externalAttempt(path, d)
 	}
+	for i := range all { // for the history of the message, and so for its dead letter
+		if at, s := attempts[all[i].Token], &all[i].Settlement; at != nil && at.context.IsValid() && s.Verdict != broker.VerdictCommit && s.Ran == nil {
+			s.Ran = &broker.Ran{TraceID: at.context.TraceID().String(), Step: at.result.Workflow.Summary()}
+		}
+	}
 	return func(results []broker.SettleResult) {
 		end := time.Now()
 		for i, result := range results {
@@ -87,7 +94,7 @@ func (t *Telemetry) lockExpired(d *broker.DeadAttempt) {
 		unit := &broker.Unit{Messages: []broker.Message{d.Message}}
 		at = t.externalAttempt(d.Queue, broker.Delivery{Unit: unit, ReceivedAt: d.ReceivedAt})
 	}
-	at.reader, at.ended = d.Reader, time.Now()
+	at.reader, at.ended, at.reaped = d.Reader, time.Now(), true
 	at.result.Settlement = broker.Settlement{
 		Verdict: broker.VerdictRollback, FailReason: broker.ReasonLeaseLost, FailText: "the lock expired before the message was settled",
 	}
@@ -103,6 +110,8 @@ const maxOpenAttempts = 4096
 type openAttempts struct {
 	mu            sync.Mutex // guards the maps
 	recent, older map[string]*attempt
+
+	recentTraces, olderTraces map[trace.TraceID]bool // the sampled ones of those attempts, also after they have ended
 }
 
 func (o *openAttempts) put(token string, at *attempt) {
@@ -112,6 +121,20 @@ func (o *openAttempts) put(token string, at *attempt) {
 		o.recent, o.older = map[string]*attempt{}, o.recent
 	}
 	o.recent[token] = at
+	if !at.traced {
+		return
+	}
+	if o.recentTraces == nil || len(o.recentTraces) >= maxOpenAttempts {
+		o.recentTraces, o.olderTraces = map[trace.TraceID]bool{}, o.recentTraces
+	}
+	o.recentTraces[at.context.TraceID()] = true
+}
+
+// hasTrace reports whether this process has recently delivered a message of that trace to a worker.
+func (o *openAttempts) hasTrace(id trace.TraceID) bool {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return o.recentTraces[id] || o.olderTraces[id]
 }
 
 // take removes an attempt and returns it, or nil.

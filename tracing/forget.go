@@ -29,7 +29,7 @@ func (m *metrics) forgetDeletedQueues(queues []broker.QueueMeasures) {
 	for _, f := range m.histograms() {
 		f.forget(isDeleted)
 	}
-	for _, l := range []*reasonLimit{&m.reasons, &m.destinations, &m.sqlStates} {
+	for _, l := range []*reasonLimit{&m.reasons, &m.destinations, &m.sqlStates, &m.types} {
 		l.forget(isDeleted)
 	}
 	if forgotAny {

@@ -21,6 +21,7 @@ type gauges struct {
 	hostGauges
 	queueGauges
 	storeGauges
+	poolGauges
 	dropped             metric.Int64ObservableCounter
 	build, reloadFailed metric.Int64ObservableGauge
 
@@ -76,7 +77,7 @@ func (k *maker) counter(name, what string) metric.Int64ObservableCounter {
 // observe registers the gauges.
 func (t *Telemetry) observe(meter metric.Meter, m *metrics) error {
 	k := &maker{Meter: meter}
-	g := &gauges{t: t, m: m, hostGauges: makeHostGauges(k), queueGauges: makeQueueGauges(k), storeGauges: makeStoreGauges(k)}
+	g := &gauges{t: t, m: m, hostGauges: makeHostGauges(k), queueGauges: makeQueueGauges(k), storeGauges: makeStoreGauges(k), poolGauges: makePoolGauges(k)}
 	g.dropped = k.counter(metricNames.Dropped, "Attempts and spans that were not exported")
 	g.build = k.gauge(metricNames.Build, "1, and the version that runs")
 	g.reloadFailed = k.gauge(metricNames.ReloadFailed, "1 if the latest reload of the config file, secrets or certificates failed")
@@ -119,6 +120,11 @@ func (g *gauges) read(ctx context.Context, o metric.Observer) error {
 			g.readMonitor(&i, o)
 		}
 	}
+	if pools := g.m.pools.Load(); pools != nil {
+		for _, p := range (*pools)() {
+			g.readPool(p, o)
+		}
+	}
 	if g.t.opt.Measure != nil {
 		known := g.measure(ctx)
 		for i := range known.Queues {
@@ -132,6 +138,7 @@ func (g *gauges) read(ctx context.Context, o metric.Observer) error {
 	o.ObserveInt64(g.dropped, noRoom, metric.WithAttributes(attr.Reason.String("queue_full")))
 	o.ObserveInt64(g.dropped, failed, metric.WithAttributes(attr.Reason.String("export_failed")))
 	o.ObserveInt64(g.dropped, g.t.unlogged.Load(), metric.WithAttributes(attr.Reason.String("log_record")))
+	o.ObserveInt64(g.dropped, g.t.overFailureLimit.Load(), metric.WithAttributes(attr.Reason.String("failure_limit")))
 	return nil
 }
 

@@ -44,7 +44,7 @@ func attemptName(b []byte, namespace, queue, id string, number int64, n int) []b
 func childID(sc trace.SpanContext, i int) trace.SpanID {
 	t, s := sc.TraceID(), sc.SpanID()
 	b := append(append(make([]byte, 0, 64), t[:]...), s[:]...)
-	return hashed(binary.BigEndian.AppendUint64(b, uint64(i))).span
+	return markAsStaged(hashed(binary.BigEndian.AppendUint64(b, uint64(i))).span)
 }
 
 func hashed(b []byte) (i ids) {

@@ -59,7 +59,7 @@ func (l *reasonLimit) label(queue, reason string) string {
 		known = map[string]bool{}
 		l.byQueue[queue] = known
 	}
-	known[reason] = true
+	known[strings.Clone(reason)] = true
 	l.all++
 	return reason
 }

@@ -54,9 +54,27 @@ func (t *Telemetry) setupLogs(ctx context.Context, e *endpoint, res *resource.Re
 		count: t.env.number("OTEL_BLRP_MAX_EXPORT_BATCH_SIZE", defaultBatch), delay: t.env.millis("OTEL_BLRP_SCHEDULE_DELAY", defaultDelay),
 	}
 	l.pipe.start(t.env.number("OTEL_BLRP_MAX_QUEUE_SIZE", maxRecords))
-	l.logger = sdklog.NewLoggerProvider(sdklog.WithResource(res), sdklog.WithProcessor(l)).Logger(scope)
+	l.logger = l.newLogger(res)
 	t.logs = l
 	return nil
+}
+
+func (l *logs) newLogger(res *resource.Resource) log.Logger {
+	return sdklog.NewLoggerProvider(sdklog.WithResource(res), sdklog.WithProcessor(l)).Logger(scope)
+}
+
+// loggerFor returns the logger of the service that a record with these attributes belongs to.
+func (l *logs) loggerFor(all []attribute.KeyValue) log.Logger {
+	queue, ofPlugin := "", false
+	for _, a := range all {
+		if ofPlugin = ofPlugin || a.Key == attr.Plugin; a.Key == attr.Destination && queue == "" {
+			queue = a.Value.AsString()
+		}
+	}
+	if own := l.t.serviceOf(queue).logger; own != nil && ofPlugin {
+		return own
+	}
+	return l.logger
 }
 
 // Enabled implements sdklog.Processor.
@@ -187,7 +205,7 @@ func (h *LogHandler) Handle(ctx context.Context, line slog.Record) error {
 	if sc := trace.NewSpanContext(at); sc.IsValid() {
 		ctx = trace.ContextWithSpanContext(ctx, sc)
 	}
-	l.logger.Emit(ctx, r)
+	l.loggerFor(all).Emit(ctx, r)
 	return nil
 }
 

@@ -1,11 +1,14 @@
 package tracing
 
 import (
+	"context"
 	"encoding/hex"
 	"log/slog"
+	"slices"
 	"testing"
 	"time"
 
+	sdklog "go.opentelemetry.io/otel/sdk/log"
 	otlplogs "go.opentelemetry.io/proto/otlp/logs/v1"
 )
 
@@ -62,3 +65,34 @@ func TestACollectorWithoutLogsIsAskedOnce(t *testing.T) {
 		t.Errorf("the log says %s", b.log)
 	}
 }
+
+func TestAPluginsRecordsHaveItsServiceName(t *testing.T) {
+	r := &receiver{tells: true}
+	b := setup(t, func(o *Options) { o.OTLP, o.Exporter = r.serveHTTP(t), nil })
+	kept := &keptServices{}
+	b.logs.exporter = kept
+	b.NameServices(map[string]string{"orders": "billing"})
+	h := NewLogHandler()
+	h.Use(b.Telemetry)
+	slog.New(h).Info("of the plugin", "queue", "orders", "plugin", "p")
+	slog.New(h).Info("of the host", "queue", "orders")
+	slog.New(h).Info("of another plugin", "queue", "mail", "plugin", "q")
+	if err := b.Shutdown(t.Context()); err != nil || !slices.Equal(kept.names, []string{"billing", "parley", "parley"}) {
+		t.Errorf("got the services %v, %v", kept.names, err)
+	}
+}
+
+type keptServices struct {
+	sdklog.Exporter
+	names []string
+}
+
+func (k *keptServices) Export(_ context.Context, records []sdklog.Record) error {
+	for i := range records {
+		name, _ := records[i].Resource().Set().Value(attr.ServiceName)
+		k.names = append(k.names, name.AsString())
+	}
+	return nil
+}
+
+func (*keptServices) Shutdown(context.Context) error { return nil }

@@ -20,9 +20,11 @@ import (
 type metrics struct {
 	*counted
 	reasons, destinations, sqlStates reasonLimit
+	types, failedTargets             reasonLimit
 	found                            sync.Map // attemptKey → *attemptSeries; name of a script, jobKey, callKey or statementKey → *histogram
 
 	reloadFailed  atomic.Bool
+	pools         atomic.Pointer[func() []host.PoolInfo]
 	missingQueues map[string]bool // see forgetDeletedQueues
 
 	mu       sync.Mutex // guards monitors
@@ -71,7 +73,7 @@ func (t *Telemetry) setupMetrics(ctx context.Context, e *endpoint, res *resource
 	// handlers control.
 	t.meters = sdkmetric.NewMeterProvider(append(readers, sdkmetric.WithResource(res), sdkmetric.WithCardinalityLimit(0))...)
 	t.metrics = m
-	return t.observe(t.meters.Meter(scope), m)
+	return errors.Join(t.observe(t.meters.Meter(scope), m), t.observeProcess(t.meters.Meter(scope)))
 }
 
 // attempt counts an attempt that has been settled.
@@ -86,6 +88,7 @@ func (m *metrics) attempt(at *attempt) {
 		span = at.context
 	}
 	s.add(at.result.Fuel, at.start, at.ended, &at.settled, span)
+	m.countMessages(at, span)
 	began := at.lead.jobEnqueued
 	if at.result.Workflow != nil {
 		began = at.result.Workflow.Began

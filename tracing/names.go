@@ -20,12 +20,26 @@ var metricNames = struct {
 	RequestDuration, WebhookRejections, QueueJobs, JobDuration                                 string
 	QueueRateLimit, ReloadFailed                                                               string
 	CallDuration, StatementDuration, WorkflowSteps, JobsEvicted                                string
+	TypeDeliveries, TypeDuration, SentMessages, ConsumedMessages, SendDuration                 string
+	ProcessMemory, ProcessCPU, ProcessUptime                                                   string
+	PoolConnections, PoolLimit, PoolWaiters                                                    string
 }{
 	RequestDuration:    "http.server.request.duration",
 	CallDuration:       "http.client.request.duration",
 	StatementDuration:  "db.client.operation.duration",
 	WebhookRejections:  "parley.webhook.rejections",
 	Attempts:           "parley.attempts",
+	TypeDeliveries:     "parley.message_type.deliveries",
+	TypeDuration:       "parley.message_type.duration",
+	SentMessages:       "messaging.client.sent.messages",
+	ConsumedMessages:   "messaging.client.consumed.messages",
+	SendDuration:       "messaging.client.operation.duration",
+	ProcessMemory:      "process.memory.usage",
+	ProcessCPU:         "process.cpu.time",
+	ProcessUptime:      "process.uptime",
+	PoolConnections:    "parley.database.connections",
+	PoolLimit:          "parley.database.connections.max",
+	PoolWaiters:        "parley.database.connections.waiting",
 	ProcessDuration:    "messaging.process.duration",
 	HandlerDuration:    "parley.handler.duration",
 	SettleDuration:     "parley.settle.duration",
@@ -90,6 +104,7 @@ var attr = struct {
 	Reader, Plugin, PluginDigest, LinesLeftOut, Link, State, Reason attribute.Key
 	LogMessage, LogSeverity, LogStream                              attribute.Key
 	Server, Script, Version, Webhook                                attribute.Key
+	ExceptionType, ExceptionMessage, ExceptionStack                 attribute.Key
 	Method, Scheme, Port, HTTPStatus, Route                         attribute.Key
 	Database, DBSystem, DBOperation, DBQuery, DBStatus              attribute.Key
 }{
@@ -138,6 +153,9 @@ var attr = struct {
 	DBOperation:      semconv.DBOperationNameKey,
 	DBQuery:          semconv.DBQueryTextKey,
 	DBStatus:         semconv.DBResponseStatusCodeKey,
+	ExceptionType:    semconv.ExceptionTypeKey,
+	ExceptionMessage: semconv.ExceptionMessageKey,
+	ExceptionStack:   semconv.ExceptionStacktraceKey,
 	Webhook:          "parley.webhook",
 	Script:           "parley.script",
 	Version:          "parley.version",

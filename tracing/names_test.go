@@ -42,6 +42,8 @@ func everything(t *testing.T) *bundle {
 	b.Watch(func() []host.MonitorInfo {
 		return []host.MonitorInfo{{Queue: "orders", Plugin: "stock", Compilation: &host.Compilation{}}}
 	})
+	b.WatchPools(func() []host.PoolInfo { return []host.PoolInfo{{Database: "shop"}} })
+	b.metrics.clientSent("orders", 1, epoch, broker.ErrInvalid)
 	b.ScriptObserver()("turn", time.Millisecond)
 	b.ObserveRequest(httptest.NewRequest("GET", "/v1/queues/orders", nil), "/v1/queues/{queue}")(503)
 	b.ObserveRejectedWebhook("gh", "SignatureMismatch")

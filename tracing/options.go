@@ -46,7 +46,8 @@ type Options struct {
 	Namespace string
 	// Getenv looks up the standard OTEL_ variables, which override these options. nil: they are ignored.
 	Getenv func(string) string
-	// Ratio is the share of new traces that is kept; a producer's decision is followed. Defaults to 1; <0: none.
+	// Ratio is the share of new traces that is kept; a producer's decision is followed. Defaults to 1; <0: none. Attempts that fail for good are
+	// exported at any ratio.
 	Ratio float64
 	// SpansOnly disables metrics, for short-lived processes.
 	SpansOnly bool

@@ -19,6 +19,8 @@ type Production struct {
 	parent  trace.SpanContext
 	baggage string // inherited from the parent process
 	ids     ids
+	state   trace.TraceState
+	isRoot  bool       // it starts a trace, because that of its parent is full
 	live    trace.Span // of Options.TracerProvider; nil without one
 	start   time.Time
 	end     time.Time
@@ -45,11 +47,19 @@ func (t *Telemetry) produce(ctx context.Context, to string, m *broker.Outgoing) 
 		}
 		p.baggage = usableBaggage(c.baggage)
 	}
-	if p.parent = c.context(); p.parent.IsValid() {
-		p.ids.trace = p.parent.TraceID()
+	p.parent = c.context()
+	parent := p.parent
+	if p.state = parent.TraceState(); parent.IsSampled() {
+		p.state, p.isRoot = extendChain(p.state, spansPerHop, t.received.hasTrace(parent.TraceID()))
+	}
+	if p.isRoot {
+		parent = trace.SpanContext{}
+	}
+	if parent.IsValid() {
+		p.ids.trace = parent.TraceID()
 	}
 	if t.tracer != nil {
-		p.live = t.startLive(p.parent, p.to.spanName("send"), trace.SpanKindProducer, p.start)
+		p.live = t.startLive(parent, p.to.spanName("send"), trace.SpanKindProducer, p.start)
 	}
 	p.add(m)
 	return p
@@ -70,9 +80,9 @@ func (p *Production) free() {}
 // context returns the span's context.
 func (p *Production) context() trace.SpanContext {
 	if p.live != nil {
-		return p.live.SpanContext()
+		return p.live.SpanContext().WithTraceState(p.state)
 	}
-	return contextOf(p.ids, p.t.flags(p.ids.trace, p.parent), p.parent.TraceState())
+	return contextOf(p.ids, p.t.flags(p.ids.trace, p.parent), p.state)
 }
 
 // ambient returns the trace context that the parent process passed in OpenTelemetry's environment variables.
@@ -105,6 +115,9 @@ func (p *Production) emit() {
 	s := &span{
 		t: p.t, live: p.live, name: clean(p.to.spanName("send")), kind: trace.SpanKindProducer, context: p.context(), parent: p.parent, start: p.start, end: p.end,
 		attributes: append(p.to.attributes("send", "send", p.messageID()), attr.BodySize.Int(p.size)),
+	}
+	if p.isRoot {
+		s.startTrace(s.context)
 	}
 	if p.count > 1 {
 		s.attributes = append(s.attributes, attr.BatchCount.Int(p.count))

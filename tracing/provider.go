@@ -46,10 +46,25 @@ func (s *span) endLive() {
 
 // placeLive is place with a TracerProvider.
 func (at *attempt) placeLive() {
-	if at.parent = at.parentOf(at.number); at.parent.IsValid() {
+	// A sampler draws anew for a root, so an attempt becomes the child of its predecessor where only that makes it inherit the decision.
+	parent, predecessor := at.parentOf(at.number), at.predecessor(at.number)
+	inherits := !parent.IsValid() && predecessor.IsValid()
+	if inherits && !predecessor.IsSampled() {
+		parent = predecessor
+	}
+	at.startProcess(parent)
+	if inherits && predecessor.IsSampled() && !at.traced {
+		at.startProcess(predecessor)
+	}
+	if at.parent.IsValid() {
 		at.links = nil
 	}
-	at.live = at.t.startLive(at.parent, "process "+at.queue, trace.SpanKindConsumer, at.start, trace.WithAttributes(system, attr.Destination.String(clean(at.queue))))
+}
+
+// startProcess starts the attempt's span in Options.TracerProvider.
+func (at *attempt) startProcess(parent trace.SpanContext) {
+	at.parent = parent
+	at.live = at.t.startLive(parent, "process "+at.queue, trace.SpanKindConsumer, at.start, trace.WithAttributes(system, attr.Destination.String(clean(at.queue))))
 	at.context, at.traced = at.live.SpanContext(), at.live.IsRecording()
 }
 

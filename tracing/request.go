@@ -2,6 +2,7 @@ package tracing
 
 import (
 	"net/http"
+	"regexp"
 	"slices"
 	"strconv"
 	"time"
@@ -51,9 +52,14 @@ func (t *Telemetry) ObserveRejectedWebhook(webhook, reason string) {
 	}
 }
 
+// workerRoute matches the requests by which workers receive and settle. The attempts have spans for that, so these start no trace.
+var workerRoute = regexp.MustCompile(`^/v1/queues/\{queue\}/(receive|settle|worker|tasks|locks)(/|$)`)
+
 func (r *request) identify(header http.Header) {
 	caller := carried{parent: header.Get(Traceparent), state: header.Get(Tracestate)}
-	r.parent = caller.context()
+	if r.parent = caller.context(); !r.parent.IsValid() && workerRoute.MatchString(r.route) {
+		return
+	}
 	if r.t.tracer != nil {
 		r.live = r.t.startLive(r.parent, r.name(), trace.SpanKindServer, r.start)
 		r.context = r.live.SpanContext()

@@ -3,14 +3,15 @@ package tracing
 import (
 	"context"
 	"slices"
+	"time"
 
 	"parley/broker"
 )
 
 // Sender wraps s to emit a PRODUCER span for each call and inject its context into the messages. Messages that already carry a context get a child span
-// of that context, one per distinct context. Without an exporter it returns s.
+// of that context, one per distinct context. It also counts the messages. Without any telemetry it returns s.
 func (t *Telemetry) Sender(s broker.Sender) broker.Sender {
-	if !t.traces {
+	if t.Observer() == nil {
 		return s
 	}
 	return tracedSender{s, t}
@@ -22,7 +23,18 @@ type tracedSender struct {
 }
 
 // Send implements broker.Sender.
-func (s tracedSender) Send(ctx context.Context, queue string, msgs ...broker.Outgoing) ([]broker.Receipt, error) {
+func (s tracedSender) Send(ctx context.Context, queue string, msgs ...broker.Outgoing) (receipts []broker.Receipt, err error) {
+	start := time.Now()
+	if s.t.traces {
+		receipts, err = s.sendWithSpans(ctx, queue, msgs)
+	} else {
+		receipts, err = s.Sender.Send(ctx, queue, msgs...)
+	}
+	s.t.metrics.clientSent(queue, len(msgs), start, err)
+	return receipts, err
+}
+
+func (s tracedSender) sendWithSpans(ctx context.Context, queue string, msgs []broker.Outgoing) ([]broker.Receipt, error) {
 	msgs = slices.Clone(msgs) // do not modify the caller's messages
 	shared := map[carried]*production{}
 	for i := range msgs {
@@ -50,9 +62,9 @@ type production struct {
 	first int
 }
 
-// Dialogs returns d with a PRODUCER span for each message that is sent on a conversation. Without an exporter it is d itself.
+// Dialogs returns d with a PRODUCER span for each message that is sent on a conversation. Without any telemetry it is d itself.
 func (t *Telemetry) Dialogs(d broker.Dialogs) broker.Dialogs {
-	if !t.traces {
+	if t.Observer() == nil {
 		return d
 	}
 	return tracedDialogs{d, t}
@@ -66,12 +78,13 @@ type tracedDialogs struct {
 // SendOn implements broker.Dialogs.
 func (d tracedDialogs) SendOn(ctx context.Context, handle string, m broker.Outgoing) (broker.Receipt, error) {
 	p := d.t.produce(ctx, "", &m)
-	p.to.conversation = handle
-	if p.context().IsSampled() {
+	if p != nil && p.context().IsSampled() {
 		e, _ := d.Dialogs.Endpoint(ctx, handle) // SendOn reports the error
-		p.to.destination = e.FarService
+		p.to = peer{e.FarService, handle}
 	}
+	start := time.Now()
 	r, err := d.Dialogs.SendOn(ctx, handle, m)
+	d.t.metrics.clientSent("", 1, start, err)
 	p.End(r, err)
 	return r, err
 }

@@ -37,6 +37,12 @@ type Telemetry struct {
 	limit    uint64 // a trace is kept when the first 63 bits of its id's second half are below; see keeps
 	follow   bool   // follow the producer's sampling decision instead of limit
 
+	exportsFailures  bool // also those that are not sampled; see sampleFailure
+	failureLimit     failureLimit
+	overFailureLimit atomic.Int64 // unsampled failures that were not exported
+
+	services atomic.Pointer[map[string]service] // by queue
+
 	tracer    trace.Tracer // of Options.TracerProvider; nil without one
 	callbacks []metric.Registration
 
@@ -173,6 +179,7 @@ func (t *Telemetry) setupSpans(ctx context.Context, e *endpoint) error {
 		return nil // only failures are kept
 	}
 	t.traces = true
+	t.exportsFailures = (t.tracer != nil || len(t.exporters) > 0) && !t.env.samplesNothing()
 	return nil
 }
 

@@ -1,6 +1,7 @@
 package tracing
 
 import (
+	"cmp"
 	"time"
 
 	"go.opentelemetry.io/otel/attribute"
@@ -17,7 +18,8 @@ type span struct {
 	sdktrace.ReadOnlySpan // nil; embedded only for the interface's unexported method, which is never called
 
 	t          *Telemetry
-	live       trace.Span // the same span in Options.TracerProvider; nil without one
+	res        *resource.Resource // nil: that of t
+	live       trace.Span         // the same span in Options.TracerProvider; nil without one
 	name       string
 	kind       trace.SpanKind
 	context    trace.SpanContext
@@ -42,7 +44,7 @@ func (s *span) Attributes() []attribute.KeyValue { return s.attributes }
 func (s *span) Links() []sdktrace.Link           { return s.links }
 func (s *span) Events() []sdktrace.Event         { return s.events }
 func (s *span) Status() sdktrace.Status          { return s.status }
-func (s *span) Resource() *resource.Resource     { return s.t.res }
+func (s *span) Resource() *resource.Resource     { return cmp.Or(s.res, s.t.res) }
 func (s *span) DroppedAttributes() int           { return s.dropped.attributes }
 func (s *span) DroppedLinks() int                { return s.dropped.links }
 func (s *span) DroppedEvents() int               { return s.dropped.events }
@@ -75,7 +77,7 @@ func (s *span) below(name string, kind trace.SpanKind, id trace.SpanID, start, e
 func (s *span) child(live trace.Span, name string, kind trace.SpanKind, id trace.SpanID, start, end time.Time, attributes ...attribute.KeyValue) *span {
 	s.children++
 	return &span{
-		t: s.t, live: live, name: clean(name), kind: kind, context: s.context.WithSpanID(id), parent: s.context, start: start, end: end, attributes: attributes,
+		t: s.t, res: s.res, live: live, name: clean(name), kind: kind, context: s.context.WithSpanID(id), parent: s.context, start: start, end: end, attributes: attributes,
 	}
 }
 

@@ -1,6 +1,7 @@
 package tracing
 
 import (
+	"cmp"
 	"sync"
 	"time"
 
@@ -13,11 +14,12 @@ import (
 // untraced follows an attempt that gets no span, as nearly all do at a low sampling ratio. It holds only what metrics need, and is upgraded to a
 // full attempt if its context is requested or it does not commit.
 type untraced struct {
-	t     *Telemetry
-	told  host.Attempt
-	ended time.Time // of the handler; zero without metrics
-	fuel  uint64
-	whole *attempt // nil until it is needed
+	t       *Telemetry
+	told    host.Attempt
+	ended   time.Time // of the handler; zero without metrics
+	fuel    uint64
+	whole   *attempt // nil until it is needed
+	targets []string // see appendTargets
 
 	jobEnqueued time.Time // zero unless it runs a job
 }
@@ -57,10 +59,10 @@ func (u *untraced) Traceparent() string {
 // Ran implements host.AttemptSpan.
 func (u *untraced) Ran(res *host.Result) {
 	switch s := &res.Settlement; {
-	case u.whole != nil || res.Workflow != nil || s.Verdict != broker.VerdictCommit || u.t.traces && len(s.Effects) > 0 || !u.jobEnqueued.IsZero() && deadLetters(s):
+	case u.whole != nil || res.Workflow != nil || s.Verdict != broker.VerdictCommit || u.t.traces && len(s.Effects) > 0 || deadLetters(s):
 		u.attempt().Ran(res)
 	case u.t.metrics != nil:
-		u.ended, u.fuel = time.Now(), res.Fuel
+		u.ended, u.fuel, u.targets = time.Now(), res.Fuel, appendTargets(u.targets, s.Effects)
 		u.t.metrics.called(u.told.Queue, u.told.Plugin, res)
 	}
 }
@@ -76,8 +78,13 @@ func (u *untraced) Settled(s host.Settled) {
 	case m != nil:
 		key := attemptKey{queue: u.told.Queue, plugin: u.told.Plugin, outcome: outcomes[broker.Committed]}
 		m.seriesOf(key).add(u.fuel, u.told.Start, u.ended, &s, trace.SpanContext{})
+		for i := range u.told.Unit.Messages {
+			m.seriesOfType(typeKey{key.queue, key.plugin, u.told.Unit.Messages[i].Type, key.outcome}).add(u.told.Start, cmp.Or(s.End, u.ended), trace.SpanContext{})
+		}
+		m.countStaged(u.targets)
 		m.jobEnded(jobKey{u.told.Queue, broker.JobCompleted}, u.jobEnqueued, trace.SpanContext{})
 	}
-	*u = untraced{}
+	clear(u.targets)
+	*u = untraced{targets: u.targets[:0]}
 	spareUntraced.Put(u)
 }

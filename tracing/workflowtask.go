@@ -3,6 +3,7 @@ package tracing
 import (
 	"crypto/sha256"
 	"fmt"
+	"slices"
 	"time"
 
 	"go.opentelemetry.io/otel/trace"
@@ -38,7 +39,11 @@ func (t *Telemetry) Advancing(path string, d broker.Delivery, round *workflow.Ro
 	for i, step := range report.Attempts {
 		liveSteps[i] = at.liveSteps[stepAttempt{step.Call, step.Number}]
 	}
+	at.targets = appendTargets(at.targets[:0], effects)
 	part := *at
+	if part.targets = slices.Clone(at.targets); !commits {
+		at.targets = at.targets[:0] // a checkpoint's are counted when it is stored, and a commit's with the attempt
+	}
 	part.ended, part.sends = time.Now(), nil
 	if at.context.IsValid() {
 		part.context = at.context.WithSpanID(randomIDs().span) // the ids of sends derive from it, and must differ in each round
@@ -59,10 +64,17 @@ func (t *Telemetry) Advancing(path string, d broker.Delivery, round *workflow.Ro
 		at.earlierSpans += len(report.Waits)
 	}
 	return func() {
+		if t.metrics != nil && !commits {
+			t.metrics.countStaged(part.targets)
+		}
 		for i := range report.Attempts {
 			if step := &report.Attempts[i]; t.metrics != nil && !step.Postponed {
 				t.metrics.addStep(stepKey{part.queue, statusOfStep(step)})
 			}
+		}
+		if !part.traced && slices.ContainsFunc(report.Attempts, func(step workflow.StepAttempt) bool { return step.LastTry }) {
+			part.sampleFailure()
+			clear(liveSteps) // they do not record
 		}
 		if part.traced {
 			t.queue(&taskSpans{&part, report, liveSteps, !commits})
@@ -130,6 +142,9 @@ func (ts *taskSpans) emit() {
 			s.failAs(clean(step.Reason), step.Error)
 		} else if step.Reason != "" {
 			s.attributes = append(s.attributes, attr.ErrorType.String(clean(step.Reason)), attr.Error.String(clean(step.Error)))
+		}
+		if step.Reason != "" && !step.Postponed {
+			s.addException(step.Reason, step.Error, ts.report.Stack, step.End)
 		}
 		s.export()
 	}

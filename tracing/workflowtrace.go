@@ -123,7 +123,7 @@ func (at *attempt) addWorkflow(s *span) {
 
 // emitWaits emits a span for each wait and returns their parent.
 func (at *attempt) emitWaits(waits []workflow.Wait) *span {
-	parent := &span{t: at.t, live: at.live, context: at.workflowParent().WithTraceFlags(at.context.TraceFlags())}
+	parent := &span{t: at.t, res: at.resource(), live: at.live, context: at.workflowParent().WithTraceFlags(at.context.TraceFlags())}
 	for _, wait := range waits {
 		waited := parent.below(at.commandName(wait.Kind, wait.Name), trace.SpanKindInternal, randomIDs().span, wait.Start, wait.End,
 			attr.Destination.String(clean(at.queue)), attr.MessageID.String(clean(at.lead.id)),

@@ -80,6 +80,9 @@ func (c *checker) plugins() {
 			c.bad("plugin: source is missing: a folder, a .wasm file, or oci://HOST/REPOSITORY:TAG; or set push: {url: URL}", "plugins", i)
 		}
 		c.postponement(i)
+		if len(p.ServiceName) > maxServiceName {
+			c.bad(fmt.Sprintf("service_name must have at most %d bytes", maxServiceName), "plugins", i, "service_name")
+		}
 		if first, taken := owner[p.Queue]; taken {
 			c.bad(fmt.Sprintf("queue %q already has the plugin %q: a queue can have only one", p.Queue, first), "plugins", i, "queue")
 		}
@@ -132,3 +135,6 @@ func (c *checker) limits(l *Limits, at ...any) {
 
 // wasmPage is the unit of WebAssembly memory.
 const wasmPage = 64 << 10
+
+// maxServiceName is the length at which telemetry shortens a label.
+const maxServiceName = 128

@@ -201,6 +201,8 @@ type Plugin struct {
 
 	Args []string          `yaml:"args"` // command-line arguments, after the program name
 	Env  map[string]string `yaml:"env"`  // environment variables, besides the secrets
+
+	ServiceName string `yaml:"service_name"` // OpenTelemetry's service.name for its spans and log records; "": the host's
 }
 
 // Limits are the limits of a plugin; nil or 0 is the default of package guest.

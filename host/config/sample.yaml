@@ -246,6 +246,7 @@ plugins:
       http_time: 10s               # Timeout of a call; at most limits.time. Default: 10s.
       tmp_bytes: 64MiB             # Size of the files in /tmp, which is in memory and empty at each attempt. Default: 64MiB.
       tmp_files: 10000             # Files and folders in /tmp. Default: 10000.
+    service_name: inventory        # The service.name of its spans and log records. Default: the host's.
     args: [--verbose]              # Command-line arguments, after the program name. Default: none.
     env: {REGION: north}           # Environment variables. The plugin gets none of the host's. Default: none.
     config: {currency: SEK}        # String keys and values that the plugin can read. Default: none.

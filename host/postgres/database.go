@@ -118,6 +118,12 @@ func (d *Database) Run(ctx context.Context) {
 	tasks.Wait()
 }
 
+// Pool describes the connections of attempts. Maintenance has its own.
+func (d *Database) Pool() host.PoolInfo {
+	stat := d.attemptPool.Stat()
+	return host.PoolInfo{Database: d.opt.Name, Used: int(stat.AcquiredConns()), Idle: int(stat.IdleConns()), Max: d.shares.size, Waiting: d.shares.waiters()}
+}
+
 // Close closes all connections, including those of the inboxes. Run and all attempts must have ended.
 func (d *Database) Close() {
 	d.attemptPool.Close()

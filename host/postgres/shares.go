@@ -44,6 +44,15 @@ func (s *shares) close(own *share) (isLast bool) {
 	return s.held+s.unused == 0
 }
 
+func (s *shares) waiters() (n int) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, own := range s.waiting {
+		n += len(own.waiters)
+	}
+	return n
+}
+
 // take waits for the right to one connection. It returns false if ctx ends or giveUp is closed first.
 func (s *shares) take(ctx context.Context, own *share, giveUp <-chan struct{}) bool {
 	s.mu.Lock()

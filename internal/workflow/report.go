@@ -16,6 +16,7 @@ type Report struct {
 	Began      time.Time        // the workflow, or its last restart
 	Outcome    broker.JobStatus // with which the commit ends the job, or ""
 	Error      string           // of a job that fails
+	Stack      string           // of the error that a worker reports
 	Restarts   bool
 	Waits      []Wait   // that the commit ends
 	Signals    []string // the traceparents of those that the commit takes from the mail

@@ -78,6 +78,7 @@ func (t *taskRound) recordFailure(r *TaskResult, own *backoff) {
 	}
 	j.Add(e)
 
+	t.report.Stack = StackIn(f.Cause)
 	attempt := t.reportAttempt(r)
 	attempt.Reason, attempt.Error, attempt.Postponed, attempt.LastTry = reason, f.Message, isPostponed, isLastTry
 	t.rollback = &broker.Settlement{Verdict: broker.VerdictRollback, FailReason: reason, FailText: fmt.Sprintf("%s: %s", &step, f.Message), Cause: cause}

@@ -126,6 +126,7 @@ func (t *taskRound) takeCalls(ctx context.Context) error {
 		}
 		if e.Kind == journal.KindThrow {
 			j.thrown, e.Data = broker.BoundCause(made.Cause), []byte(english.FirstRunes(made.Data, broker.MaxReasonChars))
+			t.report.Stack = StackIn(made.Cause)
 		}
 		if e.Kind == journal.KindChild { // also if the function ends at once, which sends it a cancel
 			call.options.Fingerprint = english.FirstRunes(made.Cause, broker.MaxIDChars)

@@ -201,7 +201,7 @@ func (t *taskRound) settleFailure(f *TaskFailure) *broker.Settlement {
 	default:
 		s.Verdict, s.FailReason, s.FailText = broker.VerdictRollback, broker.ReasonHandlerError, "outside a step, "+place+": "+f.Message
 	}
-	s.Cause = broker.BoundCause(f.Cause)
+	s.Cause, s.Stack = broker.BoundCause(f.Cause), StackIn(f.Cause)
 	return &s
 }
 

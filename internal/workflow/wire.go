@@ -120,3 +120,12 @@ const (
 	failedMismatch  = "mismatch"
 	failedSkipped   = "skipped"
 )
+
+// StackIn returns the stack trace that a worker has put into the JSON of a cause, or "".
+func StackIn(cause string) string {
+	var member struct{ Stack string }
+	if cause != "" {
+		_ = json.Unmarshal([]byte(cause), &member) // a malformed cause has none
+	}
+	return member.Stack
+}

@@ -72,6 +72,9 @@ func showMessage(v *visit) error {
 	}
 	stored := m.Stored
 	p.Message, p.View, p.TraceID = &m, view.NewBody(stored.Body, v.Param("view")), api.TraceID(stored)
+	if last := len(m.AttemptHistory) - 1; last >= 0 { // a retry has a trace of its own, and the sender's may not be sampled
+		p.TraceID = cmp.Or(m.AttemptHistory[last].TraceID, p.TraceID)
+	}
 	for _, name := range broker.StandardNames {
 		if value := *stored.Standard(name); value != "" {
 			p.Headers = append(p.Headers, broker.Setting{Key: name, Value: value})

@@ -251,3 +251,18 @@ func TestDatabaseTroubleIsFlagged(t *testing.T) {
 		t.Errorf("a scoped token sees databases: %s", text)
 	}
 }
+
+func TestADeadLetterShowsTheTraceOfItsLastAttempt(t *testing.T) {
+	t.Parallel()
+	s := withQueues(t, "orders")
+	b, attempt := s.admin.Client().Broker(), strings.Repeat("b", 32)
+	_, err := b.Send(s.ctx, "orders", api.Outgoing{Properties: map[string]string{"traceparent": "00-" + strings.Repeat("a", 32) + "-1111111111111111-00"}})
+	s.ok(err)
+	got, err := b.Receive(s.ctx, "orders", broker.ReceiveOptions{Max: 1})
+	s.ok(err)
+	_, err = b.Settle(s.ctx, "orders", got[0].Token, broker.Settlement{Verdict: broker.VerdictDeadLetter, Reason: "Bad", Ran: &broker.Ran{TraceID: attempt}})
+	s.ok(err)
+	if page := s.login(api.RoleRead).get("message?seq=1&path=" + url.QueryEscape(broker.FormatDeadLetterPath("orders"))); !strings.Contains(page.body, ">"+attempt+"</a>") {
+		t.Errorf("the page lacks the trace id %s:\n%s", attempt, page.body)
+	}
+}

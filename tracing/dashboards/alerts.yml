@@ -31,6 +31,17 @@ groups:
         expr: |
           max by (service_namespace, messaging_destination_name, parley_state) (parley_queue_timers{parley_state="late"})
           or (queue:parley_queue_timers:held and on (service_namespace) namespace:parley_redis_up:max == 0)
+      # increase() misses what a counter had at its first scrape. So it counts whole on a host that has just started, and if it has just appeared.
+      - record: host:parley_lost_attempts:increase10m
+        expr: |
+          (parley_lease_losses_total and on (job, instance) process_uptime_seconds < 600)
+          or increase(parley_lease_losses_total[10m])
+          or (parley_attempts_total{error_type="HostCrash"} and on (job, instance) process_uptime_seconds < 600)
+          or (
+            parley_attempts_total{error_type="HostCrash"} and count_over_time(parley_attempts_total{error_type="HostCrash"}[10m])
+            < on (job, instance) group_left () sum by (job, instance) (count_over_time(parley_build_info[10m]))
+          )
+          or increase(parley_attempts_total{error_type="HostCrash"}[10m])
       - alert: ParleyRedisDown
         expr: |
           min by (service_namespace, server_address) (parley_redis_master_up) == 0
@@ -69,7 +80,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "The oldest message of queue {{ $labels.messaging_destination_name }} is {{ $value | humanizeDuration }} old"
+          summary: "A message of queue {{ $labels.messaging_destination_name }} has waited {{ $value | humanizeDuration }} for a worker"
           runbook: docs/operations/runbook.md#messages-are-not-consumed
       - alert: ParleyNobodyReceives
         expr: |
@@ -79,18 +90,25 @@ groups:
           and
           max by (service_namespace, messaging_destination_name) (queue:parley_queue_readers:held) == 0
           unless
+          max by (service_namespace, messaging_destination_name) (queue:parley_queue_messages_age_seconds:held) == 0
+          unless
           max by (service_namespace, messaging_destination_name) (queue:parley_queue_off:held) > 0
         for: 10m
         labels: {severity: critical}
         annotations:
           summary: "Messages wait on queue {{ $labels.messaging_destination_name }}, and no reader is open"
           runbook: docs/operations/runbook.md#messages-are-not-consumed
+      # A namespace is expected for a day after its last host. Silence the alert for one that you have retired.
       - alert: ParleyNoHost
-        expr: absent(parley_build_info)
+        expr: |
+          max by (service_namespace) (max_over_time(parley_build_info[1d]))
+          unless
+          max by (service_namespace) (parley_build_info)
+          or on () absent(parley_build_info)
         for: 2m
         labels: {severity: critical}
         annotations:
-          summary: "No host of Parley shows its metrics"
+          summary: "No host of {{ with $labels.service_namespace }}namespace {{ . }}{{ else }}Parley{{ end }} shows its metrics"
           runbook: docs/operations/runbook.md#messages-are-not-consumed
       - alert: ParleyPluginCannotRun
         expr: 'max by (service_namespace, messaging_destination_name, parley_plugin) (parley_activation{parley_state="plugin_fault"}) > 0'
@@ -117,7 +135,7 @@ groups:
           summary: "{{ $value }} timers or scheduled messages of queue {{ $labels.messaging_destination_name }} are late: no host keeps house"
           runbook: docs/operations/runbook.md#timers-are-late
       - alert: ParleyHostStalls
-        expr: sum by (service_namespace, messaging_destination_name) (increase(parley_lease_losses_total[10m])) > 0
+        expr: sum by (service_namespace, messaging_destination_name) (host:parley_lost_attempts:increase10m) > 0
         labels: {severity: warning}
         annotations:
           summary: "Readers of queue {{ $labels.messaging_destination_name }} lost their lease; what they held is handled again"

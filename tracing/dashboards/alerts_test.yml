@@ -79,7 +79,7 @@ tests:
         exp_alerts:
           - exp_labels: {service_namespace: shop, messaging_destination_name: orders, severity: warning}
             exp_annotations:
-              summary: "The oldest message of queue orders is 20m 0s old"
+              summary: "A message of queue orders has waited 20m 0s for a worker"
               runbook: docs/operations/runbook.md#messages-are-not-consumed
   - name: "ParleyMessagesWaitLong is silent: the queue is off, which has an alarm of its own"
     interval: 1m
@@ -137,12 +137,45 @@ tests:
       - {series: 'parley_queue_off{service_namespace="shop",messaging_destination_name="orders"}', values: '1x30'}
     alert_rule_test:
       - {eval_time: 15m, alertname: ParleyNobodyReceives, exp_alerts: []}
+  - name: "ParleyNobodyReceives is silent: the ready message is behind a backoff in its session"
+    interval: 1m
+    input_series:
+      - {series: 'parley_queue_messages{service_namespace="shop",messaging_destination_name="orders",parley_state="ready"}', values: '1x30'}
+      - {series: 'parley_queue_messages{service_namespace="shop",messaging_destination_name="orders",parley_state="locked"}', values: '0x30'}
+      - {series: 'parley_queue_readers{service_namespace="shop",messaging_destination_name="orders"}', values: '0x30'}
+      - {series: 'parley_queue_messages_age_seconds{service_namespace="shop",messaging_destination_name="orders"}', values: '0x30'}
+    alert_rule_test:
+      - {eval_time: 15m, alertname: ParleyNobodyReceives, exp_alerts: []}
   - name: ParleyNoHost fires
     interval: 1m
     input_series:
       - {series: 'parley_build_info{service_namespace="shop"}', values: '1x5'}
     alert_rule_test:
       - eval_time: 14m
+        alertname: ParleyNoHost
+        exp_alerts:
+          - exp_labels: {service_namespace: shop, severity: critical}
+            exp_annotations:
+              summary: "No host of namespace shop shows its metrics"
+              runbook: docs/operations/runbook.md#messages-are-not-consumed
+  - name: ParleyNoHost fires while another namespace is scraped
+    interval: 1m
+    input_series:
+      - {series: 'parley_build_info{service_namespace="shop",instance="a"}', values: '1x5'}
+      - {series: 'parley_build_info{service_namespace="mail",instance="b"}', values: '1x5'}
+      - {series: 'parley_build_info{service_namespace="mail",instance="c"}', values: '1x30'}
+    alert_rule_test:
+      - eval_time: 14m
+        alertname: ParleyNoHost
+        exp_alerts:
+          - exp_labels: {service_namespace: shop, severity: critical}
+            exp_annotations:
+              summary: "No host of namespace shop shows its metrics"
+              runbook: docs/operations/runbook.md#messages-are-not-consumed
+  - name: ParleyNoHost fires if none was ever scraped
+    interval: 1m
+    alert_rule_test:
+      - eval_time: 3m
         alertname: ParleyNoHost
         exp_alerts:
           - exp_labels: {severity: critical}
@@ -244,6 +277,74 @@ tests:
       - {series: 'parley_lease_losses_total{service_namespace="shop",messaging_destination_name="orders"}', values: '3x20'}
     alert_rule_test:
       - {eval_time: 8m, alertname: ParleyHostStalls, exp_alerts: []}
+  - name: "ParleyHostStalls fires for the first crash that a host reports"
+    interval: 1m
+    input_series:
+      - {series: 'parley_attempts_total{instance="a",service_namespace="shop",messaging_destination_name="orders",error_type="HostCrash",parley_outcome="rolled_back"}', values: '_x15 2x20'}
+      - {series: 'parley_build_info{instance="a",service_namespace="shop"}', values: '1x35'}
+      - {series: 'process_uptime_seconds{instance="a"}', values: '9000+60x35'}
+    alert_rule_test:
+      - eval_time: 18m
+        alertname: ParleyHostStalls
+        exp_alerts:
+          - exp_labels: {service_namespace: shop, messaging_destination_name: orders, severity: warning}
+            exp_annotations:
+              summary: "Readers of queue orders lost their lease; what they held is handled again"
+              runbook: docs/operations/runbook.md#a-host-was-lost
+      - {eval_time: 30m, alertname: ParleyHostStalls, exp_alerts: []}
+  - name: "ParleyHostStalls fires for a later crash"
+    interval: 1m
+    input_series:
+      - {series: 'parley_attempts_total{instance="a",service_namespace="shop",messaging_destination_name="orders",error_type="HostCrash",parley_outcome="rolled_back"}', values: '2x15 3x20'}
+      - {series: 'parley_build_info{instance="a",service_namespace="shop"}', values: '1x35'}
+      - {series: 'process_uptime_seconds{instance="a"}', values: '9000+60x35'}
+    alert_rule_test:
+      - eval_time: 18m
+        alertname: ParleyHostStalls
+        exp_alerts:
+          - exp_labels: {service_namespace: shop, messaging_destination_name: orders, severity: warning}
+            exp_annotations:
+              summary: "Readers of queue orders lost their lease; what they held is handled again"
+              runbook: docs/operations/runbook.md#a-host-was-lost
+      - {eval_time: 30m, alertname: ParleyHostStalls, exp_alerts: []}
+  - name: "ParleyHostStalls fires when a restarted host reports the crash before its first scrape"
+    interval: 1m
+    input_series:
+      - {series: 'parley_attempts_total{instance="a",service_namespace="shop",messaging_destination_name="orders",error_type="HostCrash",parley_outcome="rolled_back"}', values: '2x35'}
+      - {series: 'parley_build_info{instance="a",service_namespace="shop"}', values: '1x35'}
+      - {series: 'process_uptime_seconds{instance="a"}', values: '9000+60x14 5+60x20'}
+    alert_rule_test:
+      - eval_time: 18m
+        alertname: ParleyHostStalls
+        exp_alerts:
+          - exp_labels: {service_namespace: shop, messaging_destination_name: orders, severity: warning}
+            exp_annotations:
+              summary: "Readers of queue orders lost their lease; what they held is handled again"
+              runbook: docs/operations/runbook.md#a-host-was-lost
+      - {eval_time: 30m, alertname: ParleyHostStalls, exp_alerts: []}
+  - name: "ParleyHostStalls fires for a lock that expired before the first scrape of a new host"
+    interval: 1m
+    input_series:
+      - {series: 'parley_lease_losses_total{instance="a",service_namespace="shop",messaging_destination_name="orders"}', values: '_x15 1x20'}
+      - {series: 'process_uptime_seconds{instance="a"}', values: '_x15 5+60x20'}
+    alert_rule_test:
+      - eval_time: 18m
+        alertname: ParleyHostStalls
+        exp_alerts:
+          - exp_labels: {service_namespace: shop, messaging_destination_name: orders, severity: warning}
+            exp_annotations:
+              summary: "Readers of queue orders lost their lease; what they held is handled again"
+              runbook: docs/operations/runbook.md#a-host-was-lost
+      - {eval_time: 30m, alertname: ParleyHostStalls, exp_alerts: []}
+  - name: "ParleyHostStalls is silent: Prometheus begins to scrape a host that reported a crash long ago"
+    interval: 1m
+    input_series:
+      - {series: 'parley_attempts_total{instance="a",service_namespace="shop",messaging_destination_name="orders",error_type="HostCrash",parley_outcome="rolled_back"}', values: '_x15 2x20'}
+      - {series: 'parley_build_info{instance="a",service_namespace="shop"}', values: '_x15 1x20'}
+      - {series: 'process_uptime_seconds{instance="a"}', values: '_x15 9000+60x20'}
+    alert_rule_test:
+      - {eval_time: 30m, alertname: ParleyHostStalls, exp_alerts: []}
+      - {eval_time: 18m, alertname: ParleyHostStalls, exp_alerts: []}
   - name: ParleyDatabaseDown fires
     interval: 1m
     input_series:

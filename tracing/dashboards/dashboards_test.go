@@ -86,7 +86,10 @@ type board struct {
 	}
 	Panels []struct {
 		Title   string
-		Targets []struct{ Expr string }
+		Targets []struct {
+			Expr       string
+			Datasource struct{ Type string }
+		}
 	}
 }
 

@@ -50,7 +50,7 @@ plugins:
 `
 
 // chosen puts in what Grafana puts in for the variables.
-var chosen = strings.NewReplacer("$__rate_interval", "30s", "$namespace", "default", "$queue", ".*", "$plugin", ".*")
+var chosen = strings.NewReplacer("$__rate_interval_ms", "30000", "$__rate_interval", "30s", "$namespace", "default", "$queue", ".*", "$plugin", ".*")
 
 // TestEveryQueryReturnsData runs each query of the dashboards, and what each alarm compares, against a Prometheus that scrapes a host under load.
 func TestEveryQueryReturnsData(t *testing.T) {
@@ -75,7 +75,9 @@ func TestEveryQueryReturnsData(t *testing.T) {
 		}
 		for _, panel := range b.Panels {
 			for i, target := range panel.Targets {
-				queries[fmt.Sprintf("%s, %s, %d", b.Title, panel.Title, i+1)] = target.Expr
+				if target.Datasource.Type == "prometheus" {
+					queries[fmt.Sprintf("%s, %s, %d", b.Title, panel.Title, i+1)] = target.Expr
+				}
 			}
 		}
 	}

@@ -21,7 +21,7 @@ type metrics struct {
 	*counted
 	reasons, destinations, sqlStates reasonLimit
 	types, failedTargets             reasonLimit
-	found                            sync.Map // attemptKey → *attemptSeries; name of a script, jobKey, callKey or statementKey → *histogram
+	found                            sync.Map // a key, such as attemptKey or the name of a script → its series
 
 	reloadFailed  atomic.Bool
 	pools         atomic.Pointer[func() []host.PoolInfo]

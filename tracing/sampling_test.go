@@ -156,3 +156,18 @@ func TestTheSendersTraceLeadsToADeadLetterWithoutATraceID(t *testing.T) {
 		}
 	}
 }
+
+func TestTheLastFailureOfAWorkersStepIsExported(t *testing.T) {
+	for sampler, b := range atRatio(t, 1e-12) {
+		d := broker.Delivery{Token: "t", Unit: &broker.Unit{Messages: jobMessage("j")}}
+		_, tp := b.Received(t.Context(), "orders", d)
+		for _, isLast := range []bool{false, true} {
+			step := workflow.StepAttempt{Kind: "step", Name: "charge", Reason: broker.ReasonHandlerError, Error: "declined", LastTry: isLast}
+			b.Advancing("orders", d, &workflow.Round{Report: &workflow.Report{Attempts: []workflow.StepAttempt{step}, Stack: "flow.py"}})()
+		}
+		s := b.named("step charge")
+		if got := strings.Join(exceptionOf(s), "|"); got != "HandlerError|declined|flow.py" || s.SpanContext.TraceID() != parse(t, tp).TraceID() {
+			t.Errorf("%s: got the exception %q in the trace %s", sampler, got, s.SpanContext.TraceID())
+		}
+	}
+}

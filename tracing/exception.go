@@ -46,6 +46,9 @@ func (at *attempt) stack() string {
 	if res.Workflow != nil && res.Workflow.Stack != "" {
 		return res.Workflow.Stack
 	}
+	if wasStopped := strings.HasPrefix(res.Trap, res.Settlement.FailText+"\n"); wasStopped { // what it has logged is about something else
+		return res.Trap
+	}
 	if text := res.Settlement.FailText; strings.Contains(text, "\n\ngoroutine ") { // the panic of a Go plugin
 		return text
 	}

@@ -89,3 +89,14 @@ func FuzzBodyView(f *testing.F) {
 		}
 	})
 }
+
+func TestAWaterfallLeadsToTheTraceOfItsFailure(t *testing.T) {
+	steps := []api.TraceStep{
+		{Step: broker.StepAttempt, Outcome: "rolled_back", TraceID: "first"},
+		{Step: broker.StepAttempt, Outcome: "dead_lettered", TraceID: "final"},
+		{Step: broker.StepAttempt, Outcome: "committed", TraceID: "sibling"},
+	}
+	if got := NewWaterfall(steps).TraceID; got != "final" {
+		t.Errorf("got the trace %q", got)
+	}
+}

@@ -53,7 +53,8 @@ func NewWaterfall(steps []api.TraceStep) (p Waterfall) {
 			row.start, row.end = at.Add(-s.Duration), at
 			p.Start, end = earlier(p.Start, row.start), slices.MaxFunc([]time.Time{end, at}, time.Time.Compare)
 		}
-		if p.Rows = append(p.Rows, row); p.TraceID == "" {
+		hasFailed := s.Step == broker.StepAttempt && tones[s.Outcome] == "bad" // its trace is exported at any sampling ratio
+		if p.Rows = append(p.Rows, row); p.TraceID == "" || hasFailed && s.TraceID != "" {
 			p.TraceID = s.TraceID
 		}
 	}

@@ -15,4 +15,35 @@ type GuestSpan struct {
 	Attributes []attribute.KeyValue
 	Failed     bool   // its status is Error
 	Error      string // the description of that status
+	OK         bool   // its status is Ok
+
+	ID                  [8]byte // zero unless the guest or a log line has named it
+	Kind                int     // as in OTLP: 1 internal, 2 server, 3 client, 4 producer, 5 consumer; 0: internal
+	Scope, ScopeVersion string  // of the library that made it; may be empty
+	Events              []GuestEvent
+}
+
+// GuestEvent is an event of a span, or a link to another span.
+type GuestEvent struct {
+	Name       string
+	Time       time.Time
+	Link       string // the traceparent of the other span; "" for an event
+	Attributes []attribute.KeyValue
+}
+
+// GuestTelemetry is what a guest reported besides its spans and the attempt's attributes.
+type GuestTelemetry struct {
+	Attempt GuestSpan // only the events and the status that it gave the attempt's span
+	Metrics []GuestSeries
+	Digest  string // of the module
+	Dropped int    // spans, attributes, events and measurements that were invalid or beyond a limit
+}
+
+// GuestSeries is what an attempt recorded for one metric with one set of attributes.
+type GuestSeries struct {
+	Name, Unit, Description string
+	Kind                    string    // counter, updowncounter, histogram or gauge
+	Bounds                  []float64 // of a histogram's buckets, ascending; nil: the default
+	Attributes              []attribute.KeyValue
+	Values                  []float64 // all of a histogram; otherwise only the sum, or the last value of a gauge
 }

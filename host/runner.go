@@ -109,6 +109,8 @@ type Result struct {
 	Statements []SQLCall     // that the handler ran in its database transaction
 	// Attributes are those that the guest has set on the attempt's own span.
 	Attributes []attribute.KeyValue
+	// Telemetry is nil unless the guest has reported more, such as metrics.
+	Telemetry *GuestTelemetry
 	// Workflow is nil unless the job is a workflow.
 	Workflow *workflow.Report
 	// CircuitOpen says that the attempt was postponed by an open circuit breaker, without a call.

@@ -20,6 +20,7 @@ type SQLStatement struct {
 	Text   string
 	Params []SQLValue
 	Redact func(string) string // removes the plugin's secrets from Text before it is traced; may be nil
+	Span   int                 // for its SQLCall
 }
 
 // SQLValue is a parameter in PostgreSQL's text form. A nil Data is NULL.

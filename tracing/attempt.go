@@ -46,6 +46,8 @@ type attempt struct {
 	earlierSpans int            // of the steps that a worker has run in this attempt
 
 	liveSteps map[stepAttempt]trace.Span // of Options.TracerProvider, for the steps that a worker was given
+
+	waitingBytes int // see holdGuestSpans
 }
 
 // lead holds the fields needed of the message that identifies an attempt. Keeping the message itself would retain all its properties.

@@ -21,10 +21,13 @@ type callKey struct {
 // statementKey says which series of db.client.operation.duration a statement adds to.
 type statementKey struct{ queue, plugin, database, verb, state string }
 
-// called records the durations of an attempt's HTTP calls and SQL statements.
+// called records the durations of an attempt's HTTP calls and SQL statements, and the guest's own metrics.
 func (m *metrics) called(queue, plugin string, res *host.Result) {
 	if m == nil {
 		return
+	}
+	if res.Telemetry != nil {
+		m.guests.record(queue, plugin, res.Telemetry)
 	}
 	for i := range res.Calls {
 		c := &res.Calls[i]

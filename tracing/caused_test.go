@@ -43,16 +43,16 @@ func TestWhatRepeatsBeginsATraceEachTime(t *testing.T) {
 	}
 }
 
-// TestLinesBelongToTheSpanThatWasOpen: of spans inside each other to the inner one, and else to the attempt.
-func TestLinesBelongToTheSpanThatWasOpen(t *testing.T) {
+// TestLinesBelongToTheSpanThatWasActive, and else to the attempt.
+func TestLinesBelongToTheSpanThatWasActive(t *testing.T) {
 	b := setup(t, nil)
 	at := func(s int) time.Time { return epoch.Add(time.Duration(s) * time.Second) }
 	var lines []host.LogLine
 	for i, text := range []string{"before", "outer", "inner", "outer again", "after"} {
-		lines = append(lines, host.LogLine{Time: at(2 * i), Text: text, Stream: "log"})
+		lines = append(lines, host.LogLine{Time: at(2 * i), Text: text, Stream: "log", Span: min(i, 4-i)})
 	}
 	b.deliver([]broker.Message{message("m1", 0, nil)}, host.Result{Logs: lines, Spans: []host.GuestSpan{
-		{Name: "whole", Start: at(1), End: at(7)}, {Name: "part", Start: at(3), End: at(5)},
+		{Name: "whole", Start: at(1), End: at(7)}, {Name: "part", Start: at(3), End: at(5), Parent: 1},
 	}}, broker.Committed)
 	for span, want := range map[string]string{"process orders": "before after ", "whole": "outer outer again ", "part": "inner "} {
 		got := ""

@@ -43,6 +43,7 @@ func (at *attempt) emit() {
 	at.addWorkflow(s)
 	within := at.addLogs(s)
 	at.addApart(s)
+	at.addReported(s)
 	if at.final() {
 		s.fail(at.reason() + ": " + at.description())
 	}
@@ -137,7 +138,7 @@ func (at *attempt) attributes() []attribute.KeyValue {
 	return a
 }
 
-// addLogs turns the guest's last log lines into span events. Lines logged inside one of the guest's own spans are returned by that span's index; the
+// addLogs turns the guest's last log lines into span events. Lines logged inside one of the guest's own spans are returned by that span's number; the
 // others are added to s.
 func (at *attempt) addLogs(s *span) (within map[int][]sdktrace.Event) {
 	lines := at.result.Logs
@@ -151,27 +152,19 @@ func (at *attempt) addLogs(s *span) (within map[int][]sdktrace.Event) {
 			attr.LogMessage.String(clean(l.Text)), attr.LogSeverity.String(slog.Level(l.Level).String()),
 			attr.LogStream.String(clean(l.Stream)),
 		}}
-		switch k := at.openAt(l.Time); {
-		case k < 0:
+		if l.Span == 0 || l.Span > len(at.result.Spans) {
 			s.events = append(s.events, e)
-		case within == nil:
-			within = map[int][]sdktrace.Event{k: {e}}
-		default:
-			within[k] = append(within[k], e)
+			continue
 		}
+		if end := at.result.Spans[l.Span-1].End; e.Time.After(end) { // stdout and stderr have the time of the attempt's end
+			e.Time = end
+		}
+		if within == nil {
+			within = map[int][]sdktrace.Event{}
+		}
+		within[l.Span] = append(within[l.Span], e)
 	}
 	return within
-}
-
-// openAt returns the index of the innermost guest span that was open at when, or -1.
-func (at *attempt) openAt(when time.Time) int {
-	own := at.result.Spans
-	for i := min(len(own), maxEvents) - 1; i >= 0; i-- {
-		if !own[i].Start.After(when) && !own[i].End.Before(when) {
-			return i
-		}
-	}
-	return -1
 }
 
 // addApart makes events of the messages that a commit did not consume.
@@ -189,7 +182,7 @@ func (at *attempt) addApart(s *span) {
 	}
 }
 
-// emitGuest emits the span of the guest call and, as its children, the guest's own spans, with their events.
+// emitGuest emits the span of the guest call and, below it, the guest's own spans, calls and statements.
 func (at *attempt) emitGuest(s *span, within map[int][]sdktrace.Event) {
 	if at.ended.IsZero() || at.external {
 		return
@@ -199,16 +192,29 @@ func (at *attempt) emitGuest(s *span, within map[int][]sdktrace.Event) {
 		end = at.start.Add(at.result.Elapsed)
 	}
 	guest := s.below("guest "+at.plugin, trace.SpanKindInternal, randomIDs().span, at.start, end, attr.PluginDigest.String(at.digest))
-	for i, own := range at.result.Spans[:min(len(at.result.Spans), maxEvents)] {
-		below := guest.below(own.Name, trace.SpanKindInternal, randomIDs().span, own.Start, own.End)
-		below.events = within[i]
-		below.export()
+	if reported := at.result.Telemetry; reported != nil { // the status of the attempt's span follows from its outcome
+		guest.takeStatus(&reported.Attempt)
+	}
+	numbered := append(make([]*span, 0, 1+len(at.result.Spans)), guest)
+	parent := func(number int) *span {
+		if number >= len(numbered) { // the spans were dropped
+			return guest
+		}
+		return numbered[number]
+	}
+	for i := range at.result.Spans {
+		own := parent(at.result.Spans[i].Parent).ownSpan(&at.result.Spans[i])
+		own.events = append(own.events, within[i+1]...)
+		numbered = append(numbered, own)
 	}
 	for i := range at.result.Calls {
-		emitCall(guest, &at.result.Calls[i])
+		emitCall(parent(at.result.Calls[i].Span), &at.result.Calls[i])
 	}
 	for i := range at.result.Statements {
-		emitStatement(guest, &at.result.Statements[i])
+		emitStatement(parent(at.result.Statements[i].Span), &at.result.Statements[i])
+	}
+	for _, own := range numbered[1:] {
+		own.export()
 	}
 	guest.export()
 }

@@ -32,6 +32,7 @@ func (m *metrics) forgetDeletedQueues(queues []broker.QueueMeasures) {
 	for _, l := range []*reasonLimit{&m.reasons, &m.destinations, &m.sqlStates} {
 		l.forget(isDeleted)
 	}
+	m.guests.forget(isDeleted)
 	if forgotAny {
 		m.found.Clear()
 	}

@@ -132,6 +132,7 @@ func (g *gauges) read(ctx context.Context, o metric.Observer) error {
 	o.ObserveInt64(g.dropped, noRoom, metric.WithAttributes(attr.Reason.String("queue_full")))
 	o.ObserveInt64(g.dropped, failed, metric.WithAttributes(attr.Reason.String("export_failed")))
 	o.ObserveInt64(g.dropped, g.t.unlogged.Load(), metric.WithAttributes(attr.Reason.String("log_record")))
+	o.ObserveInt64(g.dropped, g.t.ofPlugins.Load(), metric.WithAttributes(attr.Reason.String("plugin_limit")))
 	return nil
 }
 

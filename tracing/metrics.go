@@ -22,6 +22,8 @@ type metrics struct {
 	reasons, destinations, sqlStates reasonLimit
 	found                            sync.Map // attemptKey → *attemptSeries; name of a script, jobKey, callKey or statementKey → *histogram
 
+	guests guestMetrics
+
 	reloadFailed  atomic.Bool
 	missingQueues map[string]bool // see forgetDeletedQueues
 
@@ -46,8 +48,10 @@ type attemptSeries struct {
 
 func (t *Telemetry) setupMetrics(ctx context.Context, e *endpoint, res *resource.Resource) error {
 	m := &metrics{counted: newCounted()}
+	m.guests.t = t
 	var readers []sdkmetric.Option
 	if provider := t.opt.MeterProvider; provider != nil {
+		m.guests.mirror = provider.Meter(guestScope)
 		meter := provider.Meter(scope)
 		if err := errors.Join(m.mirror(meter), t.observe(meter, m)); err != nil {
 			return err

@@ -88,7 +88,7 @@ var attr = struct {
 	Outcome, Attempt, DeliveryCount, Uncertain, Error, Trap, Fuel   attribute.Key
 	Malformed, Step, Setting                                        attribute.Key
 	Reader, Plugin, PluginDigest, LinesLeftOut, Link, State, Reason attribute.Key
-	LogMessage, LogSeverity, LogStream                              attribute.Key
+	LogMessage, LogSeverity, LogStream, TelemetryDropped            attribute.Key
 	Server, Script, Version, Webhook                                attribute.Key
 	Method, Scheme, Port, HTTPStatus, Route                         attribute.Key
 	Database, DBSystem, DBOperation, DBQuery, DBStatus              attribute.Key
@@ -144,6 +144,7 @@ var attr = struct {
 	LogMessage:       "log.message",
 	LogSeverity:      "log.severity",
 	LogStream:        "log.stream",
+	TelemetryDropped: "parley.telemetry_dropped",
 }
 
 // lineNames maps log attribute names to the matching span attribute names.

@@ -55,6 +55,7 @@ func everything(t *testing.T) *bundle {
 	m.Conversation, m.SessionID, m.Type = "handle", "session", "type"
 	res := failed(broker.ReasonTrap, "unreachable")
 	res.Trap, res.Fuel, res.Logs = "unreachable", 10, make([]host.LogLine, maxEvents+1)
+	res.Telemetry = &host.GuestTelemetry{Dropped: 1}
 	res.Calls = []host.HTTPCall{{Method: "POST", Scheme: "https", Host: "api.test", Port: 443, Status: 503, SpanID: [8]byte{1}}}
 	res.Statements = []host.SQLCall{{Database: "shop", Text: "update parts set n = $1", State: "23514"}}
 	b.deliver([]broker.Message{m}, res, broker.RolledBack)

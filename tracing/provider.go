@@ -7,6 +7,7 @@ import (
 	"go.opentelemetry.io/otel/attribute"
 	"go.opentelemetry.io/otel/baggage"
 	"go.opentelemetry.io/otel/metric"
+	"go.opentelemetry.io/otel/sdk/instrumentation"
 	"go.opentelemetry.io/otel/trace"
 
 	"parley/host"
@@ -27,6 +28,16 @@ var (
 func (t *Telemetry) startLive(parent trace.SpanContext, name string, kind trace.SpanKind, at time.Time, more ...trace.SpanStartOption) trace.Span {
 	ctx := trace.ContextWithSpanContext(context.Background(), parent)
 	_, live := t.tracer.Start(ctx, clean(name), append(more, trace.WithSpanKind(kind), trace.WithTimestamp(at))...)
+	return live
+}
+
+// startLiveIn is startLive for a span that a library in a guest has made.
+func (t *Telemetry) startLiveIn(library instrumentation.Scope, parent trace.SpanContext, name string, kind trace.SpanKind, at time.Time) trace.Span {
+	tracer := t.tracer
+	if library.Name != "" && t.libraries.label("", library.Name+" "+library.Version) != otherReason { // a provider keeps each tracer for ever
+		tracer = t.opt.TracerProvider.Tracer(library.Name, trace.WithInstrumentationVersion(library.Version))
+	}
+	_, live := tracer.Start(trace.ContextWithSpanContext(context.Background(), parent), clean(name), trace.WithSpanKind(kind), trace.WithTimestamp(at))
 	return live
 }
 

@@ -1,6 +1,7 @@
 package tracing
 
 import (
+	"reflect"
 	"time"
 
 	"go.opentelemetry.io/otel/attribute"
@@ -27,6 +28,7 @@ func (t *Telemetry) queue(of ended) {
 		return
 	default:
 	}
+	t.holdGuestSpans(of)
 	select {
 	case t.jobs <- job{of: of}:
 		if len(t.jobs) >= min(gatherMost, cap(t.jobs)/4) {
@@ -40,6 +42,7 @@ func (t *Telemetry) queue(of ended) {
 // drop counts an operation whose spans are dropped.
 func (t *Telemetry) drop(of ended) {
 	t.full.Add(1)
+	t.releaseGuestSpans(of)
 	of.free()
 }
 
@@ -96,35 +99,43 @@ func (t *Telemetry) do(j job) {
 		if t.traces {
 			j.of.emit()
 		}
+		t.releaseGuestSpans(j.of)
 		j.of.free()
 	}
 }
 
+// Overhead in bytes in an export request.
+const (
+	itemOverhead      = 256 // of a span, link or event
+	attributeOverhead = 48  // of an attribute, or an item of its array
+)
+
 // sizeOf estimates a span's size in an export request, erring on the high side.
 func sizeOf(s sdktrace.ReadOnlySpan) int {
-	const each, of = 256, 48 // overhead in bytes per span, link or event, and per attribute
-	n := each + len(s.Name()) + len(s.Status().Description)
-	add := func(all []attribute.KeyValue) {
-		for i := range all {
-			n += of + len(all[i].Key)
-			switch all[i].Value.Type() {
-			case attribute.STRING:
-				n += len(all[i].Value.AsString())
-			case attribute.STRINGSLICE:
-				for _, text := range all[i].Value.AsStringSlice() {
-					n += of + len(text)
-				}
-			}
-		}
-	}
-	add(s.Attributes())
+	library := s.InstrumentationScope()
+	n := itemOverhead + len(s.Name()) + len(s.Status().Description) + len(library.Name) + len(library.Version) + attributeBytes(s.Attributes())
 	for _, l := range s.Links() {
-		n += each + l.SpanContext.TraceState().Len()*each
-		add(l.Attributes)
+		n += itemOverhead + l.SpanContext.TraceState().Len()*itemOverhead + attributeBytes(l.Attributes)
 	}
 	for _, e := range s.Events() {
-		n += each + len(e.Name)
-		add(e.Attributes)
+		n += itemOverhead + len(e.Name) + attributeBytes(e.Attributes)
+	}
+	return n
+}
+
+func attributeBytes(all []attribute.KeyValue) (n int) {
+	for i := range all {
+		n += attributeOverhead + len(all[i].Key)
+		switch value := &all[i].Value; value.Type() {
+		case attribute.STRING:
+			n += len(value.AsString())
+		case attribute.STRINGSLICE:
+			for _, text := range value.AsStringSlice() {
+				n += attributeOverhead + len(text)
+			}
+		case attribute.INT64SLICE, attribute.FLOAT64SLICE, attribute.BOOLSLICE:
+			n += attributeOverhead * reflect.ValueOf(value.AsInterface()).Len()
+		}
 	}
 	return n
 }

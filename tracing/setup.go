@@ -62,6 +62,11 @@ type Telemetry struct {
 	failed atomic.Int64 // spans dropped because they could not be exported
 
 	unlogged atomic.Int64 // log records dropped for either reason
+
+	ofPlugins     atomic.Int64 // items of plugins' own telemetry that were dropped
+	pluginTrouble trouble
+	waiting       waitingSpans
+	libraries     reasonLimit
 }
 
 // meterProvider hides the SDK's provider and readers, whose generic code every importer would compile again.

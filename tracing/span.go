@@ -19,6 +19,7 @@ type span struct {
 	t          *Telemetry
 	live       trace.Span // the same span in Options.TracerProvider; nil without one
 	name       string
+	library    instrumentation.Scope // of a guest's span; zero for Parley's
 	kind       trace.SpanKind
 	context    trace.SpanContext
 	parent     trace.SpanContext // not valid for a root
@@ -50,6 +51,9 @@ func (s *span) ChildSpanCount() int              { return s.children }
 
 // InstrumentationScope names what made the span.
 func (s *span) InstrumentationScope() instrumentation.Scope {
+	if s.library.Name != "" {
+		return s.library
+	}
 	return instrumentation.Scope{Name: scope}
 }
 

@@ -35,7 +35,7 @@ type attempt struct {
 	next        *said         // attributes set for the next message to be sent
 	seen        []seen        // messages of the last queue_peek or dialog_retained
 	logs        lines
-	spans       []host.GuestSpan
+	telemetry   *telemetry // nil until the guest reports some
 
 	http          *outbound.Session // nil until the first call
 	startError    string            // of the last http_start that failed
@@ -57,7 +57,7 @@ func (t *attempt) reset(inv *host.Invocation) {
 	t.inv, t.hostCalls, t.outputRedactor = inv, 0, nil
 	t.effects, t.effectBytes, t.written, t.singles = nil, 0, nil, nil
 	t.reason, t.description, t.failText, t.said, t.unanswered = "", "", "", "", ""
-	t.pause, t.spans, t.denied, t.seen, t.next, t.refusal.call = -1, nil, "", nil, nil, ""
+	t.pause, t.denied, t.seen, t.next, t.refusal.call = -1, "", nil, nil, ""
 	t.failCause, t.exceededLimit = "", ""
 	t.startError, t.deniedAddress, t.postponed = "", "", false
 	t.sqlOutcome, t.inStatement, t.computed, t.instruction, t.stepTimeout = nil, false, nil, nil, 0

@@ -21,6 +21,8 @@ type tail struct {
 	buf   []byte
 	total int64 // bytes written
 
+	origins lineOrigins
+
 	secrets *secretSet // redacted when it is converted to a string
 }
 
@@ -28,7 +30,7 @@ func (t *tail) reset() {
 	if cap(t.buf) > keptBuffer {
 		t.buf = nil
 	}
-	t.buf, t.total = t.buf[:0], 0
+	t.buf, t.total, t.origins = t.buf[:0], 0, nil
 }
 
 // keptBuffer is the largest buffer that an idle instance keeps.
@@ -76,9 +78,13 @@ func (t *tail) lines(out []host.LogLine, now time.Time, level int, stream string
 	if cut > 0 {
 		out = append(out, truncated(cut, now, level, stream))
 	}
-	for _, line := range all {
+	origins := t.origins.ofLast(len(all))
+	for i, line := range all {
+		if origins[i].replayed {
+			continue
+		}
 		line = strings.ToValidUTF8(strings.TrimSuffix(line, "\r"), "\uFFFD")
-		out = append(out, host.LogLine{Time: now, Level: level, Stream: stream, Text: line})
+		out = append(out, host.LogLine{Time: now, Level: level, Stream: stream, Text: line, Span: origins[i].span})
 	}
 	return out
 }

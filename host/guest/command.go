@@ -24,12 +24,12 @@ const replyType = "reply_type"
 func (p *Plugin) runCommand(ctx context.Context, inv *host.Invocation) (res host.Result) {
 	res.Settlement = broker.Settlement{Unit: inv.Unit, Verdict: broker.VerdictCommit}
 	left := p.opts.Limits.Time
+	reported := &telemetry{} // shared by the runs, as are its limits and the numbers of its spans
 	for i := range inv.Unit.Messages {
-		one := p.runMessage(ctx, inv, &inv.Unit.Messages[i], left)
+		one := p.runMessage(ctx, inv, &inv.Unit.Messages[i], left, reported)
 		left -= one.Elapsed
 		one.Settlement.Effects = append(res.Settlement.Effects, one.Settlement.Effects...)
 		one.Logs = append(res.Logs, one.Logs...)
-		one.Spans = append(res.Spans, one.Spans...)
 		one.Calls = append(res.Calls, one.Calls...)
 		one.Usage = greaterUsage(one.Usage, res.Usage)
 		one.Fuel += res.Fuel
@@ -44,8 +44,9 @@ func (p *Plugin) runCommand(ctx context.Context, inv *host.Invocation) (res host
 }
 
 // runMessage runs the command for one message, within the remaining time left; instance startup does not count towards it.
-func (p *Plugin) runMessage(ctx context.Context, inv *host.Invocation, m *broker.Message, left time.Duration) host.Result {
+func (p *Plugin) runMessage(ctx context.Context, inv *host.Invocation, m *broker.Message, left time.Duration, reported *telemetry) host.Result {
 	in, err := p.instantiate(ctx, inv, p.deadline(), messageVariables(inv, m, p.opts.Config))
+	in.telemetry = reported
 	if err != nil {
 		return in.giveUp(inv, err)
 	}

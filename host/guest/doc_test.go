@@ -53,6 +53,7 @@ func TestPictures(t *testing.T) {
 		{"//??yes", "dialog_send", []uint64{0, 0, 0, 2, 0, 0, 4, 3}, 0, "//??yes?"},
 		{"qty", "message_property_type", []uint64{0, 0, 3}, 1, "qty?"},
 		{"qty?9", "send_property", []uint64{0, 3, 1, 4, 1}, 0, "qty?9?"},
+		{"qty?9", "span_attribute", []uint64{0, 0, 3, 1, 4, 1}, 0, "qty?9?"},
 		{"order", "send_field", []uint64{25, 0, 5}, 0, "order?"},
 		{"gone", "dialog_end_error", []uint64{0, 0, 127, 0, 4}, 0, "gone?"},
 		{"left", "state_get", []uint64{0, 4, 5, 3}, 2, "left?10??"},

@@ -53,8 +53,15 @@ var functions = map[string]function{
 	"now":                 now,
 	"random":              random,
 	"traceparent":         traceparent,
-	"span_start":          spanStart,
-	"span_end":            spanEnd,
+
+	"span_start":     spanStart,
+	"span_end":       spanEnd,
+	"span_attribute": spanAttribute,
+	"span_set":       spanSet,
+	"span_get":       spanGet,
+	"span_event":     spanEvent,
+	"span_link":      spanLink,
+	"metric_record":  metricRecord,
 
 	"message_property_type": messagePropertyType,
 	"send_property":         sendProperty,
@@ -88,7 +95,12 @@ var functions = map[string]function{
 var unitless = map[string]bool{
 	"message_count": true, "message_field": true, "message_number": true, "message_property": true, "message_properties": true,
 	"message_body": true, "message_json": true, "message_json_offset": true, "fail": true, "log": true, "config": true, "secret": true, "now": true, "random": true,
-	"traceparent": true, "span_start": true, "span_end": true, "message_property_type": true, "compute_run": true, "compute_read": true,
+	"traceparent": true, "message_property_type": true, "compute_run": true, "compute_read": true,
+}
+
+// isTelemetry reports whether a function is one of those that need no unit, and that no limit of host calls makes fail an attempt.
+func isTelemetry(name string) bool {
+	return strings.HasPrefix(name, "span_") || name == "metric_record"
 }
 
 // exportFunctions adds every function of version 1 to b.
@@ -96,7 +108,7 @@ func exportFunctions(b wazero.HostModuleBuilder) {
 	for _, f := range abi.Functions {
 		names, params, results := signature(f)
 		b.NewFunctionBuilder().
-			WithGoModuleFunction(adapt(f, functions[f.Name], unitless[f.Name]), params, results).
+			WithGoModuleFunction(adapt(f, functions[f.Name], unitless[f.Name] || isTelemetry(f.Name)), params, results).
 			WithParameterNames(names...).
 			Export(f.Name)
 	}
@@ -104,13 +116,16 @@ func exportFunctions(b wazero.HostModuleBuilder) {
 
 // adapt wraps f as a wazero host function that counts the call, and rejects it outside a unit unless anywhere is set.
 func adapt(is abi.Function, f function, anywhere bool) api.GoModuleFunc {
-	wide := is.Result == "i64"
+	wide, calls := is.Result == "i64", 1
+	if isTelemetry(is.Name) {
+		calls = 0
+	}
 	if effect, found := stepOnly[is.Name]; found {
 		f = insideStep(f, effect)
 	}
 	return func(ctx context.Context, mod api.Module, stack []uint64) {
 		in := instanceOf(ctx)
-		in.hostCalls++
+		in.hostCalls += calls
 		if in.hostCalls > in.plugin.opts.Limits.HostCalls {
 			panic(errHostCalls)
 		}

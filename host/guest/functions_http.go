@@ -44,6 +44,7 @@ func httpStart(in *instance, mem api.Memory, stack []uint64) int64 {
 	if strings.Contains(in.exceededLimit, "limits.http_open") { // the guest has waited for its turn
 		in.exceededLimit = ""
 	}
+	call.SetSpan(in.activeSpan())
 	return int64(call.Number())
 }
 

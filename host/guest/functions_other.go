@@ -4,7 +4,6 @@ import (
 	"io"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/tetratelabs/wazero/api"
 
@@ -108,7 +107,7 @@ func logLine(in *instance, mem api.Memory, stack []uint64) int64 {
 	if a.err != 0 || in.replaying() {
 		return int64(a.err)
 	}
-	in.logs.add(host.LogLine{Time: in.now(), Level: level, Stream: "log", Text: text})
+	in.logs.add(host.LogLine{Time: in.now(), Level: level, Stream: "log", Text: text, Span: in.activeSpan()})
 	if in.logsNow() {
 		in.forward(level, "log", text, len(text))
 	}
@@ -197,50 +196,4 @@ func traceparent(in *instance, mem api.Memory, stack []uint64) int64 {
 		return 0
 	}
 	return fill(in, buf, in.inv.Traceparent())
-}
-
-// maxSpans bounds the custom spans of an attempt; further ones are not kept.
-const maxSpans = 128
-
-// spanStart opens a custom span and returns its id.
-func spanStart(in *instance, mem api.Memory, stack []uint64) int64 {
-	a := args{in: in, mem: mem, rest: stack}
-	name := a.text()
-	if a.err != 0 {
-		return int64(a.err)
-	}
-	if len(in.spans) < maxSpans {
-		in.spans = append(in.spans, host.GuestSpan{Name: name, Start: in.now()})
-		return int64(len(in.spans))
-	}
-	return maxSpans + 1
-}
-
-// spanEnd ends a custom span. Ending it again changes nothing.
-func spanEnd(in *instance, _ api.Memory, stack []uint64) int64 {
-	id := uint32(stack[0])
-	switch {
-	case id == maxSpans+1 && len(in.spans) == maxSpans:
-		return 0
-	case id == 0 || uint64(id) > uint64(len(in.spans)):
-		return int64(abi.ErrIndex)
-	}
-	if s := &in.spans[id-1]; s.End.IsZero() {
-		s.End = in.now()
-	}
-	return 0
-}
-
-// closeSpans returns the custom spans; those still open end with the attempt.
-func (t *attempt) closeSpans() []host.GuestSpan {
-	var end time.Time
-	for i := range t.spans {
-		if t.spans[i].End.IsZero() {
-			if end.IsZero() {
-				end = t.now()
-			}
-			t.spans[i].End = end
-		}
-	}
-	return t.spans
 }

@@ -75,7 +75,7 @@ func (in *instance) newStatement(text, params []byte) (*host.SQLStatement, abi.E
 		in.said = fmt.Sprintf("a statement with its parameters may have at most %d MiB", host.MaxSQLResult>>20)
 		return nil, abi.ErrTooLarge
 	}
-	s := &host.SQLStatement{Text: string(text), Redact: in.redact}
+	s := &host.SQLStatement{Text: string(text), Redact: in.redact, Span: in.activeSpan()}
 	if err := host.CheckSQL(s.Text); err != nil {
 		panic(&outbound.StoppedError{Err: err})
 	}

@@ -298,7 +298,7 @@ func TestTexts(t *testing.T) {
 	if len(logged) != 1 || logged[0].Text != want || logged[0].Level != 8 || logged[0].Stream != "log" {
 		t.Errorf("logged %+v", logged)
 	}
-	if s := in.closeSpans(); len(s) != 1 || s[0].Name != "bad" || !s[0].End.Equal(instant) {
+	if s := p.collect().Spans; len(s) != 1 || s[0].Name != "bad" || !s[0].End.Equal(instant) {
 		t.Errorf("spans %+v", s)
 	}
 }
@@ -315,7 +315,7 @@ func TestManySpans(t *testing.T) {
 			t.Fatalf("span_end(%d) returned %d", id, n)
 		}
 	}
-	if n := len(p.in.closeSpans()); n != maxSpans {
+	if n := len(p.collect().Spans); n != maxSpans {
 		t.Errorf("%d spans are kept, want %d", n, maxSpans)
 	}
 }

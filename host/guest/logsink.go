@@ -37,10 +37,10 @@ func newLogSink(log *slog.Logger, plugin string) *logSink {
 	return &logSink{log: log}
 }
 
-// of is the log for the lines of one attempt.
-func (s *logSink) of(inv *host.Invocation) *slog.Logger {
+// of is the log for the lines of one attempt in one span.
+func (s *logSink) of(inv *host.Invocation, traceparent string) *slog.Logger {
 	log := s.log.With("queue", inv.Queue, "attempt", inv.Attempt, "message_id", leading(inv.Unit.Messages))
-	if trace, span, ok := traceOf(inv.Traceparent()); ok {
+	if trace, span, ok := traceOf(traceparent); ok {
 		log = log.With("trace_id", trace, "span_id", span)
 	}
 	return log

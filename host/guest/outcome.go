@@ -197,7 +197,7 @@ func firstLine(s string) string {
 func (in *instance) collect(res *host.Result) {
 	in.nameExceededLimit(&res.Settlement)
 	in.explainFileError(&res.Settlement)
-	res.Spans = in.closeSpans()
+	in.collectTelemetry(res)
 	if in.http != nil {
 		res.Calls = in.http.End()
 		res.Usage, in.http = in.http.Usage(), nil
@@ -205,6 +205,9 @@ func (in *instance) collect(res *host.Result) {
 	in.addUsage(&res.Usage)
 	if in.logs.empty() && in.stdout.total == 0 && in.stderr.total == 0 {
 		return
+	}
+	if res.Settlement.Verdict == broker.VerdictRollback { // it may have the stack of a panic in the replay
+		in.stderr.origins.keepReplayed()
 	}
 	now := in.now()
 	res.Logs = in.logs.take(now)

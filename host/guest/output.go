@@ -19,6 +19,7 @@ type output struct {
 	errLine openLine     // of stderr
 	replies bool         // stdout is a WASI command's reply, not a log
 	log     *slog.Logger // the host's, for this attempt; nil until it is used
+	logSpan int          // the span that log names
 }
 
 // openLine is the beginning of a line that a guest has not ended yet.
@@ -51,13 +52,14 @@ func (o *output) forward(level int, stream, text string, size int) (told bool) {
 		o.dropped(1)
 		return false
 	}
-	if o.log == nil {
-		o.log = s.of(o.in.inv)
+	span := o.in.activeSpan()
+	if o.log == nil || span != o.logSpan {
+		o.log, o.logSpan = s.of(o.in.inv, o.in.traceparentOf(span)), span
 	}
 	text = cutLine(text, size)
 	o.log.Log(context.Background(), slog.Level(level), text, "stream", stream)
 	if inv := o.in.inv; inv.Recorder != nil {
-		inv.Recorder.Logged(inv, host.LogLine{Time: o.in.now(), Level: level, Stream: stream, Text: text})
+		inv.Recorder.Logged(inv, host.LogLine{Time: o.in.now(), Level: level, Stream: stream, Text: text, Span: span})
 	}
 	return true
 }

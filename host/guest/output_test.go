@@ -176,7 +176,7 @@ func TestLogSinkShare(t *testing.T) {
 			t.Errorf("%d lines in second %d: %d allowed, %d reported missing; want %d, %d", c.n, c.second, allowed, skipped, c.allowed, c.skipped)
 		}
 	}
-	s.of(dialogInvocation()).Log(t.Context(), 4, "hello")
+	s.of(dialogInvocation(), dialogInvocation().Traceparent()).Log(t.Context(), 4, "hello")
 	for _, want := range []string{"level=WARN", "msg=hello", "plugin=p", "queue=orders", "attempt=3", "message_id=id-1", "trace_id=4bf92f3577b34da6a3ce929d0e0e4736", "span_id=00f067aa0ba902b7"} {
 		if !strings.Contains(log.String(), want) {
 			t.Errorf("the log line %q does not contain %s", log.String(), want)

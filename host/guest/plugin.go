@@ -25,6 +25,8 @@ type Plugin struct {
 	httpRules outbound.Rules
 	footprint footprint
 
+	dropWarnings dropWarnings
+
 	sparesMade, sparesTaken atomic.Int64
 	memoryBytes             atomic.Int64 // of all instances
 	lostAt                  atomic.Int64 // mono: when an attempt last destroyed an instance; 0: never

@@ -77,7 +77,8 @@ func vectors(in *instance, mem api.Memory, at, count uint32, each func(b []byte)
 // fdWrite captures what the guest prints.
 func fdWrite(in *instance, mem api.Memory, stack []uint64) int64 {
 	out, line, level, stream := &in.stdout, &in.outLine, levelStdout, "stdout"
-	tells := in.logsNow() && !in.replaying()
+	from := origin{span: in.activeSpan(), replayed: in.replaying()}
+	tells := in.logsNow() && !from.replayed
 	switch uint32(stack[0]) {
 	case 1:
 		tells = tells && !in.replies
@@ -88,6 +89,7 @@ func fdWrite(in *instance, mem api.Memory, stack []uint64) int64 {
 	}
 	var n uint32
 	errno := vectors(in, mem, uint32(stack[1]), uint32(stack[2]), func(b []byte) bool {
+		out.noteOrigin(b, from)
 		out.write(b)
 		in.charge(min(len(b), out.limit) * (1 + in.secrets.price()))
 		if tells {

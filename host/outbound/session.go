@@ -173,6 +173,9 @@ func (s *Session) Call(number int) *Call {
 // Number counts the calls of a session from 1.
 func (c *Call) Number() int { return c.number }
 
+// SetSpan makes the call a child of that host.GuestSpan.
+func (c *Call) SetSpan(number int) { c.span.Span = number }
+
 // Done is closed when the call has its outcome.
 func (c *Call) Done() <-chan struct{} { return c.done }
 

@@ -45,11 +45,11 @@ func (t Tx) Query(ctx context.Context, sql string, args ...any) (pgx.Rows, error
 	}
 	start := time.Now()
 	if sql, args, err = prepareNative(ctx, conn, sql, args); err != nil {
-		t.tx.release(ctx, sql, start, err)
+		t.tx.release(ctx, sql, 0, start, err)
 		return failedRows{err: err}, err
 	}
 	rows, err := conn.Query(ctx, sql, args...)
-	tracked := &trackedRows{Rows: rows, release: func(err error) { t.tx.release(ctx, sql, start, err) }}
+	tracked := &trackedRows{Rows: rows, release: func(err error) { t.tx.release(ctx, sql, 0, start, err) }}
 	if err != nil {
 		tracked.Close()
 	}

@@ -52,14 +52,14 @@ func (tx *transaction) acquire(text string) (*pgx.Conn, error) {
 }
 
 // release frees the connection, and records how the statement ended.
-func (tx *transaction) release(ctx context.Context, text string, start time.Time, err error) {
+func (tx *transaction) release(ctx context.Context, text string, span int, start time.Time, err error) {
 	tx.mu.Lock()
 	defer tx.mu.Unlock()
 	if tx.closed {
 		return
 	}
 	tx.inUse, tx.anyFailed = false, tx.anyFailed || err != nil
-	call := host.SQLCall{Database: tx.inbox.db.opt.Name, Text: text[:min(len(text), maxTracedText)], Start: start, End: time.Now()}
+	call := host.SQLCall{Database: tx.inbox.db.opt.Name, Text: text[:min(len(text), maxTracedText)], Start: start, End: time.Now(), Span: span}
 	_, fromServer := errors.AsType[*pgconn.PgError](err)
 	if fromServer || err != nil && tx.pooled.Conn().IsClosed() { // other errors are the handler's own, such as a failed Scan
 		if call.State = sqlState(err); call.State != stateInFailedTransaction {
@@ -88,7 +88,7 @@ func (tx *transaction) Query(ctx context.Context, s *host.SQLStatement) (*host.S
 	if s.Redact != nil {
 		traced = s.Redact(traced)
 	}
-	tx.release(ctx, traced, start, err)
+	tx.release(ctx, traced, s.Span, start, err)
 	return result, handlerError(err)
 }
 

@@ -49,8 +49,14 @@ var dependencies = []dependency{
 		"tests parse the scripts with the language of the embedded server",
 	},
 	{
+		"go.opentelemetry.io/otel/attribute",
+		[]string{"tracing", ".", "host", "sdk/otel", "sdk/http/vendortest", "internal/testkit/sdks"},
+		[]string{"cmd/internal/cli", "test"},
+		"a guest's attributes are typed from the sandbox to the exporter",
+	},
+	{
 		"go.opentelemetry.io/",
-		[]string{"tracing", "."}, // the root package takes the caller's providers
+		[]string{"tracing", ".", "sdk/otel", "sdk/http/vendortest"}, // the root package takes the caller's providers, and the SDK is one
 		[]string{"cmd/internal/cli", "test"},
 		"one package knows telemetry; tests of the binary decode what it exports",
 	},

@@ -56,8 +56,15 @@ var Functions = [...]Function{
 	{"now", "", "i64"},
 	{"random", "buf:i32 buf_len:i32", "i32"},
 	{"traceparent", "buf:i32 buf_len:i32", "i32"},
+
 	{"span_start", "name:i32 name_len:i32", "i32"},
 	{"span_end", "span:i32", "i32"},
+	{"span_attribute", "span:i32 key:i32 key_len:i32 type:i32 value:i32 value_len:i32", "i32"},
+	{"span_set", "span:i32 field:i32 text:i32 text_len:i32", "i32"},
+	{"span_get", "span:i32 field:i32 buf:i32 buf_len:i32", "i32"},
+	{"span_event", "span:i32 name:i32 name_len:i32 attributes:i32 attributes_len:i32 time_ns:i64", "i32"},
+	{"span_link", "span:i32 context:i32 context_len:i32 attributes:i32 attributes_len:i32", "i32"},
+	{"metric_record", "kind:i32 name:i32 name_len:i32 amount:i32 amount_len:i32 attributes:i32 attributes_len:i32 details:i32 details_len:i32", "i32"},
 
 	{"http_start", "method:i32 method_len:i32 url:i32 url_len:i32 headers:i32 headers_len:i32 body:i32 body_len:i32", "i32"},
 	{"http_wait", "call:i32 wait_ms:i64", "i32"},

@@ -235,6 +235,25 @@ static inline parley_rows parley_query(parley_bytes text, parley_bytes params) {
 #define PARLEY_LEVEL_INFO 0
 #define PARLEY_LEVEL_WARN 4
 #define PARLEY_LEVEL_ERROR 8
+#define PARLEY_SPAN_NAME 1 // renames it
+#define PARLEY_SPAN_KIND 2 // internal, server, client, producer or consumer
+#define PARLEY_SPAN_ERROR 3 // makes its status Error, with the text as the description
+#define PARLEY_SPAN_OK 4 // makes its status Ok, which is final
+#define PARLEY_SPAN_ACTIVE 5 // makes it the active span
+#define PARLEY_SPAN_PARENT 6 // the traceparent of its parent
+#define PARLEY_SPAN_SCOPE 7 // the name of the library that made it
+#define PARLEY_SPAN_SCOPE_VERSION 8 // the version of that library
+#define PARLEY_SPAN_START_TIME 9 // in Unix nanoseconds
+#define PARLEY_SPAN_END_TIME 10 // ends it at that time, in Unix nanoseconds
+#define PARLEY_SPAN_TRACEPARENT 20 // its W3C context
+#define PARLEY_SPAN_TRACESTATE 21 // that of the messages
+#define PARLEY_SPAN_BAGGAGE 22 // that of the messages
+#define PARLEY_ATTRIBUTE_ARRAY 16 // added to the type of an array's items
+#define PARLEY_METRIC_COUNTER 1 // adds a value of 0 or more
+#define PARLEY_METRIC_UP_DOWN_COUNTER 2 // adds any value
+#define PARLEY_METRIC_HISTOGRAM 3 // counts the value in a bucket
+#define PARLEY_METRIC_GAUGE 4 // keeps the last value
+#define PARLEY_METRIC_OBSERVABLE 5 // is not supported: the host logs its name
 #define PARLEY_ERR_FAULT (-1) // a pointer with its length lies outside the memory of the guest
 #define PARLEY_ERR_INDEX (-2) // there is no message or span of that number
 #define PARLEY_ERR_FIELD (-3) // there is no field of that number
@@ -300,6 +319,12 @@ int32_t PARLEY_HOST(random)(void *buf, uint32_t buf_len);
 int32_t PARLEY_HOST(traceparent)(void *buf, uint32_t buf_len);
 int32_t PARLEY_HOST(span_start)(const void *name, uint32_t name_len);
 int32_t PARLEY_HOST(span_end)(uint32_t span);
+int32_t PARLEY_HOST(span_attribute)(uint32_t span, const void *key, uint32_t key_len, uint32_t type, const void *value, uint32_t value_len);
+int32_t PARLEY_HOST(span_set)(uint32_t span, uint32_t field, const void *text, uint32_t text_len);
+int32_t PARLEY_HOST(span_get)(uint32_t span, uint32_t field, void *buf, uint32_t buf_len);
+int32_t PARLEY_HOST(span_event)(uint32_t span, const void *name, uint32_t name_len, const void *attributes, uint32_t attributes_len, int64_t time_ns);
+int32_t PARLEY_HOST(span_link)(uint32_t span, const void *context, uint32_t context_len, const void *attributes, uint32_t attributes_len);
+int32_t PARLEY_HOST(metric_record)(uint32_t kind, const void *name, uint32_t name_len, const void *amount, uint32_t amount_len, const void *attributes, uint32_t attributes_len, const void *details, uint32_t details_len);
 int32_t PARLEY_HOST(http_start)(const void *method, uint32_t method_len, const void *url, uint32_t url_len, const void *headers, uint32_t headers_len, const void *body, uint32_t body_len);
 int32_t PARLEY_HOST(http_wait)(uint32_t call, int64_t wait_ms);
 int32_t PARLEY_HOST(http_read)(uint32_t call, uint32_t part, void *buf, uint32_t buf_len);
@@ -558,7 +583,7 @@ static inline void parley_fail(parley_bytes text) {
 }
 
 // Writes a line to the attempt's log. It is in the host's log at once, as is each line of stdout and stderr when it ends, and
-// joins the attempt's span. It is kept whatever the outcome.
+// joins the active span. It is kept whatever the outcome.
 // level: -4 debug, 0 information, 4 warning, 8 error
 // text: the line
 static inline void parley_log(int32_t level, parley_bytes text) {
@@ -572,7 +597,7 @@ static inline parley_bytes parley_config(parley_bytes key) {
 
 // A secret of the plugin, such as a key with which it signs what it sends. The config file says where it is, and a manifest that
 // lists capabilities must request `secret:NAME`. It may be called inside `_initialize`. Secrets are redacted from the guest's
-// log, output, errors, reasons and span names.
+// log, output, errors, reasons, spans and metrics.
 // name: the secret's name
 static inline parley_bytes parley_secret(parley_bytes name) {
 	PARLEY_READ(parley_v1_secret(name.at, name.len, buf, buf_len));
@@ -596,16 +621,62 @@ static inline parley_bytes parley_traceparent(void) {
 	PARLEY_READ(parley_v1_traceparent(buf, buf_len));
 }
 
-// Opens a span inside that of the attempt. Spans still open end with the attempt. The first 128 of an attempt are kept.
+// Opens a child of the active span, and makes it active. Spans still open end with the attempt, with the status Error if that
+// failed.
 // name: the span's name
 static inline int32_t parley_span_start(parley_bytes name) {
 	return parley_v1_span_start(name.at, name.len);
 }
 
-// Ends a span. Ending it again changes nothing.
+// Ends a span. If it was active, its nearest open ancestor becomes active. Ending it again changes nothing.
 // span: what `span_start` returned
 PARLEY_CHECKED int32_t parley_span_end(uint32_t span) {
 	return parley_v1_span_end(span);
+}
+
+// Sets an attribute of a span.
+// span: what `span_start` returned, or 0 for the attempt's span
+// type: 0 text, 1 integer, 2 float or 3 boolean; 16 more for an array of them
+// value: the value as text; of an array, a value list
+PARLEY_CHECKED int32_t parley_span_attribute(uint32_t span, parley_bytes key, uint32_t type, parley_bytes value) {
+	return parley_v1_span_attribute(span, key.at, key.len, type, value.at, value.len);
+}
+
+// Sets the status or another field of a span, or makes it active.
+// span: what `span_start` returned, or 0 for the attempt's span
+// field: which one, from the table
+PARLEY_CHECKED int32_t parley_span_set(uint32_t span, uint32_t field, parley_bytes text) {
+	return parley_v1_span_set(span, field, text.at, text.len);
+}
+
+// A part of a span's W3C context. When tracing is off, it is the context of the messages.
+// span: what `span_start` returned, or 0 for the attempt's span
+// field: 20 `traceparent`, 21 `tracestate` or 22 `baggage`
+static inline parley_bytes parley_span_get(uint32_t span, uint32_t field) {
+	PARLEY_READ(parley_v1_span_get(span, field, buf, buf_len));
+}
+
+// Adds an event to a span.
+// attributes: an attribute list
+// time_ns: Unix nanoseconds; 0 is now
+PARLEY_CHECKED int32_t parley_span_event(uint32_t span, parley_bytes name, parley_bytes attributes, int64_t time_ns) {
+	return parley_v1_span_event(span, name.at, name.len, attributes.at, attributes.len, time_ns);
+}
+
+// Links a span to another, of any trace.
+// context: the other span's `traceparent`
+// attributes: an attribute list
+PARLEY_CHECKED int32_t parley_span_link(uint32_t span, parley_bytes context, parley_bytes attributes) {
+	return parley_v1_span_link(span, context.at, context.len, attributes.at, attributes.len);
+}
+
+// Records a measurement. One that is made while the instance starts counts with its first attempt.
+// kind: 1 counter, 2 up-down counter, 3 histogram or 4 gauge. 5 only reports an observable instrument as dropped
+// amount: a decimal number
+// attributes: an attribute list
+// details: a property list that may have `unit`, `description`, and a histogram's `bounds`, separated by spaces
+PARLEY_CHECKED int32_t parley_metric_record(uint32_t kind, parley_bytes name, parley_bytes amount, parley_bytes attributes, parley_bytes details) {
+	return parley_v1_metric_record(kind, name.at, name.len, amount.at, amount.len, attributes.at, attributes.len, details.at, details.len);
 }
 
 // Starts a call. The plugin needs the capability `http:ORIGIN` for its URL. The host follows no redirect.

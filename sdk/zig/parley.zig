@@ -202,6 +202,25 @@ pub const level_debug: i32 = -4;
 pub const level_info: i32 = 0;
 pub const level_warn: i32 = 4;
 pub const level_error: i32 = 8;
+pub const span_name: u32 = 1; // renames it
+pub const span_kind: u32 = 2; // internal, server, client, producer or consumer
+pub const span_error: u32 = 3; // makes its status Error, with the text as the description
+pub const span_ok: u32 = 4; // makes its status Ok, which is final
+pub const span_active: u32 = 5; // makes it the active span
+pub const span_parent: u32 = 6; // the traceparent of its parent
+pub const span_scope: u32 = 7; // the name of the library that made it
+pub const span_scope_version: u32 = 8; // the version of that library
+pub const span_start_time: u32 = 9; // in Unix nanoseconds
+pub const span_end_time: u32 = 10; // ends it at that time, in Unix nanoseconds
+pub const span_traceparent: u32 = 20; // its W3C context
+pub const span_tracestate: u32 = 21; // that of the messages
+pub const span_baggage: u32 = 22; // that of the messages
+pub const attribute_array: u32 = 16; // added to the type of an array's items
+pub const metric_counter: u32 = 1; // adds a value of 0 or more
+pub const metric_up_down_counter: u32 = 2; // adds any value
+pub const metric_histogram: u32 = 3; // counts the value in a bucket
+pub const metric_gauge: u32 = 4; // keeps the last value
+pub const metric_observable: u32 = 5; // is not supported: the host logs its name
 
 /// Why the host refused a call.
 pub const Error = error{
@@ -306,6 +325,12 @@ const host = struct {
     extern "parley_v1" fn traceparent([*]u8, usize) i32;
     extern "parley_v1" fn span_start([*]const u8, usize) i32;
     extern "parley_v1" fn span_end(u32) i32;
+    extern "parley_v1" fn span_attribute(u32, [*]const u8, usize, u32, [*]const u8, usize) i32;
+    extern "parley_v1" fn span_set(u32, u32, [*]const u8, usize) i32;
+    extern "parley_v1" fn span_get(u32, u32, [*]u8, usize) i32;
+    extern "parley_v1" fn span_event(u32, [*]const u8, usize, [*]const u8, usize, i64) i32;
+    extern "parley_v1" fn span_link(u32, [*]const u8, usize, [*]const u8, usize) i32;
+    extern "parley_v1" fn metric_record(u32, [*]const u8, usize, [*]const u8, usize, [*]const u8, usize, [*]const u8, usize) i32;
     extern "parley_v1" fn http_start([*]const u8, usize, [*]const u8, usize, [*]const u8, usize, [*]const u8, usize) i32;
     extern "parley_v1" fn http_wait(u32, i64) i32;
     extern "parley_v1" fn http_read(u32, u32, [*]u8, usize) i32;
@@ -593,7 +618,7 @@ pub fn fail(text: []const u8) void {
 }
 
 /// Writes a line to the attempt's log. It is in the host's log at once, as is each line of stdout and stderr when it ends, and
-/// joins the attempt's span. It is kept whatever the outcome.
+/// joins the active span. It is kept whatever the outcome.
 /// level: -4 debug, 0 information, 4 warning, 8 error
 /// text: the line
 pub fn log(level: i32, text: []const u8) void {
@@ -611,7 +636,7 @@ pub fn config(key: []const u8) Error!?[]const u8 {
 
 /// A secret of the plugin, such as a key with which it signs what it sends. The config file says where it is, and a manifest that
 /// lists capabilities must request `secret:NAME`. It may be called inside `_initialize`. Secrets are redacted from the guest's
-/// log, output, errors, reasons and span names.
+/// log, output, errors, reasons, spans and metrics.
 /// name: the secret's name
 pub fn secret(name: []const u8) Error!?[]const u8 {
     const n = check(host.secret(at(name), name.len, &scratch, scratch.len)) catch |err| return absent(err);
@@ -643,16 +668,66 @@ pub fn traceparent() Error![]const u8 {
     return buf;
 }
 
-/// Opens a span inside that of the attempt. Spans still open end with the attempt. The first 128 of an attempt are kept.
+/// Opens a child of the active span, and makes it active. Spans still open end with the attempt, with the status Error if that
+/// failed.
 /// name: the span's name
 pub fn spanStart(name: []const u8) u32 {
     return @intCast(host.span_start(at(name), name.len));
 }
 
-/// Ends a span. Ending it again changes nothing.
+/// Ends a span. If it was active, its nearest open ancestor becomes active. Ending it again changes nothing.
 /// span: what `span_start` returned
 pub fn spanEnd(span: u32) Error!void {
     _ = try check(host.span_end(span));
+}
+
+/// Sets an attribute of a span.
+/// span: what `span_start` returned, or 0 for the attempt's span
+/// type: 0 text, 1 integer, 2 float or 3 boolean; 16 more for an array of them
+/// value: the value as text; of an array, a value list
+pub fn spanAttribute(span: u32, key: []const u8, typ: u32, value: []const u8) Error!void {
+    _ = try check(host.span_attribute(span, at(key), key.len, typ, at(value), value.len));
+}
+
+/// Sets the status or another field of a span, or makes it active.
+/// span: what `span_start` returned, or 0 for the attempt's span
+/// field: which one, from the table
+pub fn spanSet(span: u32, field: u32, text: []const u8) Error!void {
+    _ = try check(host.span_set(span, field, at(text), text.len));
+}
+
+/// A part of a span's W3C context. When tracing is off, it is the context of the messages.
+/// span: what `span_start` returned, or 0 for the attempt's span
+/// field: 20 `traceparent`, 21 `tracestate` or 22 `baggage`
+pub fn spanGet(span: u32, field: u32) Error![]const u8 {
+    const n = try check(host.span_get(span, field, &scratch, scratch.len));
+    if (n <= scratch.len) return try allocator.dupe(u8, scratch[0..n]);
+    const buf = try allocator.alloc(u8, n);
+    _ = host.span_get(span, field, buf.ptr, buf.len);
+    return buf;
+}
+
+/// Adds an event to a span.
+/// attributes: an attribute list
+/// time_ns: Unix nanoseconds; 0 is now
+pub fn spanEvent(span: u32, name: []const u8, attributes: []const u8, time_ns: i64) Error!void {
+    _ = try check(host.span_event(span, at(name), name.len, at(attributes), attributes.len, time_ns));
+}
+
+/// Links a span to another, of any trace.
+/// context: the other span's `traceparent`
+/// attributes: an attribute list
+pub fn spanLink(span: u32, context: []const u8, attributes: []const u8) Error!void {
+    _ = try check(host.span_link(span, at(context), context.len, at(attributes), attributes.len));
+}
+
+/// Records a measurement. One that is made while the instance starts counts with its first attempt.
+/// kind: 1 counter, 2 up-down counter, 3 histogram or 4 gauge. 5 only reports an observable instrument as dropped
+/// amount: a decimal number
+/// attributes: an attribute list
+/// details: a property list that may have `unit`, `description`, and a histogram's `bounds`, separated by spaces
+pub fn metricRecord(kind: u32, name: []const u8, amount: []const u8, attributes: []const u8, details: []const u8) Error!void {
+    _ = try check(host.metric_record(kind, at(name), name.len, at(amount), amount.len, at(attributes), attributes.len, at(details), details.len));
 }
 
 /// Starts a call. The plugin needs the capability `http:ORIGIN` for its URL. The host follows no redirect.

@@ -46,7 +46,7 @@ type function struct {
 }
 
 // texts are the functions whose value is a text; those of the others are bytes.
-var texts = []string{"message_field", "dialog_begin", "config", "traceparent", "message_key", "sql_database"}
+var texts = []string{"message_field", "dialog_begin", "config", "traceparent", "message_key", "sql_database", "span_get"}
 
 // functions reads what each function of the ABI takes, returns and means.
 func functions(t *testing.T) []function {
@@ -113,7 +113,7 @@ func read(a abi.Function, section string) function {
 // take adds a parameter that has a length, or the value that the host writes.
 func (f *function) take(name string) {
 	switch {
-	case name != "buf" && slices.Contains([]string{"props", "headers", "body", "value", "params", "input", "chunk"}, name):
+	case name != "buf" && slices.Contains([]string{"props", "headers", "body", "value", "params", "input", "chunk", "attributes", "details"}, name):
 		f.params = append(f.params, param{name, data})
 	case name != "buf":
 		f.params = append(f.params, param{name, text})
@@ -159,7 +159,7 @@ type constant struct {
 func constants(t *testing.T) []constant {
 	t.Helper()
 	var all []constant
-	for _, file := range []string{"abi.go", "errno.go"} {
+	for _, file := range []string{"abi.go", "telemetry.go", "errno.go"} {
 		parsed, err := parser.ParseFile(token.NewFileSet(), "../../../sdk/abi/"+file, nil, parser.ParseComments)
 		if err != nil {
 			t.Fatal(err)

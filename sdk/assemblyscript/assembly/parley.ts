@@ -242,6 +242,25 @@ export const LEVEL_DEBUG: i32 = -4;
 export const LEVEL_INFO: i32 = 0;
 export const LEVEL_WARN: i32 = 4;
 export const LEVEL_ERROR: i32 = 8;
+export const SPAN_NAME: u32 = 1; // renames it
+export const SPAN_KIND: u32 = 2; // internal, server, client, producer or consumer
+export const SPAN_ERROR: u32 = 3; // makes its status Error, with the text as the description
+export const SPAN_OK: u32 = 4; // makes its status Ok, which is final
+export const SPAN_ACTIVE: u32 = 5; // makes it the active span
+export const SPAN_PARENT: u32 = 6; // the traceparent of its parent
+export const SPAN_SCOPE: u32 = 7; // the name of the library that made it
+export const SPAN_SCOPE_VERSION: u32 = 8; // the version of that library
+export const SPAN_START_TIME: u32 = 9; // in Unix nanoseconds
+export const SPAN_END_TIME: u32 = 10; // ends it at that time, in Unix nanoseconds
+export const SPAN_TRACEPARENT: u32 = 20; // its W3C context
+export const SPAN_TRACESTATE: u32 = 21; // that of the messages
+export const SPAN_BAGGAGE: u32 = 22; // that of the messages
+export const ATTRIBUTE_ARRAY: u32 = 16; // added to the type of an array's items
+export const METRIC_COUNTER: u32 = 1; // adds a value of 0 or more
+export const METRIC_UP_DOWN_COUNTER: u32 = 2; // adds any value
+export const METRIC_HISTOGRAM: u32 = 3; // counts the value in a bucket
+export const METRIC_GAUGE: u32 = 4; // keeps the last value
+export const METRIC_OBSERVABLE: u32 = 5; // is not supported: the host logs its name
 export const ERR_FAULT: i32 = -1; // a pointer with its length lies outside the memory of the guest
 export const ERR_INDEX: i32 = -2; // there is no message or span of that number
 export const ERR_FIELD: i32 = -3; // there is no field of that number
@@ -389,6 +408,24 @@ declare function host_span_start(name: usize, name_len: i32): i32;
 // @ts-ignore: decorator
 @external("parley_v1", "span_end")
 declare function host_span_end(span: u32): i32;
+// @ts-ignore: decorator
+@external("parley_v1", "span_attribute")
+declare function host_span_attribute(span: u32, key: usize, key_len: i32, type: u32, value: usize, value_len: i32): i32;
+// @ts-ignore: decorator
+@external("parley_v1", "span_set")
+declare function host_span_set(span: u32, field: u32, text: usize, text_len: i32): i32;
+// @ts-ignore: decorator
+@external("parley_v1", "span_get")
+declare function host_span_get(span: u32, field: u32, buf: usize, buf_len: i32): i32;
+// @ts-ignore: decorator
+@external("parley_v1", "span_event")
+declare function host_span_event(span: u32, name: usize, name_len: i32, attributes: usize, attributes_len: i32, time_ns: i64): i32;
+// @ts-ignore: decorator
+@external("parley_v1", "span_link")
+declare function host_span_link(span: u32, context: usize, context_len: i32, attributes: usize, attributes_len: i32): i32;
+// @ts-ignore: decorator
+@external("parley_v1", "metric_record")
+declare function host_metric_record(kind: u32, name: usize, name_len: i32, amount: usize, amount_len: i32, attributes: usize, attributes_len: i32, details: usize, details_len: i32): i32;
 // @ts-ignore: decorator
 @external("parley_v1", "http_start")
 declare function host_http_start(method: usize, method_len: i32, url: usize, url_len: i32, headers: usize, headers_len: i32, body: usize, body_len: i32): i32;
@@ -843,7 +880,7 @@ export function fail(text: string): void {
 
 /**
  * Writes a line to the attempt's log. It is in the host's log at once, as is each line of stdout and stderr when it ends, and
- * joins the attempt's span. It is kept whatever the outcome.
+ * joins the active span. It is kept whatever the outcome.
  * level: -4 debug, 0 information, 4 warning, 8 error
  * text: the line
  */
@@ -870,7 +907,7 @@ export function config(key: string): string | null {
 /**
  * A secret of the plugin, such as a key with which it signs what it sends. The config file says where it is, and a manifest that
  * lists capabilities must request `secret:NAME`. It may be called inside `_initialize`. Secrets are redacted from the guest's
- * log, output, errors, reasons and span names.
+ * log, output, errors, reasons, spans and metrics.
  * name: the secret's name
  */
 export function secret(name: string): ArrayBuffer | null {
@@ -917,7 +954,8 @@ export function traceparent(): string {
 }
 
 /**
- * Opens a span inside that of the attempt. Spans still open end with the attempt. The first 128 of an attempt are kept.
+ * Opens a child of the active span, and makes it active. Spans still open end with the attempt, with the status Error if that
+ * failed.
  * name: the span's name
  */
 export function spanStart(name: string): i32 {
@@ -926,11 +964,81 @@ export function spanStart(name: string): i32 {
 }
 
 /**
- * Ends a span. Ending it again changes nothing.
+ * Ends a span. If it was active, its nearest open ancestor becomes active. Ending it again changes nothing.
  * span: what `span_start` returned
  */
 export function spanEnd(span: u32): void {
   check(host_span_end(span));
+}
+
+/**
+ * Sets an attribute of a span.
+ * span: what `span_start` returned, or 0 for the attempt's span
+ * type: 0 text, 1 integer, 2 float or 3 boolean; 16 more for an array of them
+ * value: the value as text; of an array, a value list
+ */
+export function spanAttribute(span: u32, key: string, type: u32, value: ArrayBuffer): void {
+  const key_ = bytes(key);
+  check(host_span_attribute(span, at(key_), key_.byteLength, type, at(value), value.byteLength));
+}
+
+/**
+ * Sets the status or another field of a span, or makes it active.
+ * span: what `span_start` returned, or 0 for the attempt's span
+ * field: which one, from the table
+ */
+export function spanSet(span: u32, field: u32, text: string): void {
+  const text_ = bytes(text);
+  check(host_span_set(span, field, at(text_), text_.byteLength));
+}
+
+/**
+ * A part of a span's W3C context. When tracing is off, it is the context of the messages.
+ * span: what `span_start` returned, or 0 for the attempt's span
+ * field: 20 `traceparent`, 21 `tracestate` or 22 `baggage`
+ */
+export function spanGet(span: u32, field: u32): string {
+  let buf = scratch;
+  let len = host_span_get(span, field, at(buf), buf.byteLength);
+  len = check(len);
+  if (len > buf.byteLength) {
+    buf = new ArrayBuffer(len);
+    host_span_get(span, field, at(buf), buf.byteLength);
+  }
+  return String.UTF8.decodeUnsafe(at(buf), len);
+}
+
+/**
+ * Adds an event to a span.
+ * attributes: an attribute list
+ * time_ns: Unix nanoseconds; 0 is now
+ */
+export function spanEvent(span: u32, name: string, attributes: ArrayBuffer, time_ns: i64): void {
+  const name_ = bytes(name);
+  check(host_span_event(span, at(name_), name_.byteLength, at(attributes), attributes.byteLength, time_ns));
+}
+
+/**
+ * Links a span to another, of any trace.
+ * context: the other span's `traceparent`
+ * attributes: an attribute list
+ */
+export function spanLink(span: u32, context: string, attributes: ArrayBuffer): void {
+  const context_ = bytes(context);
+  check(host_span_link(span, at(context_), context_.byteLength, at(attributes), attributes.byteLength));
+}
+
+/**
+ * Records a measurement. One that is made while the instance starts counts with its first attempt.
+ * kind: 1 counter, 2 up-down counter, 3 histogram or 4 gauge. 5 only reports an observable instrument as dropped
+ * amount: a decimal number
+ * attributes: an attribute list
+ * details: a property list that may have `unit`, `description`, and a histogram's `bounds`, separated by spaces
+ */
+export function metricRecord(kind: u32, name: string, amount: string, attributes: ArrayBuffer, details: ArrayBuffer): void {
+  const name_ = bytes(name);
+  const amount_ = bytes(amount);
+  check(host_metric_record(kind, at(name_), name_.byteLength, at(amount_), amount_.byteLength, at(attributes), attributes.byteLength, at(details), details.byteLength));
 }
 
 /**

@@ -260,6 +260,25 @@ pub const LEVEL_DEBUG: i32 = -4;
 pub const LEVEL_INFO: i32 = 0;
 pub const LEVEL_WARN: i32 = 4;
 pub const LEVEL_ERROR: i32 = 8;
+pub const SPAN_NAME: u32 = 1; // renames it
+pub const SPAN_KIND: u32 = 2; // internal, server, client, producer or consumer
+pub const SPAN_ERROR: u32 = 3; // makes its status Error, with the text as the description
+pub const SPAN_OK: u32 = 4; // makes its status Ok, which is final
+pub const SPAN_ACTIVE: u32 = 5; // makes it the active span
+pub const SPAN_PARENT: u32 = 6; // the traceparent of its parent
+pub const SPAN_SCOPE: u32 = 7; // the name of the library that made it
+pub const SPAN_SCOPE_VERSION: u32 = 8; // the version of that library
+pub const SPAN_START_TIME: u32 = 9; // in Unix nanoseconds
+pub const SPAN_END_TIME: u32 = 10; // ends it at that time, in Unix nanoseconds
+pub const SPAN_TRACEPARENT: u32 = 20; // its W3C context
+pub const SPAN_TRACESTATE: u32 = 21; // that of the messages
+pub const SPAN_BAGGAGE: u32 = 22; // that of the messages
+pub const ATTRIBUTE_ARRAY: u32 = 16; // added to the type of an array's items
+pub const METRIC_COUNTER: u32 = 1; // adds a value of 0 or more
+pub const METRIC_UP_DOWN_COUNTER: u32 = 2; // adds any value
+pub const METRIC_HISTOGRAM: u32 = 3; // counts the value in a bucket
+pub const METRIC_GAUGE: u32 = 4; // keeps the last value
+pub const METRIC_OBSERVABLE: u32 = 5; // is not supported: the host logs its name
 pub const ERR_FAULT: Error = Error(-1); // a pointer with its length lies outside the memory of the guest
 pub const ERR_INDEX: Error = Error(-2); // there is no message or span of that number
 pub const ERR_FIELD: Error = Error(-3); // there is no field of that number
@@ -357,6 +376,12 @@ mod host {
         pub fn traceparent(buf: *mut u8, buf_len: usize) -> i32;
         pub fn span_start(name: *const u8, name_len: usize) -> i32;
         pub fn span_end(span: u32) -> i32;
+        pub fn span_attribute(span: u32, key: *const u8, key_len: usize, typ: u32, value: *const u8, value_len: usize) -> i32;
+        pub fn span_set(span: u32, field: u32, text: *const u8, text_len: usize) -> i32;
+        pub fn span_get(span: u32, field: u32, buf: *mut u8, buf_len: usize) -> i32;
+        pub fn span_event(span: u32, name: *const u8, name_len: usize, attributes: *const u8, attributes_len: usize, time_ns: i64) -> i32;
+        pub fn span_link(span: u32, context: *const u8, context_len: usize, attributes: *const u8, attributes_len: usize) -> i32;
+        pub fn metric_record(kind: u32, name: *const u8, name_len: usize, amount: *const u8, amount_len: usize, attributes: *const u8, attributes_len: usize, details: *const u8, details_len: usize) -> i32;
         pub fn http_start(method: *const u8, method_len: usize, url: *const u8, url_len: usize, headers: *const u8, headers_len: usize, body: *const u8, body_len: usize) -> i32;
         pub fn http_wait(call: u32, wait_ms: i64) -> i32;
         pub fn http_read(call: u32, part: u32, buf: *mut u8, buf_len: usize) -> i32;
@@ -625,7 +650,7 @@ pub fn fail(text: &str) {
 }
 
 /// Writes a line to the attempt's log. It is in the host's log at once, as is each line of stdout and stderr when it ends, and
-/// joins the attempt's span. It is kept whatever the outcome.
+/// joins the active span. It is kept whatever the outcome.
 /// level: -4 debug, 0 information, 4 warning, 8 error
 /// text: the line
 pub fn log(level: i32, text: &str) {
@@ -639,7 +664,7 @@ pub fn config(key: &str) -> Option<String> {
 
 /// A secret of the plugin, such as a key with which it signs what it sends. The config file says where it is, and a manifest that
 /// lists capabilities must request `secret:NAME`. It may be called inside `_initialize`. Secrets are redacted from the guest's
-/// log, output, errors, reasons and span names.
+/// log, output, errors, reasons, spans and metrics.
 /// name: the secret's name
 pub fn secret(name: &str) -> Result<Option<Vec<u8>>> {
     present(value(|buf, buf_len| unsafe { host::secret(name.as_ptr(), name.len(), buf, buf_len) }))
@@ -663,16 +688,67 @@ pub fn traceparent() -> String {
     value(|buf, buf_len| unsafe { host::traceparent(buf, buf_len) }).map(text).unwrap_or_default()
 }
 
-/// Opens a span inside that of the attempt. Spans still open end with the attempt. The first 128 of an attempt are kept.
+/// Opens a child of the active span, and makes it active. Spans still open end with the attempt, with the status Error if that
+/// failed.
 /// name: the span's name
 pub fn span_start(name: &str) -> u32 {
     check(unsafe { host::span_start(name.as_ptr(), name.len()) }).unwrap_or(0)
 }
 
-/// Ends a span. Ending it again changes nothing.
+/// Ends a span. If it was active, its nearest open ancestor becomes active. Ending it again changes nothing.
 /// span: what `span_start` returned
 pub fn span_end(span: u32) -> Result<()> {
     check(unsafe { host::span_end(span) }).map(drop)
+}
+
+/// Sets an attribute of a span.
+/// span: what `span_start` returned, or 0 for the attempt's span
+/// type: 0 text, 1 integer, 2 float or 3 boolean; 16 more for an array of them
+/// value: the value as text; of an array, a value list
+pub fn span_attribute(span: u32, key: &str, typ: u32, value: impl AsRef<[u8]>) -> Result<()> {
+    let value = value.as_ref();
+    check(unsafe { host::span_attribute(span, key.as_ptr(), key.len(), typ, value.as_ptr(), value.len()) }).map(drop)
+}
+
+/// Sets the status or another field of a span, or makes it active.
+/// span: what `span_start` returned, or 0 for the attempt's span
+/// field: which one, from the table
+pub fn span_set(span: u32, field: u32, text: &str) -> Result<()> {
+    check(unsafe { host::span_set(span, field, text.as_ptr(), text.len()) }).map(drop)
+}
+
+/// A part of a span's W3C context. When tracing is off, it is the context of the messages.
+/// span: what `span_start` returned, or 0 for the attempt's span
+/// field: 20 `traceparent`, 21 `tracestate` or 22 `baggage`
+pub fn span_get(span: u32, field: u32) -> Result<String> {
+    value(|buf, buf_len| unsafe { host::span_get(span, field, buf, buf_len) }).map(text)
+}
+
+/// Adds an event to a span.
+/// attributes: an attribute list
+/// time_ns: Unix nanoseconds; 0 is now
+pub fn span_event(span: u32, name: &str, attributes: impl AsRef<[u8]>, time_ns: i64) -> Result<()> {
+    let attributes = attributes.as_ref();
+    check(unsafe { host::span_event(span, name.as_ptr(), name.len(), attributes.as_ptr(), attributes.len(), time_ns) }).map(drop)
+}
+
+/// Links a span to another, of any trace.
+/// context: the other span's `traceparent`
+/// attributes: an attribute list
+pub fn span_link(span: u32, context: &str, attributes: impl AsRef<[u8]>) -> Result<()> {
+    let attributes = attributes.as_ref();
+    check(unsafe { host::span_link(span, context.as_ptr(), context.len(), attributes.as_ptr(), attributes.len()) }).map(drop)
+}
+
+/// Records a measurement. One that is made while the instance starts counts with its first attempt.
+/// kind: 1 counter, 2 up-down counter, 3 histogram or 4 gauge. 5 only reports an observable instrument as dropped
+/// amount: a decimal number
+/// attributes: an attribute list
+/// details: a property list that may have `unit`, `description`, and a histogram's `bounds`, separated by spaces
+pub fn metric_record(kind: u32, name: &str, amount: &str, attributes: impl AsRef<[u8]>, details: impl AsRef<[u8]>) -> Result<()> {
+    let attributes = attributes.as_ref();
+    let details = details.as_ref();
+    check(unsafe { host::metric_record(kind, name.as_ptr(), name.len(), amount.as_ptr(), amount.len(), attributes.as_ptr(), attributes.len(), details.as_ptr(), details.len()) }).map(drop)
 }
 
 /// Starts a call. The plugin needs the capability `http:ORIGIN` for its URL. The host follows no redirect.

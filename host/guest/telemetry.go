@@ -1,0 +1,142 @@
+package guest
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"parley/broker"
+	"parley/host"
+)
+
+// Limits on the telemetry of one attempt. What exceeds them is dropped and counted.
+const (
+	maxSpans            = 128
+	maxSpanAttributes   = 128 // of one span, event or link
+	maxSpanEvents       = 128 // with its links
+	maxSpanBytes        = 256 << 10
+	maxAttemptBytes     = 16 << 10 // of the attempt's own attributes, which busy spans must not crowd out
+	maxSeries           = 256
+	maxMetricAttributes = 16
+	maxMeasurements     = 100_000 // of histograms
+	maxBounds           = 64
+)
+
+// Longer texts are truncated.
+const (
+	maxTelemetryName = 256
+	maxAttributeText = 4 << 10
+)
+
+// itemBytes is what an attribute, an item of an array or an event counts besides its texts.
+const itemBytes = 32
+
+// telemetry is what a guest has reported in an attempt, and in the start of its instance before that.
+type telemetry struct {
+	spans  []host.GuestSpan
+	own    host.GuestSpan // the attempt's
+	active uint32         // a span's number
+	// chosenParents is set once the guest has activated a span. Until then a parent is only the span that was open.
+	chosenParents bool
+
+	spanBytes, attemptBytes int
+
+	metrics      []host.GuestSeries
+	series       map[[sha256.Size]byte]int // seriesKey -> index in metrics
+	measurements int
+
+	dropped int
+}
+
+// reported returns the attempt's telemetry, which most attempts never need.
+func (t *attempt) reported() *telemetry {
+	if t.telemetry == nil {
+		t.telemetry = &telemetry{}
+	}
+	return t.telemetry
+}
+
+// unkept numbers a span that is not kept. The number remembers its parent, which gets its children, calls and log lines.
+func unkept(parent int) uint32 { return maxSpans + 1 + uint32(parent) }
+
+// kept returns the span of that number, or else its nearest ancestor that is kept. 0 is the attempt's.
+func kept(number uint32) int {
+	if number > maxSpans {
+		return int(number - unkept(0))
+	}
+	return int(number)
+}
+
+// activeSpan returns the span that calls and log lines belong to, from 1, or 0.
+func (t *attempt) activeSpan() int {
+	if t.telemetry == nil {
+		return 0
+	}
+	return kept(t.telemetry.active)
+}
+
+// dropWarnings limits the warnings about a plugin's dropped telemetry to one a minute for each reason.
+type dropWarnings struct {
+	mu   sync.Mutex
+	next map[string]int64 // mono, by reason; protected by mu
+}
+
+func (w *dropWarnings) due(reason string) bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	now := mono()
+	if next, warned := w.next[reason]; warned && now < next {
+		return false
+	}
+	if w.next == nil {
+		w.next = map[string]int64{}
+	}
+	w.next[reason] = now + int64(time.Minute)
+	return true
+}
+
+// drop counts an item that is not kept. reason is a format for args.
+func (in *instance) drop(reason string, args ...any) {
+	in.reported().dropped++
+	if log := in.plugin.logs.log; log != nil && in.plugin.dropWarnings.due(reason) {
+		log.Warn("some of the plugin's telemetry is dropped", "reason", fmt.Sprintf(reason, args...))
+	}
+}
+
+// collectTelemetry ends the spans that are still open, and moves the attempt's telemetry to res.
+func (in *instance) collectTelemetry(res *host.Result) {
+	t := in.telemetry
+	if t == nil {
+		return
+	}
+	in.telemetry, t.active = nil, 0
+	end := in.now()
+	failure, failed := failureOf(&res.Settlement)
+	for i := range t.spans {
+		s := &t.spans[i]
+		if !s.End.IsZero() {
+			continue
+		}
+		s.End = slices.MaxFunc([]time.Time{s.Start, end}, time.Time.Compare)
+		if failed && !s.Failed && !s.OK { // a trap, a limit or an early return has skipped its end
+			s.Failed, s.Error = true, shorten(failure, maxAttributeText)
+		}
+	}
+	res.Spans, res.Attributes = t.spans, t.own.Attributes
+	if len(t.own.Events) > 0 || t.own.Failed || t.own.OK || len(t.metrics) > 0 || t.dropped > 0 {
+		res.Telemetry = &host.GuestTelemetry{Attempt: t.own, Metrics: t.metrics, Digest: in.plugin.Digest(), Dropped: t.dropped}
+		res.Telemetry.Attempt.Attributes = nil
+	}
+}
+
+func failureOf(s *broker.Settlement) (text string, failed bool) {
+	switch s.Verdict {
+	case broker.VerdictRollback, broker.VerdictPostpone:
+		return s.FailText, true
+	case broker.VerdictDeadLetter:
+		return s.Reason + ": " + s.Description, true
+	}
+	return "", false
+}

@@ -50,7 +50,7 @@ func TestUnitIsDoneAfterItsHandler(t *testing.T) {
 }
 
 // says is the methods that answer after the end of the unit: those that ask no host, and those that are no unit's.
-var says = map[string]bool{"Now": true, "Random": true, "Handle": true, "Message": true, "Messages": true, "Conversation": true, "Span": true}
+var says = map[string]bool{"Now": true, "Random": true, "Handle": true, "Message": true, "Messages": true, "Conversation": true, "Span": true, "Context": true}
 
 // tryAll calls every method of v with zero values.
 func tryAll(t *testing.T, v reflect.Value) {

@@ -2,8 +2,15 @@
 
 package sdk
 
+import "parley/sdk/internal/attempt"
+
 //go:wasmexport parley_handle
 func parleyHandle() int32 {
 	kept.reset()
-	return run(newUnit(), registered)
+	u := newUnit()
+	if first := attempt.BeforeFirst; first != nil {
+		attempt.BeforeFirst = nil
+		first()
+	}
+	return run(u, registered)
 }

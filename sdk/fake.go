@@ -36,6 +36,7 @@ type Fake struct {
 	sqlOutcome []byte
 	calls      []fakeCall
 	handles    int
+	activeSpan int32
 	staged     Outcome
 	seen       []FakeMessage // of the last Peek or Retained
 }
@@ -119,6 +120,10 @@ type Outcome struct {
 	Statements []SQLStatement // SQL statements run, whatever the result
 	Progress   []string       // progress reports, whatever the result
 	Output     string         // job output appended, whatever the result
+
+	SpanTree   []FakeSpan           // the spans of Spans, with their parents, attributes and status
+	Attributes map[string]string    // of the attempt's span, as in FakeSpan
+	Metrics    map[string][]float64 // the values recorded, by instrument
 }
 
 // Run makes one attempt with h, or with the handler that was registered when h is nil.
@@ -126,7 +131,7 @@ func (f *Fake) Run(h Handler) Outcome {
 	if h == nil {
 		h = registered
 	}
-	f.staged, f.seen, f.calls = Outcome{Pause: -1}, nil, nil
+	f.staged, f.seen, f.calls, f.activeSpan = Outcome{Pause: -1}, nil, nil, 0
 	u := &Unit{host: f.host(), buf: &buffers{}}
 	u.buf.reset()
 	var err error

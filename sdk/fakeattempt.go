@@ -110,10 +110,3 @@ func (f fakeAttempt) random(buf []byte) int32 {
 }
 
 func (f fakeAttempt) traceparent(buf []byte) int32 { return fill(buf, "") }
-
-func (f fakeAttempt) spanStart(name string) int32 {
-	f.staged.Spans = append(f.staged.Spans, name)
-	return int32(len(f.staged.Spans))
-}
-
-func (f fakeAttempt) spanEnd(int32) int32 { return 0 }

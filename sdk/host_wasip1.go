@@ -4,6 +4,7 @@ import (
 	"unsafe"
 
 	"parley/sdk/abi"
+	"parley/sdk/internal/attempt"
 )
 
 // The imports of module parley_v1; sdk/abi lists them, docs/reference/abi.md explains them.
@@ -166,9 +167,11 @@ func newUnit() *Unit {
 	}
 	u := &units[0]
 	units = units[1:]
-	u.buf = &kept
+	u.buf, attempt.Latest = &kept, u
 	return u
 }
+
+func (*Unit) fakeTelemetry() attempt.Telemetry { return nil }
 
 func ptr(b []byte) (*byte, uint32) { return unsafe.SliceData(b), uint32(len(b)) }
 

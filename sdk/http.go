@@ -102,6 +102,7 @@ func (u *Unit) startCall(req *Request) (httpCall, error) {
 		c.deadline = time.Now().Add(req.Timeout)
 	}
 	for {
+		u.activateSpan()
 		if c.number = u.call(func(h host) int32 { return h.httpStart(req, headers) }); c.number > 0 {
 			return c, nil
 		}
@@ -129,6 +130,7 @@ const pollMS = 20
 // await returns the status or error code of c, or 0 if the handler gave up. A module has one thread, so a goroutine that is not alone must wait in
 // short steps.
 func (c *httpCall) await() int32 {
+	defer c.unit.activateSpan() // for what it prints next, after other goroutines have run
 	for {
 		ms := int64(-1)
 		if goroutines := runtime.NumGoroutine(); goroutines > 1 || c.cancelled != nil {

@@ -76,6 +76,7 @@ func paramList(params []SQLParam, withVariants bool) (list []byte) {
 // After an *SQLError the transaction cannot commit, unless the handler rolls back to a savepoint.
 func (u *Unit) SQL(text string, params ...SQLParam) (*SQLResult, error) {
 	var outcome []byte
+	u.activateSpan()
 	count := u.call(func(h host) int32 {
 		count := h.sqlRun(text, paramList(params, true))
 		// Hosts of release 0.3 do not support variants, and variants can push a large list over the size limit.

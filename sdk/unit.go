@@ -2,9 +2,11 @@ package sdk
 
 import (
 	"iter"
+	"sync/atomic"
 	"time"
 
 	"parley/sdk/abi"
+	"parley/sdk/internal/attempt"
 )
 
 // Unit is one unit of work: the messages of one conversation group, or one plain message.
@@ -16,6 +18,8 @@ type Unit struct {
 	host host
 	life life
 	buf  *buffers
+
+	spans atomic.Pointer[attempt.Spans] // nil until the handler needs them
 }
 
 // ErrUnitDone is returned by the methods of a Unit, and of its messages and conversations, after its handler has returned.
@@ -99,12 +103,6 @@ func (u *Unit) Traceparent() string {
 	return s
 }
 
-// Span starts a child of the attempt's span and returns the function that ends it.
-func (u *Unit) Span(name string) (end func()) {
-	id := u.call(func(h host) int32 { return h.spanStart(name) })
-	return func() { u.call(func(h host) int32 { return h.spanEnd(id) }) }
-}
-
 // Level is how important a log line is.
 type Level int32
 
@@ -118,6 +116,7 @@ const (
 
 // Log writes a line to the attempt's log. It is kept even if the attempt rolls back.
 func (u *Unit) Log(level Level, text string) {
+	u.activateSpan()
 	u.call(func(h host) int32 { return h.log(int32(level), text) })
 }
 

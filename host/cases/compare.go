@@ -86,6 +86,8 @@ func (c *comparison) want(want, got *Want) {
 	}
 	c.workflow(want, got)
 	c.lines("logs", want.Logs, got.Logs)
+	c.lines("attributes", want.Attributes, got.Attributes)
+	c.lines("spans", want.Spans, got.Spans)
 }
 
 func (c *comparison) state(want, got map[string][]byte) {

@@ -83,8 +83,10 @@ type Want struct {
 	Status      string           `yaml:"status,omitempty"`   // of a workflow, as are the next three
 	WaitsFor    string           `yaml:"waits_for,omitempty"`
 	Result      string           `yaml:"result,omitempty"`
-	Timeline    []string         `yaml:"timeline,omitempty"` // all entries so far: kind, name and status
-	Logs        Logs             `yaml:"logs,omitempty"`     // all lines: the level, or stdout or stderr, and the text
+	Timeline    []string         `yaml:"timeline,omitempty"`   // all entries so far: kind, name and status
+	Logs        Logs             `yaml:"logs,omitempty"`       // all lines: the level, or stdout or stderr, and the text
+	Attributes  Logs             `yaml:"attributes,omitempty"` // all that the handler set on the attempt's span, as key=value
+	Spans       Logs             `yaml:"spans,omitempty"`      // all of the handler's own; see spanLines
 }
 
 // The outcomes of a step, as `parley trace` names them.

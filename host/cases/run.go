@@ -215,6 +215,7 @@ func (w *world) settle(res *host.Result) Want {
 		w.commit(res.Settlement)
 	}
 	got := WantOf(res)
+	got.setTelemetry(res)
 	if w.unit.Group != "" && !w.jobs { // a job's state ends with it
 		got.SetState(w.state())
 	}

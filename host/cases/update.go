@@ -56,6 +56,12 @@ func (w *Want) keys(old *Want) *Want {
 	if len(n.Logs) == 0 || old != nil && old.Logs == nil {
 		n.Logs = nil
 	}
+	if old == nil || old.Attributes == nil {
+		n.Attributes = nil
+	}
+	if old == nil || old.Spans == nil {
+		n.Spans = nil
+	}
 	if old == nil || first(old.Outcome, Committed) != w.Outcome {
 		return &n
 	}

@@ -97,7 +97,7 @@ func (j *workflowJob) start(ctx context.Context, step *Step) (plain *host.Result
 	j.message, j.children = j.world.unit.Messages[0], map[string]Mock{}
 	s, isWorkflow, err := j.attempt(ctx, j.message)
 	if !isWorkflow {
-		return &host.Result{Settlement: s, Logs: j.ran.Logs, Fault: j.ran.Fault}, nil
+		return &host.Result{Settlement: s, Logs: j.ran.Logs, Spans: j.ran.Spans, Attributes: j.ran.Attributes, Fault: j.ran.Fault}, nil
 	}
 	if err != nil {
 		return nil, err
@@ -299,9 +299,9 @@ func (j *workflowJob) commit(ctx context.Context, s broker.Settlement) error {
 // replayEnd checks the end of the function, which no later delivery replays.
 func (j *workflowJob) replayEnd(ctx context.Context) {
 	err := workflow.Replay(j.journal, &workflow.Test{}, func(call *workflow.Call) broker.Settlement {
-		logs := j.ran.Logs
+		logs, spans, attributes := j.ran.Logs, j.ran.Spans, j.ran.Attributes
 		replayed, _ := j.Run(ctx, "", call)
-		j.ran.Logs = logs
+		j.ran.Logs, j.ran.Spans, j.ran.Attributes = logs, spans, attributes
 		return replayed
 	})
 	if err != nil {
@@ -318,6 +318,7 @@ func (j *workflowJob) Run(ctx context.Context, _ string, call *workflow.Call) (b
 	inv.Workflow = call
 	ran, err := j.run(ctx, inv)
 	j.ran.Logs, j.ran.Fault, j.err = append(j.ran.Logs, ran.Logs...), ran.Fault, errors.Join(j.err, err, ctx.Err())
+	appendTelemetry(&j.ran, &ran)
 	return ran.Settlement, j.plugin.Digest()
 }
 
@@ -354,6 +355,7 @@ func (j *workflowJob) describe() Want {
 		j.ran.Settlement = *j.stopped
 	}
 	got := WantOf(&j.ran)
+	got.setTelemetry(&j.ran)
 	got.Status = string(j.status().Status)
 	for _, step := range j.timeline() {
 		got.Timeline = append(got.Timeline, strings.Join(strings.Fields(step.Kind+" "+step.Name+" "+step.Status), " "))

@@ -4,8 +4,8 @@
 // the SDK are in this binary, and the compiler is shown them, by an overlay, as the plugin's module parley. The
 // plugin's folder is never written to.
 //
-// A program with a main function of its own and without the SDK becomes a WASI command. In both kinds, net/http is
-// connected to the host.
+// A program with a main function of its own and without the SDK becomes a WASI command. In both kinds, net/http and
+// the OpenTelemetry API are connected to the host.
 //
 // It runs the go command, and writes only to a temporary folder and the output module. The parley command and tests use
 // it.

@@ -27,10 +27,19 @@ func (c *compiler) compileToFit(ctx context.Context) ([]byte, error) {
 	if c.isCommand {
 		c.tags = append(c.tags, commandTag)
 	}
+	var patches []patch
 	if program.importsNetHTTP {
-		if err := c.patchNetHTTP(ctx); err != nil {
+		patches = append(patches, httpPatches...)
+	}
+	otelFile := filepath.Join(c.dir, otelImportFile)
+	if program.needsOtelImport {
+		patches, c.tags = append(patches, printPatch), append(c.tags, program.otelTags...)
+		if err := c.shown.add(c.temp, otelFile, otelImport); err != nil {
 			return nil, err
 		}
+	}
+	if err := c.patchLibrary(ctx, patches); err != nil {
+		return nil, err
 	}
 	importFile := filepath.Join(c.dir, httpImportFile)
 	if program.needsHTTPImport {
@@ -45,6 +54,7 @@ func (c *compiler) compileToFit(ctx context.Context) ([]byte, error) {
 	fits := true
 	if c.isCommand && exportsHandler(wasm) { // written without the SDK
 		delete(c.shown, importFile)
+		delete(c.shown, otelFile)
 		c.isCommand, fits = false, false
 	}
 	if program.needsHTTPImport && !sendsRequests(wasm) {
@@ -66,12 +76,15 @@ func (c *compiler) compileToFit(ctx context.Context) ([]byte, error) {
 	return c.compile(ctx)
 }
 
-func (c *compiler) patchNetHTTP(ctx context.Context) error {
+func (c *compiler) patchLibrary(ctx context.Context, patches []patch) error {
+	if len(patches) == 0 {
+		return nil
+	}
 	goroot, err := c.patchableRoot(ctx, c.dir, c.temp)
 	if err != nil {
 		return err
 	}
-	for _, p := range httpPatches {
+	for _, p := range patches {
 		if err := p.apply(goroot, c.temp, c.shown); err != nil {
 			return err
 		}

@@ -137,7 +137,7 @@ func (p patch) apply(goroot, temp string, shown overlay) error {
 	for _, m := range p.methods {
 		declaration := regexp.MustCompile(`(?m)^(func \(\w+ \*` + m.receiver + `\) )(` + m.name + `\()`)
 		if !declaration.Match(source) {
-			return fmt.Errorf("this version of Go is not supported with net/http, because %s lacks %s.%s: upgrade Parley, or use Go 1.26", file, m.receiver, m.name)
+			return fmt.Errorf("this version of Go is not supported with net/http or OpenTelemetry, because %s lacks %s.%s: upgrade Parley, or use Go 1.26", file, m.receiver, m.name)
 		}
 		source = declaration.ReplaceAll(source, []byte("${1}original${2}"))
 	}

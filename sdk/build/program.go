@@ -18,18 +18,21 @@ type program struct {
 	isCommand       bool
 	importsNetHTTP  bool
 	needsHTTPImport bool // it lacks the import of parley/sdk/http, and its copy of the SDK is recent enough to supply it
+	needsOtelImport bool // it uses the OpenTelemetry API, and its copy of the SDK has parley/sdk/otel
+	otelTags        []string
 }
 
 // listedPackage is a part of the output of go list.
 type listedPackage struct {
 	ImportPath    string
 	GoFiles, Deps []string
+	Module        struct{ Version string }
 }
 
 // inspect leaves errors in the source to the compiler.
 func (c *compiler) inspect(ctx context.Context) (program, error) {
 	const sdkHTTP = sdkModule + "/sdk/http"
-	listed, err := c.runWithOverlay(ctx, "list", "-e", "-json=ImportPath,GoFiles,Deps", ".", sdkHTTP)
+	listed, err := c.runWithOverlay(ctx, "list", "-e", "-json=ImportPath,GoFiles,Deps,Module", ".", sdkHTTP)
 	if err != nil {
 		return program{}, err
 	}
@@ -53,7 +56,10 @@ func (c *compiler) inspect(ctx context.Context) (program, error) {
 	}
 	hasUnits := importsSDK || p.isCommand
 	p.needsHTTPImport = p.importsNetHTTP && hasUnits && sdkHasHook && !slices.Contains(main.Deps, sdkHTTP)
-	return p, nil
+	if hasUnits && slices.Contains(main.Deps, otelTraceAPI) {
+		p.needsOtelImport, p.otelTags, err = c.inspectOtel(ctx, &main)
+	}
+	return p, err
 }
 
 var emptyMain = regexp.MustCompile(`(?m)^func main\(\)\s*\{(\s|//.*)*\}`)

@@ -11,6 +11,7 @@ import (
 	"sync"
 
 	"parley/sdk/abi"
+	"parley/sdk/internal/attempt"
 )
 
 // Workflow is one job's function. Use it only on the function's own goroutine, and not inside a step.
@@ -187,6 +188,7 @@ func (w *Workflow) block(id uint32) abi.Instruction {
 	if !known {
 		var open bool
 		if outcome.Instruction, open = <-w.resumed; !open {
+			attempt.Mute()
 			runtime.Goexit()
 		}
 	}

@@ -17,7 +17,7 @@ func Handler[I, O any](function func(*Workflow, I) (O, error)) func(*sdk.Unit, s
 	r := NewRunner(function)
 	r.functions = &ofPlugin
 	return func(u *sdk.Unit, m sdk.Message) error {
-		return r.follow(context.WithValue(context.Background(), unitKey{}, u), pluginHost{}, func() (string, string) { return m.ID(), m.Type() })
+		return r.follow(context.WithValue(u.Context(), unitKey{}, u), pluginHost{}, func() (string, string) { return m.ID(), m.Type() })
 	}
 }
 

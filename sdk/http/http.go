@@ -26,6 +26,7 @@ import (
 
 	"parley/sdk"
 	"parley/sdk/abi"
+	"parley/sdk/internal/attempt"
 	"parley/sdk/internal/current"
 )
 
@@ -55,6 +56,7 @@ func (t transport) send(req *http.Request, body []byte) (*http.Response, error) 
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
+	defer attempt.Follow(ctx)()
 	resp, stream, err := u.HTTPStream(sdk.Request{
 		Method: req.Method, URL: withEscapes(req.URL).String(), Header: sdk.Header(req.Header), Body: body, Cancel: ctx.Done(),
 	})

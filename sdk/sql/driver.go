@@ -28,6 +28,7 @@ import (
 
 	"parley/sdk"
 	"parley/sdk/abi"
+	"parley/sdk/internal/attempt"
 	"parley/sdk/internal/current"
 )
 
@@ -70,6 +71,7 @@ func (c *conn) run(ctx context.Context, text string, args []driver.NamedValue) (
 	for i, arg := range args {
 		params[i] = arg.Value.(sdk.SQLParam) // from CheckNamedValue
 	}
+	defer attempt.Follow(ctx)()
 	return u.SQL(numberPlaceholders(text, len(args)), params...)
 }
 

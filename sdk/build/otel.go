@@ -1,0 +1,67 @@
+package build
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+)
+
+const (
+	otelAPI      = "go.opentelemetry.io/otel"
+	otelTraceAPI = otelAPI + "/trace" // otelAPI imports it too
+	sdkOtel      = sdkModule + "/sdk/otel"
+)
+
+// otelImportFile is added to the main package, with the content otelImport.
+const (
+	otelImportFile = "parley_otel.go"
+	otelImport     = "package main\n\nimport _ \"" + sdkOtel + "\"\n"
+)
+
+// oldestOtelMinor is that of the first version of the API with all the instruments that parley/sdk/otel implements.
+const oldestOtelMinor = 27
+
+// inspectOtel reports whether the plugin's copy of the SDK has parley/sdk/otel, and how to build that.
+func (c *compiler) inspectOtel(ctx context.Context, main *listedPackage) (available bool, tags []string, _ error) {
+	listed, err := c.runWithOverlay(ctx, "list", "-e", "-find", "-json=GoFiles,Module", sdkOtel, otelTraceAPI)
+	if err != nil {
+		return false, nil, err
+	}
+	var adapter, traceAPI listedPackage
+	decoder := json.NewDecoder(bytes.NewReader(listed))
+	if err := errors.Join(decoder.Decode(&adapter), decoder.Decode(&traceAPI)); err != nil {
+		return false, nil, err
+	}
+	return len(adapter.GoFiles) > 0, otelTags(main, &traceAPI), nil
+}
+
+// otelTags leave out the parts of parley/sdk/otel that the plugin's go.mod cannot build.
+func otelTags(main, traceAPI *listedPackage) []string {
+	var minor int
+	_, err := fmt.Sscanf(traceAPI.Module.Version, "v1.%d", &minor)
+	switch {
+	case err != nil || minor < oldestOtelMinor:
+		return []string{"parley_otel_too_old"}
+	case !slices.Contains(main.Deps, otelAPI):
+		return []string{"parley_otel_trace_only"}
+	}
+	return nil
+}
+
+// printPatch lets package parley/sdk/otel tell the host the span of a goroutine that prints.
+var printPatch = patch{"os/file.go", []method{{"File", "Write"}}, `package os
+
+var parleyBeforePrint func()
+
+func (*File) SetParleyBeforePrint(hook func()) { parleyBeforePrint = hook }
+
+func (f *File) Write(b []byte) (int, error) {
+	if parleyBeforePrint != nil && (f == Stdout || f == Stderr) {
+		parleyBeforePrint()
+	}
+	return f.originalWrite(b)
+}
+`}

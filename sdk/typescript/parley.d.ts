@@ -269,7 +269,7 @@ declare module "parley" {
     beginDialog(this: Unit<T>, options: DialogOptions): Conversation;
     /** The conversation with a handle that an earlier attempt stored. */
     conversation(this: Unit<T>, handle: string): Conversation;
-    /** Runs work in a span, which ends when work returns or its promise settles. */
+    /** Runs work in a span, which ends when work returns or its promise settles. Spans, calls and log lines inside belong to it, and a throw marks it. */
     span<Result>(this: Unit<T>, name: string, work: () => Result): Result;
     /** Reads up to 100 messages of any queue without locking them. Needs the capability queue_peek. */
     peekQueue(this: Unit<T>, queue: string, options?: { from?: number; max?: number }): Message[];

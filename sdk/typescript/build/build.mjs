@@ -11,6 +11,7 @@ import { localeData, needsIntl } from "./intl/index.mjs";
 import { namesParseArgs, needsGlobal, usedMembers } from "./modules.mjs";
 import { withPayload } from "./payload.mjs";
 import { functionSources } from "./sources.mjs";
+import { TELEMETRY_FUNCTIONS, usesOpenTelemetry } from "./telemetry.mjs";
 import { WORKFLOW_CALL } from "./workflow.mjs";
 
 /** As in runtime/host.ts. */
@@ -76,6 +77,7 @@ try {
     throw new BuildError(`the engine cannot compile the bundle: ${error.message}`);
   });
   const omitted = Object.entries({ ...privileged, ...ofWorkflows, ...ofOutput }).flatMap(([name, method]) => (method.test(code) ? [] : [name]));
+  if (!usesOpenTelemetry(bundle)) omitted.push(...TELEMETRY_FUNCTIONS);
   if (!hasFiles) omitted.push("files");
   const engine = await cached(["engine", ...omitted].join("-"), async () => buildEngine(await compileRuntime(), omitted));
   const { table, pages } = functionSources(prelude + code, FIRST_POLYFILL + ofSdk.length + assets.length);

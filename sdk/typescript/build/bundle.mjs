@@ -4,6 +4,7 @@ import { fileURLToPath } from "node:url";
 import { decode } from "@jridgewell/sourcemap-codec";
 import { build } from "esbuild";
 import { assets } from "./assets.mjs";
+import { prepareAwaits } from "./awaits.mjs";
 import { exactTransport, hostChecksums } from "./aws.mjs";
 import { rewriteFiles } from "./chunks.mjs";
 import { ENVIRONMENT, environmentPrelude, hideProcess, PRODUCTION, productionPackages, readsEnvironment } from "./environment.mjs";
@@ -14,7 +15,7 @@ import { LOCATION_MARKS, withLocation } from "./locations.mjs";
 import { preferSources } from "./minified.mjs";
 import { needsGlobal, nodeModules } from "./modules.mjs";
 import { browserWarnings, missingInPackages, stubsFor, warningsAbout } from "./stubs.mjs";
-import { prepareWorkflow } from "./workflow.mjs";
+import { openTelemetry } from "./telemetry.mjs";
 
 /** @satisfies {import("esbuild").BuildOptions} */
 const common = {
@@ -96,8 +97,8 @@ function explain({ text, location }) {
 }
 
 /**
- * Returns the plugin as one ES module, and the tables that map its positions to the source. `bundle` is the code before a workflow's
- * transform, which drops the comments that name each file. `environment` is code that must run first.
+ * Returns the plugin as one ES module, and the tables that map its positions to the source. `bundle` is the code before the transform
+ * of awaits.mjs, which drops the comments that name each file. `environment` is code that must run first.
  * @param {string} dir
  * @param {string} entry
  */
@@ -117,7 +118,7 @@ export async function bundlePlugin(dir, entry) {
       sourcesContent: false,
       metafile: true,
       define: { ...LOCATION_MARKS, global: GLOBAL_MARK, "process.env.NODE_ENV": `${ENVIRONMENT}.env.NODE_ENV` },
-      plugins: [recordInputs, assets, sdkModule, nodeModules, hostChecksums, exactTransport, productionPackages(inProduction), ...more, sources],
+      plugins: [recordInputs, assets, sdkModule, openTelemetry, nodeModules, hostChecksums, exactTransport, productionPackages(inProduction), ...more, sources],
     });
   /** @type {string[]} */
   const notes = [];
@@ -142,7 +143,7 @@ export async function bundlePlugin(dir, entry) {
   const environment = environmentPrelude({ needsProcess, asksForEnvironment, inProduction, readsNodeEnv: bundle.includes(ENVIRONMENT) }, BRIDGE);
   // The bundler warns only of the plugin's own code, as for a key that an object has twice.
   const warning = [...warnings.slice(0, MAX_WARNINGS).map(explain), ...notes, ...browserWarnings(bundle)].join("; ");
-  const { code, map } = await prepareWorkflow(bundle, bundleMap, BRIDGE);
+  const { code, map } = await prepareAwaits(bundle, bundleMap, BRIDGE);
   const { sources: files, mappings } = JSON.parse(map);
   return { code, bundle, environment, warning, files: Buffer.from(JSON.stringify(files)), lines: lineTable(mappings) };
 }

@@ -1,5 +1,6 @@
 // The console, which writes to the attempt's log.
 import { host, LEVEL_DEBUG, LEVEL_ERROR, LEVEL_INFO, LEVEL_WARN } from "./host";
+import { activate, activeSpan } from "./spans";
 import { framesOf, mapPositions } from "./stack";
 
 const MAX_DEPTH = 4;
@@ -53,7 +54,9 @@ function format(args: unknown[]): string {
 const logAt =
   (level: number) =>
   (...args: unknown[]): void => {
-    host.log(level, format(args));
+    const line = format(args);
+    activate(activeSpan());
+    host.log(level, line);
   };
 
 const info = logAt(LEVEL_INFO);

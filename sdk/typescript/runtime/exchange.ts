@@ -3,9 +3,11 @@ import { currentAttempt } from "./attempt";
 import { decode, unpackPairs } from "./bytes";
 import { Chunks, type Source } from "./chunks";
 import { concat } from "./concat";
+import type { SpanHandle } from "./context";
 import { ERR_NO_UNIT, ERR_TOO_LARGE, HostError, required } from "./errors";
 import { type Bytes, host, type Input } from "./host";
 import { addCall, type Call, calls, paused, waiting } from "./loop";
+import { activate } from "./spans";
 import { placeOf } from "./stack";
 
 const PART_HEADERS = 0;
@@ -41,6 +43,8 @@ export interface Outgoing {
   signal: AbortSignal | null | undefined;
   /** Made where fetch was called. An error that is made later has no frame of the plugin. */
   origin: Error;
+  /** That was active there. */
+  span: SpanHandle | undefined;
 }
 
 function resume(call: Call, number: number): void {
@@ -96,6 +100,7 @@ class Exchange implements Call, Source {
       this.fail(request.signal.reason);
       return;
     }
+    activate(request.span);
     const result = host.http_start(request.method, escapeLonePercents(request.url), host.packList(request.headers), request.body);
     if (result > 0) {
       this.call = result;

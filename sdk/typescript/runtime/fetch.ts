@@ -10,6 +10,7 @@ import { checkOptions, methodOf } from "./options";
 import { helper } from "./parts";
 import { Request } from "./request";
 import { hasNoBody, isRedirect, Prepared, Response } from "./response";
+import { activeSpan } from "./spans";
 import { unsupported } from "./unsupported";
 
 const MAX_REDIRECTS = 20;
@@ -119,6 +120,7 @@ export async function fetch(input: string | URL | Request, init?: RequestInit): 
     headers: flattenHeaders(options.headers, type, options.cache),
     signal: options.signal,
     origin: new Error(),
+    span: activeSpan(),
     body: isPending(content) ? await bytesOf(content) : (content ?? undefined),
   };
   if (request.url.startsWith("data:") && !request.signal?.aborted) return fetchData(request.url);

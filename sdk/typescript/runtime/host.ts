@@ -56,6 +56,12 @@ interface Host {
   traceparent: Reader<[]>;
   span_start(name: Input): number;
   span_end(span: number): number;
+  span_attribute(span: number, key: Input, type: number, value: Input): number;
+  span_set(span: number, field: number, text: Input): number;
+  span_get: Reader<[span: number, field: number]>;
+  span_event(span: number, name: Input, attributes: Input, nanoseconds: bigint): number;
+  span_link(span: number, traceparent: Input, attributes: Input): number;
+  metric_record(kind: number, name: Input, amount: Input, attributes: Input, details: Input): number;
   http_start(method: Input, url: Input, headers: Input, body: Input): number;
   http_wait(call: number, wait: number): number;
   http_read: Reader<[call: number, part: number]>;

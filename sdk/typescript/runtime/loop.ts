@@ -1,5 +1,6 @@
 // The event loop: timers, and HTTP calls in flight.
 import { isDetached } from "./attempt";
+import { bound } from "./context";
 import { host, LEVEL_WARN } from "./host";
 import { addLeftover, clearLeftover, leftovers, runLeftover, type Timer } from "./leftovers";
 
@@ -55,7 +56,7 @@ function addTimer(repeats: boolean, callback: unknown, delay: unknown, args: unk
     id: ++lastTimer,
     due: performance.now() + ms,
     interval: repeats ? Math.max(ms, 1) : undefined,
-    run: () => callback(...args),
+    run: bound(() => callback(...args)),
     origin: args.length === 0 && isResolver(callback) ? new Error() : undefined,
   };
   hasHadEvents = true;

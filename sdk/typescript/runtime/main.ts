@@ -1,8 +1,9 @@
 // Starts the plugin and runs its attempts. build/adapter.wat calls the hooks at the end.
 import type * as declared from "parley";
 import * as api from "./api";
-import { endAttempt } from "./attempt";
+import { currentAttempt, endAttempt } from "./attempt";
 import { replaceBuiltins, replacePerformance } from "./builtins";
+import { carryScopes, currentScope, runAsyncInScope, within } from "./context";
 import { defineLazily, installGlobals } from "./globals";
 import { host, PART_PLUGIN } from "./host";
 import { leftovers, runOverdue } from "./leftovers";
@@ -13,6 +14,8 @@ import { runAsync, trackPromises } from "./promises";
 import { trackRejection, unhandled } from "./rejections";
 import { makeGlobalsReplayable } from "./replayable";
 import { type Ending, settle } from "./settle";
+import { closeSpan, openSpan } from "./spans";
+import { framesOf } from "./stack";
 import { discardIfUnfit, endWork } from "./unfinished";
 import { storeResult, Unit } from "./unit";
 
@@ -25,6 +28,8 @@ let plugin: Plugin = {};
 
 const { addressOf, compute_read, compute_run, packList, readPart, transcode, wasi } = host;
 
+const { metric_record, span_attribute, span_event, span_get, span_link, span_set } = host;
+
 const bridge = {
   api: api satisfies Omit<typeof declared, "HostError" | "SqlError">,
   host: { addressOf, compute_read, compute_run, packList, readPart, transcode, wasi },
@@ -32,6 +37,18 @@ const bridge = {
   makeGlobalsReplayable,
   trackPromises,
   runAsync,
+  carryScopes,
+  runAsyncInScope,
+  /** For web/opentelemetry. */
+  telemetry: {
+    host: { metric_record, packList, span_attribute, span_event, span_get, span_link, span_set },
+    closeSpan,
+    currentAttempt,
+    currentScope,
+    framesOf,
+    openSpan,
+    within,
+  },
   helper,
   readLocaleData,
   /** By Node module; see usedMembers in build/modules.mjs. */

@@ -9,7 +9,13 @@ type Executor = (resolve: Callback, reject: Callback) => unknown;
 export type RaceObserver = (entrants: Interest[]) => (() => void) | undefined;
 
 export const EnginePromise = Promise;
-const engineThen = Promise.prototype.then;
+let engineThen = Promise.prototype.then;
+
+/** Replaces then, also for the tracking of this file. It must precede trackPromises. */
+export function wrapThen(wrap: (then: typeof engineThen) => typeof engineThen): void {
+  engineThen = wrap(engineThen);
+  Reflect.set(EnginePromise.prototype, "then", engineThen);
+}
 
 let interests: WeakMap<object, Interest> | undefined;
 /** Set while a workflow's own code runs. */

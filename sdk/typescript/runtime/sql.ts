@@ -6,6 +6,7 @@ import { BYTES_MARKER, decode, NULL_LENGTH, unpackList, viewOf } from "./bytes";
 import { checked, ERR_SQL, required, SqlError } from "./errors";
 import type { Bytes } from "./host";
 import { stringify } from "./json";
+import { activate, activeSpan } from "./spans";
 
 /** Joins the literal parts of a tagged template with $1, $2 and so on. */
 export function templateText(parts: TemplateStringsArray): string {
@@ -66,6 +67,7 @@ function checkArguments(text: unknown, values: unknown, { rowMode, types, ...oth
 export function runStatement<Row>(attempt: number, text: string, values: readonly SqlValue[], options?: QueryOptions): Rows<Row> {
   if (options) checkArguments(text, values, options);
   const host = hostFor(attempt);
+  activate(activeSpan());
   const count = host.sql_run(text, host.packList(Array.from(values, parameterItems).flat()));
   if (count !== ERR_SQL) checked(count, "run the statement");
   const items = unpackList(required(host.sql_read(true), "read the result"));

@@ -8,6 +8,7 @@ import { host } from "./host";
 import { NotJson, parse, stringify } from "./json";
 import { Conversation, Message, peekedMessages } from "./message";
 import { encodeBody, STANDARD_FIELDS, stageProperties } from "./outgoing";
+import { runInSpan } from "./spans";
 import { runStatement, templateText } from "./sql";
 
 const FOREVER = -1;
@@ -142,17 +143,8 @@ export class Unit implements api.Unit {
   }
 
   span<Result>(name: string, work: () => Result): Result {
-    const span = hostFor(this.#attempt).span_start(name);
-    const end = () => {
-      if (this.#attempt === currentAttempt()) host.span_end(span);
-    };
-    let result: Result | undefined;
-    try {
-      result = work();
-      return result instanceof Promise ? (Promise.resolve(result).finally(end) as Result) : result;
-    } finally {
-      if (!(result instanceof Promise)) end();
-    }
+    hostFor(this.#attempt); // throws for a unit of an earlier attempt
+    return runInSpan(name, work);
   }
 
   peekQueue(queue: string, { from = 0, max = 100 } = {}) {

@@ -20,7 +20,16 @@ function handle(): i32 {
     parley.jobResult(String.UTF8.encode('{"pages":3}'));
   } else if (type == "postpone") parley.postponed(1500);
   else if (type == "refused") nowhere();
-  else if (type == "handled") {
+  else if (type == "spans") {
+    parley.spanAttribute(0, "customer", parley.PROPERTY_TEXT, parley.bytes("c-1"));
+    parley.spanStart("outer");
+    const a = parley.spanStart("a");
+    parley.spanAttribute(a, "amount", parley.PROPERTY_INTEGER, parley.bytes("5"));
+    parley.log(parley.LEVEL_INFO, "in a");
+    parley.spanSet(a, parley.SPAN_ERROR, "declined");
+    parley.spanEnd(a);
+    parley.spanStart("b");
+  } else if (type == "handled") {
     parley.attempt();
     nowhere();
     own(parley.bytes(parley.refusal().toString()));

@@ -119,6 +119,17 @@ static int32_t handle(void) {
 		return PARLEY_ROLLBACK;
 	}
 	if (parley_same(type, T("refused"))) PARLEY_TRY(nowhere());
+	if (parley_same(type, T("spans"))) {
+		PARLEY_TRY(parley_span_attribute(0, T("customer"), PARLEY_PROPERTY_TEXT, T("c-1")));
+		parley_span_start(T("outer"));
+		int32_t a = parley_span_start(T("a"));
+		PARLEY_TRY(parley_span_attribute(a, T("amount"), PARLEY_PROPERTY_INTEGER, T("5")));
+		parley_log(PARLEY_LEVEL_INFO, T("in a"));
+		PARLEY_TRY(parley_span_set(a, PARLEY_SPAN_ERROR, T("declined")));
+		PARLEY_TRY(parley_span_end(a));
+		parley_span_start(T("b"));
+		return PARLEY_COMMIT;
+	}
 	if (parley_same(type, T("handled"))) {
 		PARLEY_TRY(own(decimal(nowhere())));
 		return PARLEY_COMMIT;

@@ -35,6 +35,9 @@ func handle(u *sdk.Unit) error {
 		return sdk.Postpone(1500 * time.Millisecond)
 	case "refused":
 		return u.Send("nowhere", sdk.Outgoing{})
+	case "spans":
+		spans(u)
+		return nil
 	case "handled":
 		var no abi.Errno
 		errors.As(u.Send("nowhere", sdk.Outgoing{}), &no)
@@ -144,4 +147,21 @@ func sort(u *sdk.Unit) error {
 		}
 	}
 	return nil
+}
+
+func spans(u *sdk.Unit) {
+	defer u.Span("outer")()
+	aHasBegun, bHasBegun, aHasEnded := make(chan bool), make(chan bool), make(chan bool)
+	go func() {
+		defer func() { aHasEnded <- recover() != nil }()
+		defer u.Span("a")()
+		close(aHasBegun)
+		<-bHasBegun
+		u.Log(sdk.Info, "in a")
+		panic("declined")
+	}()
+	<-aHasBegun
+	defer u.Span("b")()
+	close(bHasBegun)
+	<-aHasEnded
 }

@@ -24,6 +24,16 @@ fn handle() -> Outcome {
         }
         "postpone" => return parley::postponed(1500),
         "refused" => nowhere()?,
+        "spans" => {
+            parley::span_attribute(0, "customer", parley::PROPERTY_TEXT, "c-1")?;
+            parley::span_start("outer");
+            let a = parley::span_start("a");
+            parley::span_attribute(a, "amount", parley::PROPERTY_INTEGER, "5")?;
+            parley::log(parley::LEVEL_INFO, "in a");
+            parley::span_set(a, parley::SPAN_ERROR, "declined")?;
+            parley::span_end(a)?;
+            parley::span_start("b");
+        }
         "handled" => own(nowhere().unwrap_err().0.to_string())?,
         "fail" => return Err("there is no stock".into()),
         "later" => return Err(RetryAfter(1500, "not yet".into()).into()),

@@ -24,6 +24,8 @@ export async function batch(unit: Unit) {
       throw new Postpone(1500);
     case "refused":
       return unit.send("nowhere");
+    case "spans":
+      return spans(unit);
     case "handled":
       try {
         return unit.send("nowhere");
@@ -108,4 +110,16 @@ function sort(unit: Unit) {
     else if (message.text() === "later") message.defer();
     else unit.send("own", message.bytes());
   }
+}
+
+async function spans(unit: Unit) {
+  await unit.span("outer", async () => {
+    await undefined;
+    const a = unit.span("a", async () => {
+      await undefined;
+      console.log("in a");
+      throw new Error("declined");
+    });
+    await Promise.allSettled([a, unit.span("b", () => a.catch(() => {}))]);
+  });
 }

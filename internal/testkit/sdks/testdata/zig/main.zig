@@ -9,7 +9,7 @@ export fn parley_handle() i32 {
     return parley.run(handle);
 }
 
-const Verb = enum { everything, facts, sort, call, query, job, postpone, refused, handled, fail, later, dead, crash, spin, allocate, flood };
+const Verb = enum { everything, facts, sort, call, query, job, postpone, refused, spans, handled, fail, later, dead, crash, spin, allocate, flood };
 
 fn handle() !void {
     const typ = try parley.messageField(0, parley.field_type);
@@ -28,6 +28,16 @@ fn handle() !void {
         },
         .postpone => return parley.postponed(1500),
         .refused => try nowhere(),
+        .spans => {
+            try parley.spanAttribute(0, "customer", parley.property_text, "c-1");
+            _ = parley.spanStart("outer");
+            const a = parley.spanStart("a");
+            try parley.spanAttribute(a, "amount", parley.property_integer, "5");
+            parley.log(parley.level_info, "in a");
+            try parley.spanSet(a, parley.span_error, "declined");
+            try parley.spanEnd(a);
+            _ = parley.spanStart("b");
+        },
         .handled => nowhere() catch |err| try own(if (err == error.UnknownQueue) "-10" else @errorName(err)),
         .fail => return parley.failed("there is no stock"),
         .later => {

@@ -1,0 +1,1 @@
+export { ask as default } from "./agent.js";

@@ -1,0 +1,37 @@
+// Lets the runtime observe the awaits of workflows and of plugins with spans.
+import { transform } from "esbuild";
+import { mayOpenSpans } from "./telemetry.mjs";
+import { mayRace, WORKFLOW_CALL } from "./workflow.mjs";
+
+/**
+ * Turns async functions into generators for runAsync of runtime/promises.ts. esbuild cannot do that beside a top-level await, so the bundle
+ * becomes the body of a function.
+ * @param {string} bundle
+ * @param {string} bundleMap
+ * @param {string} runAsync an expression
+ */
+async function withObservableAwaits(bundle, bundleMap, runAsync) {
+  const source = `__parleyStarted = (async () => { ${bundle}})();\n//# sourceMappingURL=data:application/json;base64,${Buffer.from(bundleMap).toString("base64")}`;
+  const { code, map } = await transform(source, { supported: { "async-await": false }, sourcemap: "external", sourcesContent: false, logLevel: "silent" });
+  // esbuild numbers its helper if the bundle has the name already.
+  const helper = /^var (__async\d*) = /m;
+  if (!helper.test(code)) throw new Error("this version of esbuild has no helper __async");
+  return { map, code: `let __parleyStarted; ${code.replace(helper, `$&${runAsync}, __parleyUnused = `)}await __parleyStarted;` };
+}
+
+/**
+ * Returns other plugins as they are. What it puts in front shares the first line, which has no source position.
+ * @param {string} bundle
+ * @param {string} bundleMap
+ * @param {string} bridge
+ */
+export async function prepareAwaits(bundle, bundleMap, bridge) {
+  const isWorkflow = WORKFLOW_CALL.test(bundle);
+  const hasSpans = mayOpenSpans(bundle);
+  const tracks = isWorkflow && mayRace(bundle);
+  const calls = Object.entries({ makeGlobalsReplayable: isWorkflow, carryScopes: hasSpans, trackPromises: tracks });
+  const prelude = calls.map(([name, isNeeded]) => (isNeeded ? `${bridge}.${name}(); ` : "")).join("");
+  const runAsync = `${bridge}.${hasSpans ? "runAsyncInScope" : "runAsync"}`;
+  const { code, map } = hasSpans || tracks ? await withObservableAwaits(bundle, bundleMap, runAsync) : { code: bundle, map: bundleMap };
+  return { code: prelude + code, map };
+}

@@ -1,0 +1,44 @@
+// What the build adds to a plugin that has spans or metrics.
+import { join, relative } from "node:path";
+import { locate, ROOT } from "./modules.mjs";
+
+const NAMESPACE = "parley-opentelemetry";
+
+/** The imports that hosts of 0.6 and older lack. Only web/opentelemetry calls them. */
+export const TELEMETRY_FUNCTIONS = ["span_attribute", "span_set", "span_get", "span_event", "span_link", "metric_record"];
+
+/** @param {string} bundle */
+export const usesOpenTelemetry = (bundle) => bundle.includes("parley/web/opentelemetry/connect.ts");
+
+/** @param {string} bundle */
+export const mayOpenSpans = (bundle) => usesOpenTelemetry(bundle) || /\.span\(/.test(bundle);
+
+/** It exports these names itself, so that the bundler keeps it if code uses one of them. */
+const CONNECTED_API = `import * as api from "api";
+  import { connect } from "connect";
+  connect(api);
+  export * from "api";
+  export const { context, metrics, propagation, trace } = api;
+  export default { ...api };`;
+
+/** @type {import("esbuild").Plugin} Puts each copy of the API that the plugin imports behind a module that connects it. */
+export const openTelemetry = {
+  name: "opentelemetry",
+  setup(bundler) {
+    /** @type {Map<string, string>} The main file of each copy, by a name that does not depend on the machine. */
+    const copies = new Map();
+    bundler.onResolve({ filter: /^@opentelemetry\/api$/, namespace: "file" }, async ({ path, kind, resolveDir, pluginData }) => {
+      if (pluginData === NAMESPACE) return undefined;
+      const found = await bundler.resolve(path, { kind, resolveDir, namespace: "file", pluginData: NAMESPACE });
+      if (found.errors.length > 0 || found.namespace !== "file") return undefined; // it may be optional
+      const name = relative(bundler.initialOptions.absWorkingDir ?? "", found.path).replaceAll("\\", "/");
+      copies.set(name, found.path);
+      return { namespace: NAMESPACE, path: name, sideEffects: false };
+    });
+    bundler.onLoad({ filter: /^/, namespace: NAMESPACE }, () => ({ contents: CONNECTED_API }));
+    bundler.onResolve({ filter: /^/, namespace: NAMESPACE }, ({ path, importer }) => {
+      const resolved = path === "api" ? { namespace: "file", path: copies.get(importer) } : locate(join(ROOT, "web", "opentelemetry", "connect.ts"));
+      return { ...resolved, sideEffects: false };
+    });
+  },
+};

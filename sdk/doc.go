@@ -49,6 +49,10 @@
 // This pays off when little of a large body is needed: a guest decodes JSON several times slower than its host. Decoding into a map or an any is
 // plain json.Unmarshal. `parley plugin build` leaves encoding/json out of a plugin that does not need it.
 //
+// # Telemetry
+//
+// The OpenTelemetry API works without set-up; start from Unit.Context. See package parley/sdk/otel.
+//
 // # HTTP
 //
 // Unit.HTTP calls a service that the plugin has a grant for; package parley/sdk/http does the same for net/http and the libraries built on it. A

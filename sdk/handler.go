@@ -89,6 +89,9 @@ func failedOnEndedDialog(u *Unit, err error) bool {
 }
 
 func invoke(u *Unit, h Handler) error {
+	if attempt.Announce != nil {
+		attempt.Announce(u)
+	}
 	if attempt.Begin == nil {
 		return h(u)
 	}

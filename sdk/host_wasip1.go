@@ -167,7 +167,7 @@ func newUnit() *Unit {
 	}
 	u := &units[0]
 	units = units[1:]
-	u.buf, attempt.Latest = &kept, u
+	u.buf = &kept
 	return u
 }
 

@@ -2,6 +2,7 @@ package sdk
 
 import (
 	"context"
+	"runtime"
 
 	"parley/sdk/internal/attempt"
 )
@@ -39,20 +40,40 @@ func (u *Unit) Span(name string) (end func()) {
 }
 
 func (u *Unit) ownSpans() *attempt.Spans {
-	if u.spans.Load() == nil {
-		u.spans.CompareAndSwap(nil, &attempt.Spans{
-			Start:  func(name string) int32 { return u.call(func(h host) int32 { return h.spanStart(name) }) },
-			End:    func(number int32) int32 { return u.call(func(h host) int32 { return h.spanEnd(number) }) },
-			IsOver: func() bool { return u.call(func(host) int32 { return 0 }) < 0 },
-			Fake:   u.fakeTelemetry(),
-		})
+	if !u.life.enter() {
+		return u.newSpans() // they reach no host
 	}
-	return u.spans.Load()
+	defer u.life.leave()
+	if u.buf.spans == nil {
+		u.buf.spans = u.newSpans()
+	}
+	return u.buf.spans.(*attempt.Spans)
+}
+
+func (u *Unit) newSpans() *attempt.Spans {
+	return &attempt.Spans{
+		Start:  func(name string) int32 { return u.call(func(h host) int32 { return h.spanStart(name) }) },
+		End:    func(number int32) int32 { return u.call(func(h host) int32 { return h.spanEnd(number) }) },
+		IsOver: func() bool { return u.call(func(host) int32 { return 0 }) < 0 },
+		Fake:   u.fakeTelemetry(),
+	}
 }
 
 // activateSpan gives the calling goroutine's span to the host's next call or log line.
 func (u *Unit) activateSpan() {
-	if spans := u.spans.Load(); spans != nil {
+	// WebAssembly needs no lock for this check. It is inlined, because a call costs a short handler a twentieth of its time.
+	if runtime.GOARCH != "wasm" || u.buf.spans != nil {
+		u.activateIfRunning()
+	}
+}
+
+func (u *Unit) activateIfRunning() {
+	if !u.life.enter() {
+		return
+	}
+	spans := u.buf.spans
+	u.life.leave()
+	if spans != nil {
 		spans.Activate()
 	}
 }

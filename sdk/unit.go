@@ -2,11 +2,9 @@ package sdk
 
 import (
 	"iter"
-	"sync/atomic"
 	"time"
 
 	"parley/sdk/abi"
-	"parley/sdk/internal/attempt"
 )
 
 // Unit is one unit of work: the messages of one conversation group, or one plain message.
@@ -18,8 +16,6 @@ type Unit struct {
 	host host
 	life life
 	buf  *buffers
-
-	spans atomic.Pointer[attempt.Spans] // nil until the handler needs them
 }
 
 // ErrUnitDone is returned by the methods of a Unit, and of its messages and conversations, after its handler has returned.
@@ -29,6 +25,9 @@ var ErrUnitDone error = abi.ErrNoUnit
 type buffers struct {
 	scratch []byte // temporary buffer for values that become strings
 	arena   []byte // bodies and values returned to the handler in this attempt
+
+	// spans is an *attempt.Spans once this attempt needs them. A field of that type would link 90 KB into every plugin.
+	spans interface{ Activate() }
 }
 
 // reset makes b ready for the next attempt. Bytes returned in the previous one will be overwritten.
@@ -36,7 +35,7 @@ func (b *buffers) reset() {
 	if b.scratch == nil {
 		b.scratch = make([]byte, 256)
 	}
-	b.arena = b.arena[:0]
+	b.arena, b.spans = b.arena[:0], nil
 }
 
 // call calls the host, unless the unit is over.

@@ -59,18 +59,28 @@ func (imports) Record(kind uint32, name, amount string, attributes, details []by
 
 func hostOf(*attempt.Spans) attempt.Telemetry { return imports{} }
 
-// runningUnit does not depend on the goroutine, because that of a workflow outlives many attempts.
-func runningUnit() *sdk.Unit {
-	u, _ := attempt.Latest.(*sdk.Unit)
-	return u
-}
+// latestUnit does not depend on the goroutine, because that of a workflow outlives many attempts.
+var latestUnit, _ = attempt.Command.(*sdk.Unit)
+
+func runningUnit() *sdk.Unit { return latestUnit }
+
+// beforeFirstAttempt is nil once it has been called.
+var beforeFirstAttempt func()
 
 // afterInit calls install when the plugin has had its chance to set providers of its own. A command has none before its main function.
 func afterInit(install func()) {
 	if attempt.Command != nil {
 		install()
 	} else {
-		attempt.BeforeFirst = install
+		beforeFirstAttempt = install
+	}
+}
+
+func announce(unit any) {
+	latestUnit = unit.(*sdk.Unit)
+	if first := beforeFirstAttempt; first != nil {
+		beforeFirstAttempt = nil
+		first()
 	}
 }
 
@@ -78,6 +88,7 @@ func afterInit(install func()) {
 type patchedFile interface{ SetParleyBeforePrint(func()) }
 
 func init() {
+	attempt.Announce = announce
 	if stdout, isPatched := any(os.Stdout).(patchedFile); isPatched {
 		stdout.SetParleyBeforePrint(func() {
 			if latest := latestSpans.Load(); latest != nil && !latest.IsOver() {

@@ -5,11 +5,8 @@ package attempt
 // It is nil in a plugin that imports neither sdk/http nor sdk/sql.
 var Begin func(unit any) (end func())
 
-// BeforeFirst, unless nil, is called once in a plugin: after every init function, and before the first attempt.
-var BeforeFirst func()
+// Announce is called with the *sdk.Unit of each attempt, before Begin. It is nil in a plugin that does not import sdk/otel.
+var Announce func(unit any)
 
 // Command is the *sdk.Unit of all goroutines in a WASI command, and nil in a handler.
 var Command any
-
-// Latest is the *sdk.Unit of a plugin's latest attempt.
-var Latest any

@@ -53,7 +53,8 @@ func (in *instance) attribute(key []byte, typ uint32, value []byte, textLimit in
 	} else if in.charge(len(value)); !abi.ParseValues(value, add) {
 		return a, 0, false
 	}
-	if redacted { // a secret can be a number
+	// A secret can be a number, and JSON has no NaN or infinity.
+	if redacted || itemType == abi.PropertyFloat && slices.ContainsFunc(texts, isNonFinite) {
 		itemType = abi.PropertyText
 	}
 	switch itemType {
@@ -67,6 +68,11 @@ func (in *instance) attribute(key []byte, typ uint32, value []byte, textLimit in
 		a.Value, ok = typedValue(texts, isArray, parseText, attribute.StringValue, attribute.StringSliceValue)
 	}
 	return a, attributeBytes(a), ok
+}
+
+func isNonFinite(text string) bool {
+	value, err := parseFloat(text)
+	return err == nil && !isFinite(value)
 }
 
 func parseInteger(text string) (int64, error) { return strconv.ParseInt(text, 10, 64) }

@@ -148,6 +148,7 @@ func TestAttributesAreTypedAndHaveNoSecrets(t *testing.T) {
 		{"messaging.message.id", 0, "other"},
 		{"error.type", 0, "None"},
 		{"wrong", 1, "x"},
+		{"ratio", 2, "NaN"},
 	} {
 		p.with("span_attribute", 0, a.key, a.typ, a.value)
 	}
@@ -160,7 +161,7 @@ func TestAttributesAreTypedAndHaveNoSecrets(t *testing.T) {
 	wantEqual(t, res.Attributes, []attribute.KeyValue{
 		attribute.String("text", "key ***"), attribute.Int("int", -9), attribute.Float64("float", 1.5), attribute.Bool("bool", true),
 		attribute.IntSlice("ints", []int{1, 2}), attribute.String("pin", "***"), attribute.String("***", "\uFFFD"),
-		attribute.String("cut", strings.Repeat("x", maxAttributeText-9)+"***…"),
+		attribute.String("cut", strings.Repeat("x", maxAttributeText-9)+"***…"), attribute.String("ratio", "NaN"),
 	})
 	if all := fmt.Sprintf("%+v %+v", res.Spans, res.Telemetry); strings.Contains(all, "sk_live") || strings.Count(all, "***") != 7 || res.Telemetry.Dropped != 4 {
 		t.Error(all)

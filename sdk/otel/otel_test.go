@@ -107,6 +107,9 @@ histogram size By [1 10] [0.5]
 	wantEqual(t, spantext.Of(&second), order)
 	wantEqual(t, fmt.Sprint(<-baggage, " ", first.Spans[1].Scope, " ", first.Spans[1].ScopeVersion), "customer=c-1 shop 1.2")
 
+	flood := run(t, p, "flood", "")
+	wantEqual(t, fmt.Sprint(flood.Settlement.FailText, len(flood.Spans), flood.Telemetry.Dropped), "128 59872")
+
 	own := run(t, p, "own", "")
 	wantEqual(t, spantext.Of(&own), "attempt\n  log: own provider: charge\n")
 

@@ -53,8 +53,12 @@ type Span struct {
 
 	isPlain bool  // no context has it, since it is from Unit.Span
 	outer   *Span // what its goroutine had open before
+	depth   int   // of the list of outer spans
 	ended   atomic.Bool
 }
+
+// maxDepth bounds the search for a goroutine's span in a handler that keeps thousands open. The host keeps fewer anyway.
+const maxDepth = 256
 
 // innermost returns the calling goroutine's latest open span, or nil.
 func (t *Spans) innermost(onlyPlain bool) *Span {
@@ -113,6 +117,12 @@ func (t *Spans) Open(parent *Span, name string, isPlain bool) *Span {
 	t.activate(parent)
 	t.active = t.Start(name)
 	s := &Span{Of: t, Number: t.active, isPlain: isPlain, outer: t.Active()}
+	if s.outer != nil && s.outer.depth == maxDepth {
+		s.outer = s.outer.outer
+	}
+	if s.outer != nil {
+		s.depth = s.outer.depth + 1
+	}
 	next := currentScope()
 	next.span = s
 	next.enter()

@@ -36,7 +36,7 @@ var (
 
 func init() {
 	log.SetFlags(0)
-	sdk.Handle(sdk.ByType{"order": order, "panic": crash, "own": ownProvider, "flow": flow.Handler(ship)}.Handle)
+	sdk.Handle(sdk.ByType{"order": order, "flood": flood, "panic": crash, "own": ownProvider, "flow": flow.Handler(ship)}.Handle)
 }
 
 func main() {}
@@ -74,6 +74,14 @@ func order(u *sdk.Unit, m sdk.Message) error {
 	orders.Add(ctx, 2, metric.WithAttributes(attribute.String("plan", "pro")))
 	size.Record(context.Background(), 0.5)
 	return errors.Join(err, resp.Body.Close())
+}
+
+// flood makes more host calls than an attempt may make of any other kind.
+func flood(u *sdk.Unit, _ sdk.Message) error {
+	for range 60_000 {
+		tracer.Start(u.Context(), "never ended")
+	}
+	return nil
 }
 
 func crash(u *sdk.Unit, _ sdk.Message) error {

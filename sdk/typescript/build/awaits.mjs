@@ -4,6 +4,19 @@ import { mayOpenSpans } from "./telemetry.mjs";
 import { mayRace, WORKFLOW_CALL } from "./workflow.mjs";
 
 /**
+ * Names each generator after its async function, for stack traces. The prefix keeps it from hiding that function, and runtime/stack.ts removes it.
+ * esbuild ends the line after the generator's parameters, so no position of a statement moves.
+ * @param {string} code
+ * @param {string} helper
+ */
+function withNamedGenerators(code, helper) {
+  const ofFunction = String.raw`(?:function |static )?#?([\w$]+)\(.*\) \{\n *return `;
+  const ofArrow = String.raw`(?:var |let |const )?([\w$]+)(?: =|:) (?:/\* @__PURE__ \*/ __name\d*\()?\([^()\n]*\) => `;
+  const generator = new RegExp(String.raw`^ *(?:${ofFunction}|${ofArrow})${helper}\(\w+, [^()\n]+, function\* (?=\()`, "gm");
+  return code.replace(generator, (head, name, arrowName) => `${head}async$${name ?? arrowName}`);
+}
+
+/**
  * Turns async functions into generators for runAsync of runtime/promises.ts. esbuild cannot do that beside a top-level await, so the bundle
  * becomes the body of a function.
  * @param {string} bundle
@@ -15,8 +28,9 @@ async function withObservableAwaits(bundle, bundleMap, runAsync) {
   const { code, map } = await transform(source, { supported: { "async-await": false }, sourcemap: "external", sourcesContent: false, logLevel: "silent" });
   // esbuild numbers its helper if the bundle has the name already.
   const helper = /^var (__async\d*) = /m;
-  if (!helper.test(code)) throw new Error("this version of esbuild has no helper __async");
-  return { map, code: `let __parleyStarted; ${code.replace(helper, `$&${runAsync}, __parleyUnused = `)}await __parleyStarted;` };
+  const [, name] = helper.exec(code) ?? [];
+  if (!name) throw new Error("this version of esbuild has no helper __async");
+  return { map, code: `let __parleyStarted; ${withNamedGenerators(code, name).replace(helper, `$&${runAsync}, __parleyUnused = `)}await __parleyStarted;` };
 }
 
 /**

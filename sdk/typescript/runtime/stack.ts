@@ -31,7 +31,8 @@ function sourceOf(line: number, column: number): string {
 /** Rewrites every position in a text, such as a stack trace. */
 export function mapPositions(text: string): string {
   if (!text.includes(BUNDLE)) return text;
-  return text.replace(/<bundle>:(\d+):(\d+)/g, (_, line, column) => sourceOf(Number(line), Number(column) - 1));
+  const named = text.replaceAll("at async$", "at "); // see build/awaits.mjs
+  return named.replace(/<bundle>:(\d+):(\d+)/g, (_, line, column) => sourceOf(Number(line), Number(column) - 1));
 }
 
 /** The frames of an error that are in the plugin or its packages, innermost first. */

@@ -25,6 +25,9 @@ var ErrUnitDone error = abi.ErrNoUnit
 type buffers struct {
 	scratch []byte // temporary buffer for values that become strings
 	arena   []byte // bodies and values returned to the handler in this attempt
+
+	// spans is an *attempt.Spans once this attempt needs them. A field of that type would link 90 KB into every plugin.
+	spans interface{ Activate() }
 }
 
 // reset makes b ready for the next attempt. Bytes returned in the previous one will be overwritten.
@@ -32,7 +35,7 @@ func (b *buffers) reset() {
 	if b.scratch == nil {
 		b.scratch = make([]byte, 256)
 	}
-	b.arena = b.arena[:0]
+	b.arena, b.spans = b.arena[:0], nil
 }
 
 // call calls the host, unless the unit is over.
@@ -99,12 +102,6 @@ func (u *Unit) Traceparent() string {
 	return s
 }
 
-// Span starts a child of the attempt's span and returns the function that ends it.
-func (u *Unit) Span(name string) (end func()) {
-	id := u.call(func(h host) int32 { return h.spanStart(name) })
-	return func() { u.call(func(h host) int32 { return h.spanEnd(id) }) }
-}
-
 // Level is how important a log line is.
 type Level int32
 
@@ -118,6 +115,7 @@ const (
 
 // Log writes a line to the attempt's log. It is kept even if the attempt rolls back.
 func (u *Unit) Log(level Level, text string) {
+	u.activateSpan()
 	u.call(func(h host) int32 { return h.log(int32(level), text) })
 }
 

@@ -23,6 +23,8 @@ type metrics struct {
 	types, failedTargets             reasonLimit
 	found                            sync.Map // a key, such as attemptKey or the name of a script → its series
 
+	guests guestMetrics
+
 	reloadFailed  atomic.Bool
 	pools         atomic.Pointer[func() []host.PoolInfo]
 	missingQueues map[string]bool // see forgetDeletedQueues
@@ -48,8 +50,10 @@ type attemptSeries struct {
 
 func (t *Telemetry) setupMetrics(ctx context.Context, e *endpoint, res *resource.Resource) error {
 	m := &metrics{counted: newCounted()}
+	m.guests.t = t
 	var readers []sdkmetric.Option
 	if provider := t.opt.MeterProvider; provider != nil {
+		m.guests.mirror = provider.Meter(guestScope)
 		meter := provider.Meter(scope)
 		if err := errors.Join(m.mirror(meter), t.observe(meter, m)); err != nil {
 			return err

@@ -1,9 +1,12 @@
-// Package attempt lets package current learn of each attempt without package sdk importing it.
+// Package attempt has what package sdk shares about an attempt with the packages that import it.
 package attempt
 
 // Begin is called on the handler's goroutine with the *sdk.Unit of an attempt, and what it returns is called when the handler has returned.
 // It is nil in a plugin that imports neither sdk/http nor sdk/sql.
 var Begin func(unit any) (end func())
+
+// Announce is called with the *sdk.Unit of each attempt, before Begin. It is nil in a plugin that does not import sdk/otel.
+var Announce func(unit any)
 
 // Command is the *sdk.Unit of all goroutines in a WASI command, and nil in a handler.
 var Command any

@@ -12,6 +12,7 @@ import (
 // each reads it for. What only measures how long something takes reads the monotonic clock, which nobody sets; what is shown decides
 // nothing.
 var timeOfDay = map[string]string{
+	"admin/attempts.go":                                "how long a search may take",
 	"admin/authenticate.go":                            "how old the cached tokens are",
 	"admin/authorize.go":                               "how old the cached definitions are",
 	"admin/upgradetree.go":                             "the clock of a replay, which commits nothing",

@@ -50,7 +50,7 @@ var dependencies = []dependency{
 	},
 	{
 		"go.opentelemetry.io/otel/attribute",
-		[]string{"tracing", ".", "host", "sdk/otel", "sdk/http/vendortest", "internal/testkit/spantext"},
+		[]string{"tracing", ".", "host", "internal/activity", "sdk/otel", "sdk/http/vendortest", "internal/testkit/spantext"},
 		[]string{"cmd/internal/cli", "test"},
 		"a guest's attributes are typed from the sandbox to the exporter",
 	},

@@ -9,6 +9,16 @@ export interface Attempt {
   trace_id: string;
 }
 
+export interface AttemptSpan {
+  attributes?: Record<string, string>;
+  depth: number;
+  duration_seconds: number;
+  last_error?: string;
+  name: string;
+  offset_seconds: number;
+  span_kind: "span" | "http" | "sql" | (string & {});
+}
+
 export interface BatchRequest {
   messages: Array<MessageInput>;
 }
@@ -188,20 +198,26 @@ export interface OutputLine {
 }
 
 export interface PluginFailure {
+  attributes?: Record<string, string>;
   delivery_count?: number;
+  duration_seconds?: number;
   host: string;
   is_truncated: boolean;
   message_id?: string;
+  message_type?: string;
+  omitted_spans?: number;
   output_lines: Array<OutputLine> | null;
   plugin: string;
   queue: string;
   reason: string;
   sequence_number?: number;
   sha256?: string;
+  spans?: Array<AttemptSpan> | null;
   stack_trace: string;
   text: string;
   time: string | null;
   trace_id?: string;
+  workflow_step?: string;
 }
 
 export interface Problem {

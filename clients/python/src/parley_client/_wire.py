@@ -12,6 +12,16 @@ Attempt = TypedDict("Attempt", {
     "trace_id": 'str',
 })
 
+AttemptSpan = TypedDict("AttemptSpan", {
+    "attributes": NotRequired['dict[str, str]'],
+    "depth": 'int',
+    "duration_seconds": 'float',
+    "last_error": NotRequired['str'],
+    "name": 'str',
+    "offset_seconds": 'float',
+    "span_kind": 'str',
+})
+
 BatchRequest = TypedDict("BatchRequest", {
     "messages": 'list[MessageInput]',
 })
@@ -187,20 +197,26 @@ OutputLine = TypedDict("OutputLine", {
 })
 
 PluginFailure = TypedDict("PluginFailure", {
+    "attributes": NotRequired['dict[str, str]'],
     "delivery_count": NotRequired['int'],
+    "duration_seconds": NotRequired['float'],
     "host": 'str',
     "is_truncated": 'bool',
     "message_id": NotRequired['str'],
+    "message_type": NotRequired['str'],
+    "omitted_spans": NotRequired['int'],
     "output_lines": 'list[OutputLine] | None',
     "plugin": 'str',
     "queue": 'str',
     "reason": 'str',
     "sequence_number": NotRequired['int'],
     "sha256": NotRequired['str'],
+    "spans": NotRequired['list[AttemptSpan] | None'],
     "stack_trace": 'str',
     "text": 'str',
     "time": 'str | None',
     "trace_id": NotRequired['str'],
+    "workflow_step": NotRequired['str'],
 })
 
 Problem = TypedDict("Problem", {

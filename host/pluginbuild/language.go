@@ -11,7 +11,6 @@ import (
 	"regexp"
 	"strings"
 
-	"parley/sdk/build"
 )
 
 // language describes a supported plugin language.
@@ -25,7 +24,7 @@ type language struct {
 
 // languages are detected in this order. A language whose marker files also occur in other projects, such as package.json, comes later.
 var languages = []language{
-	{"Go", []string{"go.mod", "*.go"}, func(ctx context.Context, dir, _ string) ([]byte, error) { return build.Compile(ctx, dir) }, goInputs},
+	{"Go", []string{"go.mod", "*.go"}, compileGo, goInputs},
 	{"Rust", []string{"Cargo.toml"}, compileRust, rustInputs},
 	{"Zig", []string{"*.zig", "src/*.zig"}, compileZig, nil},
 	{"C", []string{"*.c"}, compileC, cInputs},
@@ -83,7 +82,7 @@ func compile(ctx context.Context, dir string, report *Report) ([]byte, error) {
 	defer os.RemoveAll(temp)
 	if report != nil {
 		defer func() {
-			warning, _ := os.ReadFile(filepath.Join(temp, "plugin.wasm.warning")) // most builds write none
+			warning, _ := os.ReadFile(filepath.Join(temp, warningFile)) // most builds write none
 			*report = Report{Inputs: l.listInputs(ctx, dir, temp), Warning: string(warning)}
 		}()
 	}

@@ -119,5 +119,8 @@ func spanRows(row *api.TraceStep, attempt *api.RecentAttempt) (rows []api.TraceS
 	if attempt.OmittedSpans > 0 {
 		rows = append(rows, below(0, "span", "and "+english.Plural(attempt.OmittedSpans, "shorter span")))
 	}
+	if attempt.Dropped > 0 {
+		rows = append(rows, below(0, "span", "dropped: "+english.Plural(attempt.Dropped, "item")+" of the handler's telemetry; the host's log says why"))
+	}
 	return rows
 }

@@ -3,17 +3,18 @@ package api
 // AttemptTrace is what a handler did in one attempt. Hosts keep it without a collector.
 type AttemptTrace struct {
 	MessageType  string            `json:"message_type,omitempty"`
-	WorkflowStep string            `json:"workflow_step,omitempty"`    // such as "step charge"
-	Duration     float64           `json:"duration_seconds,omitempty"` // up to the time of its record
-	Attributes   map[string]string `json:"attributes,omitempty"`       // that the handler set on the attempt's own span
-	Spans        []AttemptSpan     `json:"spans,omitempty"`            // parents before their children, and otherwise in the order of their start
-	OmittedSpans int               `json:"omitted_spans,omitempty"`    // short ones, beyond what is kept of an attempt
+	WorkflowStep string            `json:"workflow_step,omitempty"`     // such as "step charge"
+	Duration     float64           `json:"duration_seconds,omitempty"`  // up to the time of its record
+	Attributes   map[string]string `json:"attributes,omitempty"`        // that the handler set on the attempt's own span
+	Spans        []AttemptSpan     `json:"spans,omitempty"`             // parents before their children, and otherwise in the order of their start
+	OmittedSpans int               `json:"omitted_spans,omitempty"`     // short ones, beyond what is kept of an attempt
+	Dropped      int               `json:"dropped_telemetry,omitempty"` // spans, attributes and measurements of the handler that were invalid or beyond a limit
 }
 
 // AttemptSpan is an HTTP call, an SQL statement or a handler's own span. Its parent is the last one before it with a smaller Depth.
 type AttemptSpan struct {
 	Kind       string            `json:"span_kind" enum:"span,http,sql"`
-	Name       string            `json:"name"`
+	Name       string            `json:"span_name"`
 	Depth      int               `json:"depth"`
 	Offset     float64           `json:"offset_seconds"` // from the attempt's start
 	Duration   float64           `json:"duration_seconds"`

@@ -58,7 +58,7 @@ func TestAHostReportsTheResourceThatItLacks(t *testing.T) {
 	if held := bottleneck.Find(&q, []broker.MonitorReport{refused}, false); held == nil || held.Limit != bottleneck.Connections {
 		t.Errorf("with PostgreSQL at its limit: got %+v", held)
 	}
-	q.Counts = broker.Counts{Locked: 3}
+	q.Counts, q.Oldest, q.WaitingSince = broker.Counts{Locked: 3}, q.WaitingSince, time.Time{}
 	for waitsFor, isHeld := range map[string]bool{"": false, bottleneck.MemoryIsFull: false, bottleneck.Connections: true, bottleneck.Memory: true} {
 		if held := bottleneck.Find(&q, []broker.MonitorReport{{Running: 3, MaxReaders: 3, WaitsFor: waitsFor}}, false); (held != nil) != isHeld {
 			t.Errorf("with all messages locked and waiting for %q: got %+v", waitsFor, held)

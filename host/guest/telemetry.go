@@ -111,7 +111,7 @@ func (in *instance) collectTelemetry(res *host.Result) {
 	if t == nil {
 		return
 	}
-	in.telemetry, t.active = nil, 0
+	defer func() { in.telemetry, t.active = nil, 0 }()
 	end := in.now()
 	failure, failed := failureOf(&res.Settlement)
 	for i := range t.spans {
@@ -122,6 +122,9 @@ func (in *instance) collectTelemetry(res *host.Result) {
 		s.End = slices.MaxFunc([]time.Time{s.Start, end}, time.Time.Compare)
 		if failed && !s.Failed && !s.OK { // a trap, a limit or an early return has skipped its end
 			s.Failed, s.Error = true, shorten(failure, maxAttributeText)
+		}
+		if !failed && in.inv != nil && in.inv.Workflow.IsWorkflow() {
+			in.drop("the span %q ends with this attempt of its workflow, and gets no later children or attributes: open and end it inside a step", s.Name)
 		}
 	}
 	res.Spans, res.Attributes = t.spans, t.own.Attributes

@@ -15,6 +15,7 @@ const (
 	stateReadOnly            = "25006"
 	stateWrongPassword       = "28P01"
 	stateTooManyConnections  = "53300"
+	stateCancelled           = "57014"
 	stateUnknownStatement    = "26000"
 	stateInFailedTransaction = "25P02" // of every statement after a failed one
 )

@@ -65,6 +65,9 @@ func (tx *transaction) release(ctx context.Context, text string, span int, start
 		if call.State = sqlState(err); call.State != stateInFailedTransaction {
 			tx.lastError = err
 		}
+		if wasStopped := ctx.Err() != nil || errors.Is(err, ErrResultTooLarge); wasStopped && !fromServer { // by closing the connection
+			call.State = stateCancelled
+		}
 		if errors.Is(err, ErrResultTooLarge) {
 			tx.fatal = err
 		} else if transient(err) && ctx.Err() == nil {

@@ -1,12 +1,15 @@
 package postgres
 
 import (
+	"context"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/jackc/pgx/v5"
 
 	"parley/broker"
+	"parley/host"
 	"parley/internal/testkit/pgtest"
 	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"
@@ -193,6 +196,19 @@ func TestACrashBehindPgBouncerPostpones(t *testing.T) {
 	_, err := d.query("SELECT pg_sleep(50)")
 	if d.end(broker.Settlement{Verdict: broker.VerdictRollback}).wantVerdict(broker.VerdictPostpone, "08P01"); err == nil {
 		t.Error("the statement succeeded")
+	}
+}
+
+func TestAStoppedStatementIsTracedAsCancelled(t *testing.T) {
+	tier.Slow(t)
+	r := newRig(t)
+	r.send("", "a")
+	d := r.receive(1).claim()
+	ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
+	defer cancel()
+	_, err := d.tx.Query(ctx, &host.SQLStatement{Text: "SELECT pg_sleep(50)", Span: 3})
+	if d.end(broker.Settlement{Verdict: broker.VerdictRollback}); err == nil || d.result.Statements[0].State != "57014" || d.result.Statements[0].Span != 3 {
+		t.Errorf("got %v and %+v", err, d.result.Statements)
 	}
 }
 

@@ -68,6 +68,7 @@ func TestATraceKeepsItsLongestAndFailedSpansWithTheirParents(t *testing.T) {
 		s, r := start(t)
 		res, at := ended(broker.VerdictRollback, time.Second), time.Now().Add(-time.Second)
 		res.Settlement.FailReason, res.Attributes = "Bug", []attribute.KeyValue{attribute.String("customer", "ada hunter2")}
+		res.Telemetry = &host.GuestTelemetry{Dropped: 7}
 		res.Spans = []host.GuestSpan{{Name: "outer", Start: at, End: at}, {Name: "inner", Start: at, End: at, Parent: 1}}
 		for i := range 5000 {
 			res.Statements = append(res.Statements, host.SQLCall{Text: "SELECT 1", Start: at.Add(time.Duration(i)), End: at.Add(time.Millisecond)})
@@ -76,8 +77,8 @@ func TestATraceKeepsItsLongestAndFailedSpansWithTheirParents(t *testing.T) {
 		res.Calls = []host.HTTPCall{{Method: "GET", Scheme: "https", Host: "shop.example", Port: 443, Status: 503, Start: at.Add(time.Second), End: at.Add(time.Second)}}
 		r.Ended(invocation("v", 1), res)
 		kept := s.attempts(FailureLog("q"))[0]
-		got := fmt.Sprint(kept.Attributes, len(kept.Spans), kept.OmittedSpans, kept.Spans[:3], kept.Spans[len(kept.Spans)-1])
-		const want = "map[customer:ada ***] 60 4943 [{span outer 0 0 0  map[]} {span inner 1 0 0  map[]} {sql SELECT slowly 2 0 0.9  map[]}] " +
+		got := fmt.Sprint(kept.Attributes, len(kept.Spans), kept.OmittedSpans, kept.Dropped, kept.Spans[:3], kept.Spans[len(kept.Spans)-1])
+		const want = "map[customer:ada ***] 60 4943 7 [{span outer 0 0 0  map[]} {span inner 1 0 0  map[]} {sql SELECT slowly 2 0 0.9  map[]}] " +
 			"{http GET https://shop.example 0 1 0 status 503 map[]}"
 		if got != want {
 			t.Errorf("got  %s\nwant %s", got, want)

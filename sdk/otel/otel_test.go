@@ -3,6 +3,7 @@ package otel
 import (
 	"context"
 	"fmt"
+	"log/slog"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -133,7 +134,9 @@ func TestTheTraceAPIWorksWithoutTheGlobals(t *testing.T) {
 func TestAReplayEmitsNothingTwice(t *testing.T) {
 	tier.Slow(t)
 	tier.NoRace(t)
-	r, err := cases.Open(compiled.Plugin(t, "testdata/shop"), compiled.Dir(), func(*config.Plugin) (guest.Options, error) { return guest.Options{}, nil })
+	var log strings.Builder
+	options := guest.Options{Log: slog.New(slog.NewTextHandler(&log, nil))}
+	r, err := cases.Open(compiled.Plugin(t, "testdata/shop"), compiled.Dir(), func(*config.Plugin) (guest.Options, error) { return options, nil })
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -141,7 +144,7 @@ func TestAReplayEmitsNothingTwice(t *testing.T) {
 	f, err := cases.Parse("ship.yaml", []byte(`cases:
   - name: ship
     steps:
-      - {messages: [{message_type: flow}], want: {spans: [before pack, pack], attributes: [pack=true], logs: [stdout pack]}}
+      - {messages: [{message_type: flow}], want: {spans: [whole, before pack, pack], attributes: [pack=true], logs: [stdout pack]}}
       - {after: 1h, want: {spans: [before send, send], attributes: [send=true], logs: [stdout send]}}
       - {after: 1h, want: {result: '"shipped"', spans: [one too many], logs: []}}
 `))
@@ -155,4 +158,7 @@ func TestAReplayEmitsNothingTwice(t *testing.T) {
 		}
 	})
 	wantEqual(t, fmt.Sprint(differences, err), `[spans[0]: want "one too many", got nothing] <nil>`)
+	if !strings.Contains(log.String(), `\"whole\" ends with this attempt of its workflow`) {
+		t.Errorf("no warning of the span that lasts across steps:\n%s", &log)
+	}
 }

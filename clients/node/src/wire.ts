@@ -14,9 +14,9 @@ export interface AttemptSpan {
   depth: number;
   duration_seconds: number;
   last_error?: string;
-  name: string;
   offset_seconds: number;
   span_kind: "span" | "http" | "sql" | (string & {});
+  span_name: string;
 }
 
 export interface BatchRequest {
@@ -200,6 +200,7 @@ export interface OutputLine {
 export interface PluginFailure {
   attributes?: Record<string, string>;
   delivery_count?: number;
+  dropped_telemetry?: number;
   duration_seconds?: number;
   host: string;
   is_truncated: boolean;

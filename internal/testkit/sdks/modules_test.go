@@ -144,6 +144,7 @@ func TestTypeScriptSaysWhatIsMissing(t *testing.T) {
 	t.Parallel()
 	dir := writeScript(t, map[string]string{
 		"handler.js": `import lib from "lib"; import zlib from "node:zlib"; import { pbkdf2Sync } from "node:crypto";
+			import pino from "pino/browser.js"; pino({ redact: ["card"] });
 			import { byType } from "parley"; Object.assign(globalThis, { byType, twice: 1, twice: 2 });
 			export default (message) => new Function("lib", "zlib", "pbkdf2Sync", message.text())(lib, zlib, pbkdf2Sync, Intl);`,
 		"node_modules/lib/index.js": `const fs = require("node:fs"); exports.read = (name) => fs.watch(name);
@@ -151,11 +152,13 @@ func TestTypeScriptSaysWhatIsMissing(t *testing.T) {
 			exports.agent = (options) => new (require("https").Agent)(options); exports.dial = require("./dial.mjs").dial;
 			const c = require("node:crypto"); const { scryptSync } = require("crypto"); exports.aes = () => c.createCipheriv();
 			exports.scrypt = () => scryptSync(); exports.draw = () => document.createElement("canvas");`,
-		"node_modules/lib/dial.mjs": `import { Socket } from "node:net"; class Tunnel extends Socket {} export const dial = () => new Tunnel();`,
+		"node_modules/pino/browser.js": `module.exports = ({ browser, redact }) => console.log(browser);`,
+		"node_modules/lib/dial.mjs":    `import { Socket } from "node:net"; class Tunnel extends Socket {} export const dial = () => new Tunnel();`,
 	})
 	wasm, report, err := pluginbuild.CompileAndReport(t.Context(), dir)
 	for _, want := range []string{
 		"packages (lib) import Node modules that plugins do not have (https, net)", `Duplicate key "twice"`, "build of lib draws on a canvas",
+		"pino ignores the option redact", "pino prints no JSON",
 	} {
 		if err != nil || !strings.Contains(report.Warning, want) {
 			t.Fatalf("error %v, warning %q, want %q in it", err, report.Warning, want)

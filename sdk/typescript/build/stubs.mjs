@@ -44,7 +44,22 @@ export function browserWarnings(bundle) {
   const files = bundle.split(/^\/\/ (?=\S*node_modules\/)/m).slice(1);
   const drawing = files.filter((code) => code.includes('document.createElement("canvas")') && !code.includes("typeof document"));
   const packages = new Set(drawing.map((code) => packageOf(code.split("\n", 1)[0])));
-  return Array.from(packages, (name) => `the browser build of ${name} draws on a canvas, which plugins do not have: use its SVG or text output`);
+  const canvases = Array.from(packages, (name) => `the browser build of ${name} draws on a canvas, which plugins do not have: use its SVG or text output`);
+  return [...canvases, ...pinoWarnings(bundle)];
+}
+
+/**
+ * Plugins get pino's build for browsers, which accepts the options of its build for Node and ignores them.
+ * @param {string} bundle
+ */
+function pinoWarnings(bundle) {
+  if (!bundle.includes("node_modules/pino/browser.js")) return [];
+  const own = bundle.split(/^(?=\/\/ \S+$)/m).filter((file) => !file.split("\n", 1)[0].includes("node_modules/"));
+  const hasOption = (/** @type {string} */ name) => own.some((file) => new RegExp(`\\b${name}"?[:,]`).test(file));
+  const warnings = [];
+  if (hasOption("redact")) warnings.push("the browser build of pino ignores the option redact, so those fields are logged: remove them before you log");
+  if (!hasOption("browser")) warnings.push("the browser build of pino prints no JSON: for fields, give it browser: { write: (line) => console.log(JSON.stringify(line)) }");
+  return warnings;
 }
 
 /**

@@ -15,7 +15,8 @@ import { trackRejection, unhandled } from "./rejections";
 import { makeGlobalsReplayable } from "./replayable";
 import { type Ending, settle } from "./settle";
 import { closeSpan, openSpan } from "./spans";
-import { framesOf, tellStack } from "./stack";
+import { framesOf } from "./stack";
+import { tellStack } from "./stopped";
 import { discardIfUnfit, endWork } from "./unfinished";
 import { storeResult, Unit } from "./unit";
 

@@ -40,7 +40,8 @@ export function framesOf(error: Error): string[] {
   return String(error.stack)
     .split("\n")
     .filter((frame) => frame.includes(BUNDLE))
-    .map(mapPositions);
+    .map(mapPositions)
+    .filter((frame) => !frame.includes("parley/web/opentelemetry/"));
 }
 
 /** Where an error was made, preferring the plugin's own code to that of a package. */
@@ -48,12 +49,4 @@ export function placeOf(error: Error): string | undefined {
   const frames = framesOf(error);
   const frame = frames.find((text) => !text.includes("node_modules/")) ?? frames[0];
   return frame?.replace(/^\s*at (?:.*? \((.*)\)|(.*))$/, "$1$2");
-}
-
-/** Gives the host the stack of a script that it has stopped. The engine has no position for a function that has not made a call yet. */
-export function tellStack(): void {
-  const here = new Error();
-  const [, interrupted = ""] = String(here.stack).split("\n");
-  const withoutPosition = interrupted.endsWith(" (missing)") ? [interrupted.replace(" (missing)", "")] : [];
-  host.fail([...withoutPosition, ...framesOf(here)].join("\n"));
 }

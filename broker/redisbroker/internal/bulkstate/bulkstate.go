@@ -33,9 +33,9 @@ func New(conn *conn.Client) Store { return Store{conn} }
 // Actor returns the name under which the changes of ctx are recorded.
 func (s Store) Actor(ctx context.Context) string { return s.conn.Actor(ctx) }
 
-// Now returns the time by the clock that leases use.
+// Now returns the time by the clock that leases use. It asks the server: an estimate lags, and an action would miss a job that has just started.
 func (s Store) Now(ctx context.Context) (time.Time, error) {
-	return s.conn.TimeWithin(ctx, s.conn.Keys().Key(""), conn.FreshClock)
+	return s.conn.TimeWithin(ctx, s.conn.Keys().Key(""), -1)
 }
 
 // Record is an action as it was last saved.

@@ -17,9 +17,9 @@ AttemptSpan = TypedDict("AttemptSpan", {
     "depth": 'int',
     "duration_seconds": 'float',
     "last_error": NotRequired['str'],
-    "name": 'str',
     "offset_seconds": 'float',
     "span_kind": 'str',
+    "span_name": 'str',
 })
 
 BatchRequest = TypedDict("BatchRequest", {
@@ -199,6 +199,7 @@ OutputLine = TypedDict("OutputLine", {
 PluginFailure = TypedDict("PluginFailure", {
     "attributes": NotRequired['dict[str, str]'],
     "delivery_count": NotRequired['int'],
+    "dropped_telemetry": NotRequired['int'],
     "duration_seconds": NotRequired['float'],
     "host": 'str',
     "is_truncated": 'bool',

@@ -110,6 +110,8 @@ func ownProvider(u *sdk.Unit, _ sdk.Message) error {
 }
 
 func ship(w *flow.Workflow, _ any) (string, error) {
+	_, whole := tracer.Start(context.Background(), "whole")
+	defer whole.End()
 	for _, name := range []string{"pack", "send"} {
 		_, span := tracer.Start(context.Background(), "before "+name)
 		fmt.Println(name)

@@ -35,6 +35,9 @@ const verbs: Record<string, (api: string, unit: Unit) => unknown> = {
       } catch {}
     }
   },
+  async hangs() {
+    await sleep(60_000);
+  },
   leave(_, unit) {
     earlier = unit;
     sleep(1).then(() => leftovers++);

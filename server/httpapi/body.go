@@ -50,6 +50,10 @@ var plainEncodings = []string{"", "identity", "utf-8", "utf8"}
 
 var errUnusedBody = invalid("this route takes no body: put its parameters into the query, as /openapi.json lists them")
 
+func (c *call) isUpload() bool {
+	return c.route.upload || c.route.uploader != "" && c.principal.Role.Allows(c.route.uploader)
+}
+
 // readBody fills c.body, and returns how much of memory it took.
 func (c *call) readBody(memory *gauge) (held int64, err error) {
 	length, limit := c.r.ContentLength, c.h.options.Limits.MaxBody
@@ -60,7 +64,7 @@ func (c *call) readBody(memory *gauge) (held int64, err error) {
 		return 0, newProblem(http.StatusUnsupportedMediaType, "UnsupportedEncoding", "Content-Encoding is not supported: send the body uncompressed")
 	}
 	switch {
-	case c.route.upload:
+	case c.isUpload():
 		limit = maxModuleBytes
 		_ = http.NewResponseController(c.ResponseWriter).SetReadDeadline(time.Now().Add(uploadTimeout))
 	case !c.route.takesBody():
@@ -76,7 +80,7 @@ func (c *call) readBody(memory *gauge) (held int64, err error) {
 		if int64(len(c.body)) == held {
 			more := max(3*held, firstBodyBuffer)
 			// Only an unscoped manage token can upload. Growing by steps, concurrent uploads would all run out of memory halfway.
-			if held+more >= length || c.route.upload && c.r.ContentLength > 0 {
+			if held+more >= length || c.isUpload() && c.r.ContentLength > 0 {
 				more = length + 1 - held // one more byte finds the end, or an excess
 			}
 			if !memory.take(more) {
@@ -123,7 +127,7 @@ func (c *call) bodyTooLarge(limit int64) error {
 	switch {
 	case !c.route.takesBody():
 		return errUnusedBody
-	case c.route.upload:
+	case c.isUpload():
 		remedy = "build a smaller module"
 	}
 	return newProblem(http.StatusRequestEntityTooLarge, "BodyTooLarge", fmt.Sprintf("the body is larger than %d bytes: %s", limit, remedy))

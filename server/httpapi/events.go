@@ -88,7 +88,7 @@ func (c *call) setStreamHeaders() {
 func (h *Handler) openStream(ctx context.Context, c *call) (context.Context, *eventStream) {
 	ctx, cancel := h.untilDrained(ctx)
 	c.setStreamHeaders()
-	return ctx, &eventStream{call: c, end: cancel}
+	return ctx, &eventStream{call: c, end: cancel, keepAlive: ":\n\n"}
 }
 
 func (h *Handler) listEvents(ctx context.Context, c *call, in *eventsInput) (page[api.Event], error) {
@@ -147,8 +147,9 @@ func eventID(id string) string {
 
 // eventStream writes events, and a comment whenever there has been none for a while.
 type eventStream struct {
-	call *call
-	end  func() // called when a write fails, and by close
+	call      *call
+	end       func() // called when a write fails, and by close
+	keepAlive string
 
 	mu        sync.Mutex // guards the fields below, and writes
 	heartbeat *time.Timer
@@ -167,7 +168,7 @@ func (s *eventStream) write(text string) bool {
 		return false
 	}
 	if s.heartbeat == nil {
-		s.heartbeat = time.AfterFunc(heartbeatEvery, func() { s.write(":\n\n") })
+		s.heartbeat = time.AfterFunc(heartbeatEvery, func() { s.write(s.keepAlive) })
 	}
 	s.heartbeat.Reset(heartbeatEvery)
 	return true

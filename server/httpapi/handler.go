@@ -54,7 +54,7 @@ func New(opt Options) (*Handler, error) {
 	h.api = huma.NewAPI(humaConfig(), adapter{h})
 	for _, add := range []func(){
 		h.sendRoutes, h.receiveRoutes, h.workflowTaskRoutes, h.queueJobRoutes, h.dialogRoutes, h.queueRoutes, h.messageRoutes, h.deadLetterRoutes, h.jobRoutes, h.bulkRoutes,
-		h.sessionRoutes, h.definitionRoutes, h.pluginRoutes, h.diagnosisRoutes, h.eventRoutes, h.webhookRoutes, h.handshakeRoutes,
+		h.sessionRoutes, h.definitionRoutes, h.pluginRoutes, h.diagnosisRoutes, h.eventRoutes, h.webhookRoutes, h.handshakeRoutes, h.commandRoutes,
 	} {
 		add()
 	}

@@ -94,6 +94,8 @@ func (c *call) problem(err error) *problem {
 	return p
 }
 
+func (c *call) isTrusted() bool { return c.principal.Role != "" && c.principal.Unscoped() }
+
 // describe converts an error of a use case. Hints can name other entities, and failures of the store name its address, so only unscoped
 // tokens see those.
 func (c *call) describe(err error) *problem {
@@ -105,7 +107,7 @@ func (c *call) describe(err error) *problem {
 	if status == http.StatusInternalServerError {
 		c.h.options.Logger.Error("an API request failed", slog.String("operation", c.route.id), slog.Any("error", err))
 	}
-	if trusted := c.principal.Role != "" && c.principal.Unscoped(); !trusted {
+	if !c.isTrusted() {
 		switch hint = ""; {
 		case status == http.StatusInternalServerError:
 			detail = "the request failed; the host's log has the reason"

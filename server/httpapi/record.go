@@ -30,11 +30,13 @@ func (c *call) recordIfAdministrative() {
 }
 
 // record emits the event api_change. The change has happened, so a failure only goes to the log.
-func (c *call) record() {
+func (c *call) record() { c.recordAs(broker.ParsePath(c.entity()).Entity, c.r.URL.EscapedPath()) }
+
+func (c *call) recordAs(queue, path string) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(c.ctx), cleanupTimeout)
 	defer cancel()
-	if err := c.h.admin.RecordChange(ctx, broker.ParsePath(c.entity()).Entity, c.route.id, c.r.URL.EscapedPath()); err != nil {
+	if err := c.h.admin.RecordChange(ctx, queue, c.route.id, path); err != nil {
 		c.h.options.Logger.Warn("a change was made, but its event was not stored",
-			slog.String("token", c.principal.Name), slog.String("operation", c.route.id), slog.String("path", c.r.URL.EscapedPath()), slog.Any("error", err))
+			slog.String("token", c.principal.Name), slog.String("operation", c.route.id), slog.String("path", path), slog.Any("error", err))
 	}
 }

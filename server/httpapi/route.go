@@ -35,10 +35,11 @@ type route struct {
 	need                     api.Permission
 	orOwner                  bool // the role send may also call it, on the jobs and messages that it sent
 	scope                    scope
-	status                   int  // on success; default 200
-	waits                    bool // it may stay open for long: it counts as a stream, and ends when its token is revoked
-	streams                  bool // its response is server-sent events
-	upload                   bool // its body is a plugin
+	status                   int            // on success; default 200
+	waits                    bool           // it may stay open for long: it counts as a stream, and ends when its token is revoked
+	streams                  bool           // its response is server-sent events
+	upload                   bool           // its body is a plugin
+	uploader                 api.Permission // for a role with this, its body may be one
 	format                   format
 
 	// rawBody documents a body that huma does not parse, by media type. The handler finds it in call.body.

@@ -37,6 +37,8 @@ Every flag has an environment variable, except ` + flagsWithoutVariable() + `: -
 PARLEY_BODY_FILE. A flag overrides its variable, and a variable overrides the config file. To read the Redis URL or a password from
 a file, add _FILE to the variable's name, as in PARLEY_REDIS_FILE.
 
+With --remote URL and PARLEY_TOKEN, commands work through a host's HTTP API instead of Redis: see parley docs remote.
+
 Redis URLs (write rediss for TLS, which also applies to the Sentinels):
 ` + redisForms() + `
 
@@ -62,6 +64,7 @@ or denies access. After waiting for a job: 6 it failed; 7 it was cancelled; 8 it
 	f := root.PersistentFlags()
 	f.StringVar(&d.Settings.Redis, "redis", "", "Redis URL, redis://[user][:password]@host:port/db or another form listed above; prefer PARLEY_REDIS if it has a password (default "+client.DefaultURL+")")
 	d.Settings.AddAccess(f)
+	d.Settings.AddRemote(f)
 	f.StringVar(&d.Settings.Namespace, "namespace", "", "namespace to use (default \""+client.DefaultNamespace+"\")")
 	f.StringVarP(&d.Settings.Output, "output", "o", "table", "output format: table or json")
 	f.BoolVar(&d.Settings.AllowEviction, "allow-eviction", false, "accept a Redis that may evict keys, and so lose messages")

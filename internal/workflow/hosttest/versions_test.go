@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -52,6 +53,11 @@ func store(x *rig, code []byte) broker.DeployedVersion {
 func deploy(x *rig, version byte) {
 	v := store(x, module(x, version))
 	change(x, "switched versions", func(d broker.Deployment) broker.Deployment { return d.Deploy(v) })
+	x.eventually("the host to report its version", func() bool { // as parley plugin deploy waits
+		plugins, err := admin.New(x.client).Plugins(x.ctx)
+		x.check(err)
+		return slices.ContainsFunc(plugins[0].Hosts, func(h api.HostVersion) bool { return h.SHA256 == v.Digest })
+	})
 }
 
 func waiting(x *rig, id, input string) {

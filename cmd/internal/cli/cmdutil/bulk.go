@@ -13,26 +13,29 @@ import (
 	"parley/cmd/internal/cli/term"
 )
 
-// RunBulk returns what runs a started action in the foreground. That fails unless the action finishes without errors.
-func RunBulk(out *term.Console, cmd *cobra.Command) func(api.BulkAction, func(context.Context) api.BulkAction, error) error {
-	return func(action api.BulkAction, run func(context.Context) api.BulkAction, err error) error {
-		if err != nil {
-			return err
-		}
-		progress := out.Progress("running the bulk action "+action.ID, 0)
-		action = run(cmd.Context())
-		progress.End()
-		writeErr := PrintBulk(out, cmd, action)
-		switch {
-		case action.Status == api.BulkRunning:
-			return fmt.Errorf("bulk action %s is running elsewhere; if that process has died, resume it in 15 s", action.ID)
-		case action.Status != api.BulkFinished:
-			return fmt.Errorf("%w; continue with parley bulk resume %s", api.ErrInterrupted, action.ID)
-		case len(action.Errors) > 0:
-			return fmt.Errorf("bulk action %s finished with errors, first: %s", action.ID, action.Errors[0])
-		}
-		return writeErr
+// RunBulk starts or resumes an action, and runs it in the foreground. It fails unless the action finishes without errors.
+func RunBulk[R any](out *term.Console, cmd *cobra.Command, run func(context.Context, R, func(api.BulkAction)) (api.BulkAction, error), req R) error {
+	var progress *term.Progress
+	var id string
+	action, err := run(cmd.Context(), req, func(started api.BulkAction) {
+		id, progress = started.ID, out.Progress("running the bulk action "+started.ID, 0)
+	})
+	progress.End()
+	if err != nil && id != "" { // the connection to its host has ended
+		return fmt.Errorf("%w; continue with parley bulk resume %s", err, id)
+	} else if err != nil {
+		return err
 	}
+	writeErr := PrintBulk(out, cmd, action)
+	switch {
+	case action.Status == api.BulkRunning:
+		return fmt.Errorf("bulk action %s is running elsewhere; if that process has died, resume it in 15 s", action.ID)
+	case action.Status != api.BulkFinished:
+		return fmt.Errorf("%w; continue with parley bulk resume %s", api.ErrInterrupted, action.ID)
+	case len(action.Errors) > 0:
+		return fmt.Errorf("bulk action %s finished with errors, first: %s", action.ID, action.Errors[0])
+	}
+	return writeErr
 }
 
 // PrintBulk prints the progress of a bulk action.

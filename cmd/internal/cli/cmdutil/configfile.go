@@ -31,7 +31,7 @@ func (s *Settings) agree(f *config.File) error {
 	if env := s.Namespace; s.FromEnv["namespace"] && f.Namespace != "" && f.Namespace != env {
 		return f.Refuse(Usagef("the file is for namespace %s, and %s says %s; change one of them, or pass --namespace", f.Namespace, envName("namespace"), env), "namespace")
 	}
-	if env := s.Redis; s.FromEnv["redis"] && f.Host.Redis != "" && !sameServer(f.Host.Redis, env) {
+	if env := s.Redis; s.FromEnv["redis"] && !s.isRemote() && f.Host.Redis != "" && !sameServer(f.Host.Redis, env) {
 		return f.Refuse(Usagef("the file is for %s, and %s says %s; change one of them, or pass --redis", s.Secrets.Redact(f.Host.Redis), envName("redis"), s.Secrets.Redact(env)), "host", "redis")
 	}
 	return nil

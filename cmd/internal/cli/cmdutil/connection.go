@@ -23,5 +23,6 @@ type ConnectOptions struct {
 	urlFrom       string // who said the url: see origin
 	namespaceFrom string
 	allowEviction bool
+	isRemote      bool                          // URL is a host's, and Namespace may be empty
 	Log           func(msg string, args ...any) // takes the broker's warnings; nil: nobody does
 }

@@ -84,10 +84,16 @@ func ReadSecret(path string) (string, error) {
 // inEnvironment is what the environment says for a flag, "" for nothing: the
 // value itself or, of a secret, a file that holds it.
 func (s *Settings) inEnvironment(flag string) (string, error) {
-	name := envName(flag)
+	if !slices.Contains(secretFlags, flag) {
+		return s.Getenv(envName(flag)), nil
+	}
+	return s.valueOrFile(envName(flag))
+}
+
+func (s *Settings) valueOrFile(name string) (string, error) {
 	value, path := s.Getenv(name), s.Getenv(name+"_FILE")
 	switch {
-	case path == "" || !slices.Contains(secretFlags, flag):
+	case path == "":
 		return value, nil
 	case value != "":
 		return "", Usagef("%s and %s_FILE are both set: unset one of them", name, name)

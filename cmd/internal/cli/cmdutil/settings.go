@@ -31,6 +31,9 @@ type Settings struct {
 	AllowEviction bool // --allow-eviction
 	UTC           bool // --utc
 
+	remote, remoteCA string // --remote, --remote-ca
+	allowsRemote     bool   // see AllowRemote
+
 	known   bool            // the flags were read
 	FromEnv map[string]bool // flags that the environment gave
 }
@@ -80,6 +83,9 @@ func (s *Settings) Prepare(cmd *cobra.Command) error {
 	if err != nil {
 		return err
 	}
+	if cmd.Flags().Changed("remote") && s.remote == "" { // an unset shell variable must not select the local Redis
+		return Usagef("--remote is empty: give a host's URL, or leave it out")
+	}
 	if s.Output != "table" && s.Output != "json" {
 		return Usagef("%s must be table or json, got %q", s.nameOf("output"), s.Output)
 	}
@@ -115,6 +121,9 @@ func envName(flag string) string {
 func (s *Settings) ConnectOptions(f *config.File) (opt ConnectOptions, err error) {
 	if f == nil {
 		f = &config.File{}
+	}
+	if s.isRemote() {
+		return s.remoteOptions(f)
 	}
 	fileRedis, fileNamespace := f.Host.Redis, f.Namespace
 	opt = ConnectOptions{

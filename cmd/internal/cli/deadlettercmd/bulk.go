@@ -2,11 +2,9 @@ package deadlettercmd
 
 import (
 	"cmp"
-	"context"
 
 	"github.com/spf13/cobra"
 
-	"parley/admin"
 	"parley/api"
 	"parley/cmd/internal/cli/cmdutil"
 	"parley/internal/english"
@@ -17,8 +15,8 @@ func BulkCommand(d cmdutil.Deps) *cobra.Command {
 	g := commands(d)
 	return cmdutil.Group("bulk", "Resubmit or purge dead letters across queues, and watch the progress",
 		g.startBulk("resubmit", "Resubmit the dead letters that a search finds"), g.startBulk("purge", "Delete the dead letters that a search finds"), g.listBulk(),
-		g.oneBulk("show", "Show the progress of a bulk action", (*admin.Admin).BulkAction),
-		g.oneBulk("cancel", "Stop a bulk action, wherever it runs", (*admin.Admin).CancelBulkAction), g.resumeBulk(),
+		g.oneBulk("show", "Show the progress of a bulk action", false),
+		g.oneBulk("cancel", "Stop a bulk action, wherever it runs", true), g.resumeBulk(),
 	)
 }
 
@@ -31,12 +29,12 @@ func (g commands) startBulk(verb, short string) *cobra.Command {
 		Short: short,
 		Long: short + `, in all queues or in one. Preview them with parley deadletter search.
 
-The work runs in this process. Its progress is in Redis, so the console and parley bulk can watch, cancel and resume it
+The work runs for as long as this command does. Its progress is in Redis, so the console and parley bulk can watch, cancel and resume it
 from anywhere. Messages that fail after it has started are left alone.`,
 		PreRunE: func(_ *cobra.Command, args []string) error {
 			return cmp.Or(s.read(args), sure.Require(verb+"s multiple dead letters"))
 		},
-		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, _ []string) error {
+		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, _ []string) error {
 			found, err := g.find(cmd, c, &s)
 			if err != nil {
 				return err
@@ -50,7 +48,7 @@ from anywhere. Messages that fail after it has started are left alone.`,
 					return err
 				}
 			}
-			return cmdutil.RunBulk(g.Out, cmd)(c.Admin.StartBulkAction(cmd.Context(), req))
+			return cmdutil.RunBulk(g.Out, cmd, c.Admin.StartBulkAction, req)
 		}),
 	}
 	s.add(cmd)
@@ -63,17 +61,21 @@ from anywhere. Messages that fail after it has started are left alone.`,
 func (g commands) resumeBulk() *cobra.Command {
 	return &cobra.Command{
 		Use: "resume ID", Short: "Continue a cancelled or interrupted bulk action", Args: cmdutil.Exactly("ID"),
-		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, args []string) error {
-			return cmdutil.RunBulk(g.Out, cmd)(c.Admin.ResumeBulkAction(cmd.Context(), args[0]))
+		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, args []string) error {
+			return cmdutil.RunBulk(g.Out, cmd, c.Admin.ResumeBulkAction, args[0])
 		}),
 	}
 }
 
-func (g commands) oneBulk(verb, short string, do func(*admin.Admin, context.Context, string) (api.BulkAction, error)) *cobra.Command {
+func (g commands) oneBulk(verb, short string, cancels bool) *cobra.Command {
 	return &cobra.Command{
 		Use: verb + " ID", Short: short, Args: cmdutil.Exactly("ID"),
-		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, args []string) error {
-			action, err := do(c.Admin, cmd.Context(), args[0])
+		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, args []string) error {
+			do := c.Admin.BulkAction
+			if cancels {
+				do = c.Admin.CancelBulkAction
+			}
+			action, err := do(cmd.Context(), args[0])
 			if err != nil {
 				return err
 			}
@@ -85,7 +87,7 @@ func (g commands) oneBulk(verb, short string, do func(*admin.Admin, context.Cont
 func (g commands) listBulk() *cobra.Command {
 	return &cobra.Command{
 		Use: "list", Short: "List recent bulk actions, newest first", Args: cmdutil.Exactly(),
-		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, _ []string) error {
+		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, _ []string) error {
 			actions, err := c.Admin.BulkActions(cmd.Context())
 			if err != nil {
 				return err

@@ -30,7 +30,7 @@ func (g commands) list() *cobra.Command {
 		PreRunE: func(*cobra.Command, []string) error {
 			return cmp.Or(cmdutil.Positive("--max", most), s.Read())
 		},
-		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, args []string) error {
+		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, args []string) error {
 			p := g.Out.MessageRows(cmd, true)
 			skipped, err := c.Admin.EachDeadLetter(cmd.Context(), api.DeadLettersRequest{Path: args[0], From: from, Max: most, Filter: s.Filter}, p.Yield)
 			if err != nil {
@@ -59,7 +59,7 @@ func (g commands) show() *cobra.Command {
 uses the current state of the session or conversation.`,
 		Args:    cmdutil.Exactly("PATH", "SEQ"),
 		PreRunE: cmdutil.ParseSequenceArg(&seq),
-		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, args []string) error {
+		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, args []string) error {
 			m, err := c.Admin.DeadLetter(cmd.Context(), args[0], seq)
 			switch {
 			case err != nil:

@@ -20,7 +20,7 @@ The format is that of deadletter list -o json. To send the lines as new messages
 FILE.`,
 		Args:    cmdutil.Exactly("PATH"),
 		PreRunE: func(*cobra.Command, []string) error { return s.Read() },
-		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, args []string) error {
+		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, args []string) error {
 			far := g.Out.Progress("writing the dead letters of "+args[0], 0)
 			defer far.End()
 			w := term.Buffered(cmd.OutOrStdout())

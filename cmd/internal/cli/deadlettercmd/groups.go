@@ -20,7 +20,7 @@ Dead letters in a group have the same reason, plugin, message type and error tex
 #). A group's id is the same on every queue; pass it to list, export or resubmit with --group.`,
 		Args:    cmdutil.Exactly("PATH"),
 		PreRunE: func(*cobra.Command, []string) error { return s.Read() },
-		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, args []string) error {
+		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, args []string) error {
 			progress := g.Out.Progress("reading the dead letters of "+args[0], 0)
 			found, err := c.Admin.DeadLetterGroups(cmd.Context(), api.DeadLetterGroupsRequest{Path: args[0], Filter: s.Filter})
 			progress.End()

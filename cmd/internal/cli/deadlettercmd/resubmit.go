@@ -43,7 +43,7 @@ Transfer dead letters (PATH/$Transfer/$DeadLetterQueue) go to their original tar
 stays and is listed.`,
 		Args:    cobra.ArbitraryArgs,
 		PreRunE: r.read,
-		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, args []string) error {
+		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, args []string) error {
 			if r.many() {
 				return r.run(cmd, c, args[0])
 			}
@@ -96,7 +96,7 @@ func (r *resubmission) read(cmd *cobra.Command, args []string) (err error) {
 }
 
 // resubmitEach tries each, with a line for each.
-func (g commands) resubmitEach(cmd *cobra.Command, c *cmdutil.Connection, path string, seqs []int64) error {
+func (g commands) resubmitEach(cmd *cobra.Command, c *cmdutil.Link, path string, seqs []int64) error {
 	p := g.Out.Rows(cmd, "DEAD LETTER", "NEW SEQ", "MESSAGE ID", "ERROR")
 	t := term.Tally{All: len(seqs), Noun: "dead letter", Verb: "resubmitted"}
 	progress := g.Out.Progress("resubmitting", len(seqs))

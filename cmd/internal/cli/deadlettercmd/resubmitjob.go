@@ -18,7 +18,7 @@ import (
 const anyJob = "any"
 
 // run begins a job, or goes on with one, until it has ended.
-func (r *resubmission) run(cmd *cobra.Command, c *cmdutil.Connection, path string) error {
+func (r *resubmission) run(cmd *cobra.Command, c *cmdutil.Link, path string) error {
 	job, err := r.job(cmd, c, path)
 	if err != nil {
 		return err
@@ -35,7 +35,8 @@ func (r *resubmission) run(cmd *cobra.Command, c *cmdutil.Connection, path strin
 	t := term.Tally{All: int(job.Letters), Done: int(job.Moved), Refused: int(job.Refused), Noun: "dead letter", Verb: "resubmitted"}
 	far := r.out.Progress("resubmitting the dead letters of "+path, t.All)
 	far.Add(t.Done + t.Refused)
-	done, err := c.Admin.RunResubmit(cmd.Context(), &job, api.ResubmitOptions{Rate: r.rate.PerSecond, Each: func(result api.Resubmitted) {
+	planned := job
+	job, done, err := c.Admin.RunResubmit(cmd.Context(), planned, api.ResubmitOptions{Rate: r.rate.PerSecond, Each: func(result api.Resubmitted) {
 		far.Add(1)
 		if t.Note(result.Err); result.Err != nil {
 			resubmitRow(r.out, p, result)
@@ -46,8 +47,8 @@ func (r *resubmission) run(cmd *cobra.Command, c *cmdutil.Connection, path strin
 	writeErr := p.End("")
 	if err != nil {
 		err = t.Result(cmd.Context(), err)
-		if !job.Began.Time().IsZero() {
-			err = fmt.Errorf("%w; then resume with parley deadletter resubmit %s --resume=%s", err, path, job.Name)
+		if hasBegun := !job.Began.Time().IsZero() || t.Done+t.Refused > 0; hasBegun { // a lost connection returns no job
+			err = fmt.Errorf("%w; then resume with parley deadletter resubmit %s --resume=%s", err, path, planned.Name)
 		}
 		return err
 	}
@@ -57,7 +58,7 @@ func (r *resubmission) run(cmd *cobra.Command, c *cmdutil.Connection, path strin
 }
 
 // job returns the job that --resume names, or plans a new one.
-func (r *resubmission) job(cmd *cobra.Command, c *cmdutil.Connection, path string) (api.ResubmitJob, error) {
+func (r *resubmission) job(cmd *cobra.Command, c *cmdutil.Link, path string) (api.ResubmitJob, error) {
 	if r.resume == "" {
 		defer r.out.Progress("reading the dead letters of "+path, 0).End()
 		return c.Admin.PlanResubmit(cmd.Context(), path, r.choice.Filter)

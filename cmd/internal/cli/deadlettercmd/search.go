@@ -38,7 +38,7 @@ func (s *searchFlags) read(args []string) error {
 	return s.Read()
 }
 
-func (g commands) find(cmd *cobra.Command, c *cmdutil.Connection, s *searchFlags) (api.DeadLetterSearch, error) {
+func (g commands) find(cmd *cobra.Command, c *cmdutil.Link, s *searchFlags) (api.DeadLetterSearch, error) {
 	progress := g.Out.Progress("searching the dead letters", 0)
 	found, err := c.Admin.SearchDeadLetters(cmd.Context(), api.DeadLetterSearchRequest{Queue: s.queue, Filter: s.Filter})
 	progress.End()
@@ -62,7 +62,7 @@ and cause, most frequent first; with --newest it lists them instead. parley bulk
 			}
 			return s.read(args)
 		},
-		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, _ []string) error {
+		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, _ []string) error {
 			found, err := g.find(cmd, c, &s)
 			if err != nil {
 				return err

@@ -10,7 +10,7 @@ import (
 )
 
 // printAsCase prints the file of a case that makes the last attempt at a dead letter again.
-func printAsCase(cmd *cobra.Command, c *cmdutil.Connection, m *broker.Message, file string) error {
+func printAsCase(cmd *cobra.Command, c *cmdutil.Link, m *broker.Message, file string) error {
 	if m.Dead.Raw != nil {
 		return broker.ErrResubmitMalformed
 	}

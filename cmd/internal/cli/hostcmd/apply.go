@@ -3,6 +3,7 @@ package hostcmd
 import (
 	"context"
 	"math"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -62,6 +63,7 @@ type applying struct {
 
 // run reads the file, connects where it belongs, and applies it.
 func (p *applying) run(cmd *cobra.Command, _ []string) error {
+	p.Settings.AllowRemote()
 	f, opt, err := p.Settings.Load(p.file)
 	if err != nil {
 		return err
@@ -70,15 +72,24 @@ func (p *applying) run(cmd *cobra.Command, _ []string) error {
 		return err
 	}
 	opt.Log = p.Out.Warn
-	c, err := cmdutil.Connect(cmd.Context(), opt)
+	c, err := p.Conn.Link(cmd.Context(), opt)
 	if err != nil {
 		return err
 	}
 	defer c.Close()
-	if err := p.checkQueues(cmd.Context(), c, f); err != nil {
+	known, err := c.Admin.AllDefinitions(cmd.Context())
+	if err != nil {
 		return err
 	}
-	defs, err := c.Admin.ResolveDefinitions(cmd.Context(), f)
+	if err := p.checkQueues(f, &known); err != nil {
+		return err
+	}
+	defs, err := f.Definitions(func(queue string) bool {
+		return slices.ContainsFunc(known.Services, func(s broker.Service) bool { return s.Queue == queue })
+	})
+	if err == nil {
+		err = f.CheckUses(&defs, &known)
+	}
 	if err != nil {
 		return err
 	}
@@ -91,7 +102,7 @@ func (p *applying) run(cmd *cobra.Command, _ []string) error {
 		return err
 	}
 	if p.allowRollback {
-		restored, err := deploy.RestoreSources(cmd.Context(), c.Client.Broker(), p.Settings.Registries, f, p.dryRun)
+		restored, err := deploy.RestoreSources(cmd.Context(), deployments{cases: c.Admin}, p.Settings.Registries, f, p.dryRun)
 		if err != nil {
 			return err
 		}
@@ -99,9 +110,9 @@ func (p *applying) run(cmd *cobra.Command, _ []string) error {
 			changes = append(changes, api.Change(change))
 		}
 	} else {
-		warnOfEarlierSources(cmd.Context(), c.Client.Broker(), f, p.Out.Warn)
+		warnOfEarlierSources(cmd.Context(), deployments{cases: c.Admin}, f, p.Out.Warn)
 	}
-	return p.print(cmd, f, opt, changes)
+	return p.print(cmd, f, c.Opt, changes)
 }
 
 // warnOfEarlierSources names the plugins whose source only --allow-rollback deploys. It builds and pulls nothing.
@@ -153,7 +164,7 @@ func (p *applying) print(cmd *cobra.Command, f *config.File, opt cmdutil.Connect
 }
 
 // apply previews defs, or applies them after confirming any removals.
-func (p *applying) apply(ctx context.Context, c *cmdutil.Connection, defs broker.Definitions) ([]api.Change, error) {
+func (p *applying) apply(ctx context.Context, c *cmdutil.Link, defs broker.Definitions) ([]api.Change, error) {
 	if p.dryRun {
 		return c.Admin.PreviewApply(ctx, defs)
 	}

@@ -1,8 +1,6 @@
 package hostcmd
 
 import (
-	"context"
-	"errors"
 	"fmt"
 	"log/slog"
 	"slices"
@@ -48,20 +46,16 @@ func (p *applying) check(cmd *cobra.Command, f *config.File) error {
 }
 
 // checkQueues only warns of a plugin's or webhook's missing queue, because another file may define it before a host starts.
-func (p *applying) checkQueues(ctx context.Context, c *cmdutil.Connection, f *config.File) (err error) {
+func (p *applying) checkQueues(f *config.File, known *broker.Definitions) error {
 	defined := f.QueueNames()
 	for _, t := range f.Topics {
 		defined = append(defined, t.Name)
 	}
 	check := func(path string, key ...any) {
 		queue := broker.ParsePath(path).Entity
-		if err != nil || slices.Contains(defined, queue) {
-			return
-		}
-		if _, err = c.Client.Broker().Queue(ctx, queue); errors.Is(err, broker.ErrUnknownEntity) {
+		if !slices.Contains(defined, queue) && !slices.ContainsFunc(known.Queues, func(q broker.QueueSettings) bool { return q.Name == queue }) {
 			const text = "queue %q is neither in this file nor in the namespace, so a host would not start; %s"
 			p.warn(textOf(f.Refuse(fmt.Errorf(text, queue, near.Hint(queue, defined, "define it in the file")), key...)))
-			err = nil
 		}
 	}
 	for i := range f.Plugins {
@@ -69,9 +63,6 @@ func (p *applying) checkQueues(ctx context.Context, c *cmdutil.Connection, f *co
 	}
 	for i := range f.Webhooks {
 		check(f.Webhooks[i].Queue, "webhooks", i, "queue")
-	}
-	if err != nil {
-		return err
 	}
 	return p.rejectWarningsIfStrict()
 }

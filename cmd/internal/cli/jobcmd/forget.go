@@ -25,7 +25,7 @@ It names their parents and children, which are jobs of their own and stay.`,
 			}
 			return sure.Require("erases jobs for good")
 		},
-		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, args []string) error {
+		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, args []string) error {
 			if err := sure.Ask("will erase job %q of %s for good", args[1], args[0]); err != nil {
 				return err
 			}

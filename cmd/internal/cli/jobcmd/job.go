@@ -9,13 +9,13 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"parley/admin"
 	"parley/api"
 	"parley/broker"
 	"parley/cmd/internal/cli/cmdutil"
 	"parley/cmd/internal/cli/term"
 	"parley/host/native"
 	"parley/internal/jobview"
+	"parley/internal/remote"
 )
 
 type commands cmdutil.Deps
@@ -27,19 +27,23 @@ func Command(d cmdutil.Deps) *cobra.Command {
 	g, withHistory := commands(d), cmdutil.WithHistoryFlag
 	return cmdutil.Group("job", "Start, find, await, signal, cancel and rerun jobs and workflows",
 		g.start(), withHistory(g.wait()), withHistory(g.output()), withHistory(g.list()),
-		withHistory(g.onJob("show", "Show a job's status, input, progress, result and attempts, and a workflow's timeline", "", (*admin.Admin).JobWithSteps)),
+		withHistory(g.onJob("show", "Show a job's status, input, progress, result and attempts, and a workflow's timeline", "", showJob)),
 		g.signal(), g.cancel(), g.upgrade(), withHistory(g.rerun()), g.bulk(), withHistory(g.forget()), g.retry())
 }
 
+func showJob(a *remote.UseCases, ctx context.Context, ref api.JobRef) (api.Job, error) {
+	return a.JobWithSteps(ctx, ref)
+}
+
 // onJob makes a command that calls a use case on one job, and prints the job.
-func (g commands) onJob(verb, short, more string, do func(*admin.Admin, context.Context, api.JobRef) (api.Job, error)) *cobra.Command {
+func (g commands) onJob(verb, short, more string, do func(*remote.UseCases, context.Context, api.JobRef) (api.Job, error)) *cobra.Command {
 	var uid string
 	cmd := &cobra.Command{
 		Use:   verb + " QUEUE ID",
 		Short: short,
 		Long:  short + "." + more,
 		Args:  cmdutil.Exactly("QUEUE", "ID"),
-		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, args []string) error {
+		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, args []string) error {
 			job, err := do(c.Admin, cmd.Context(), api.JobRef{Queue: args[0], ID: args[1], UID: uid})
 			if err != nil {
 				return err

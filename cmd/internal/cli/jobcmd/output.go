@@ -13,6 +13,7 @@ import (
 	"parley/broker"
 	"parley/cmd/internal/cli/cmdutil"
 	"parley/cmd/internal/cli/term"
+	"parley/internal/remote"
 )
 
 func (g commands) output() *cobra.Command {
@@ -26,7 +27,7 @@ func (g commands) output() *cobra.Command {
 With --follow it exits with 6 if the job fails, and with 7 if it is cancelled. It warns when an attempt fails whose text it has printed.
 If that text went to a file or pipe, it exits with 1 once the job has completed.`,
 		Args: cmdutil.Exactly("QUEUE", "ID"),
-		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, args []string) error {
+		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, args []string) error {
 			req.Queue, req.ID = args[0], args[1]
 			var stored []api.JobOutput
 			for more := true; more; {
@@ -79,20 +80,18 @@ type outputPrinter struct {
 	spoiled bool // a file or pipe has text that should be discarded
 }
 
-func (p *outputPrinter) follow(c *cmdutil.Connection, req api.JobOutputRequest) error {
-	for event, err := range c.Client.FollowJobOutput(p.cmd.Context(), req.JobRef, req.After) {
-		if p.cmd.Context().Err() != nil {
-			return fmt.Errorf("%w: the job goes on; resume with --after %s", api.ErrInterrupted, req.After)
-		}
-		if err == nil {
-			err = p.print(event)
-		}
-		if err != nil {
-			return err
-		}
-		req.After = event.Position
+func (p *outputPrinter) follow(c *cmdutil.Link, req api.JobOutputRequest) error {
+	ctx := p.cmd.Context()
+	err := remote.Reconnecting(ctx, p.out.Warn, func() error {
+		return c.Admin.FollowJobOutput(ctx, req, func(event api.JobOutput) error {
+			req.After = event.Position
+			return p.print(event)
+		})
+	})
+	if ctx.Err() != nil {
+		return fmt.Errorf("%w: the job goes on; resume with --after %s", api.ErrInterrupted, req.After)
 	}
-	return nil
+	return err
 }
 
 var truncations = map[string]string{

@@ -10,11 +10,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"parley/admin"
 	"parley/api"
 	"parley/broker"
 	"parley/cmd/internal/cli/cmdutil"
 	"parley/cmd/internal/cli/term"
+	"parley/internal/remote"
 )
 
 func (g commands) rerun() *cobra.Command {
@@ -46,7 +46,7 @@ It prints its plan and any risks to standard error. If there is a risk, it asks 
 			}
 			return err
 		},
-		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, args []string) error {
+		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, args []string) error {
 			plan, err := c.Admin.PlanRerun(cmd.Context(), api.JobRef{Queue: args[0], ID: args[1], UID: uid}, opt)
 			if err != nil {
 				return err
@@ -80,7 +80,7 @@ It prints its plan and any risks to standard error. If there is a risk, it asks 
 }
 
 // confirmRerun asks, and then checks that nobody else has rerun the job while it waited for the answer.
-func confirmRerun(ctx context.Context, a *admin.Admin, sure *cmdutil.Confirmation, plan *api.RerunPlan, opt api.RerunOptions) error {
+func confirmRerun(ctx context.Context, a *remote.UseCases, sure *cmdutil.Confirmation, plan *api.RerunPlan, opt api.RerunOptions) error {
 	if err := sure.Ask("will rerun job %q despite the warnings", plan.ID); err != nil {
 		return err
 	}

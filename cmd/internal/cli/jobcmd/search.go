@@ -115,7 +115,7 @@ func (g commands) list() *cobra.Command {
 		PreRunE: func(_ *cobra.Command, args []string) error {
 			return cmp.Or(cmdutil.Positive("max", limit), s.read(args))
 		},
-		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, _ []string) error {
+		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, _ []string) error {
 			if problem := s.repeated(); problem != "" {
 				g.Out.Warn(problem + "; using the last") // not an error, because release 0.4 accepts it
 			}
@@ -184,7 +184,7 @@ func (g commands) bulk() *cobra.Command {
 		Long: `Cancel, retry or rerun the jobs that a search finds, in all queues or in one. Jobs that start later are left alone.
 A rerun also leaves out children, and jobs whose id has been used again.
 
-The work runs in this process. The console and parley bulk can watch, cancel and resume it from anywhere.`,
+The work runs for as long as this command does. The console and parley bulk can watch, cancel and resume it from anywhere.`,
 		Args: cmdutil.Between(1, "ACTION", "QUEUE"),
 		PreRunE: func(cmd *cobra.Command, args []string) error {
 			if problem := s.repeated(); problem != "" {
@@ -195,7 +195,7 @@ The work runs in this process. The console and parley bulk can watch, cancel and
 			}
 			return sure.Require("acts on multiple jobs")
 		},
-		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, args []string) error {
+		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, args []string) error {
 			jobs := api.BulkJobsRequest{Action: args[0], Filter: s.filter}
 			preview, err := c.Admin.PreviewBulkJobs(cmd.Context(), s.queue, jobs)
 			if err != nil {
@@ -221,7 +221,7 @@ The work runs in this process. The console and parley bulk can watch, cancel and
 			}
 			jobs.Filter.Until = preview.Until.Time()
 			req := api.BulkRequest{Queue: s.queue, Jobs: &jobs, Rate: rate.PerSecond, Expected: preview.Eligible}
-			return cmdutil.RunBulk(g.Out, cmd)(c.Admin.StartBulkAction(cmd.Context(), req))
+			return cmdutil.RunBulk(g.Out, cmd, c.Admin.StartBulkAction, req)
 		}),
 	}
 	s.add(cmd)

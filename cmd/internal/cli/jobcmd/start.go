@@ -11,6 +11,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/cmd/internal/cli/cmdutil"
+	"parley/internal/remote"
 )
 
 // How waiting for a job can end, other than with its completion. Each has its own exit code, so that a script can tell it from a failed command.
@@ -51,14 +52,12 @@ With --wait it ` + waitExitCodes,
 			out.Debounce, out.Priority = debounce, priority
 			return err
 		},
-		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, args []string) error {
-			var job api.Job
-			var err error
+		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, args []string) error {
+			var withSignal *api.Signal
 			if signal.Name != "" {
-				job, err = c.Client.StartAndSignalJob(cmd.Context(), args[0], out, signal)
-			} else {
-				job, err = c.Client.StartJob(cmd.Context(), args[0], out)
+				withSignal = &signal
 			}
+			job, err := c.Admin.StartJob(cmd.Context(), args[0], out, withSignal)
 			switch {
 			case err != nil:
 				return err
@@ -91,7 +90,7 @@ func (g commands) wait() *cobra.Command {
 		Short: "Wait for a job to end, and show its result",
 		Long:  "Wait for a job to end, and show its result.\n\nIt " + waitExitCodes,
 		Args:  cmdutil.Exactly("QUEUE", "ID"),
-		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, args []string) error {
+		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, args []string) error {
 			job, err := c.Admin.Job(cmd.Context(), api.JobRef{Queue: args[0], ID: args[1], UID: uid})
 			job.Input, job.InputBase64, job.InputKept = nil, nil, nil // as when it had to wait
 			switch {
@@ -110,7 +109,7 @@ func (g commands) wait() *cobra.Command {
 }
 
 // await prints the job once it is done, the limit has passed or the command is interrupted. A nil limit is none.
-func (g commands) await(cmd *cobra.Command, c *cmdutil.Connection, job api.Job, limit *time.Duration, follow bool) error {
+func (g commands) await(cmd *cobra.Command, c *cmdutil.Link, job api.Job, limit *time.Duration, follow bool) error {
 	ctx := cmd.Context()
 	if limit != nil {
 		var cancel context.CancelFunc
@@ -121,17 +120,18 @@ func (g commands) await(cmd *cobra.Command, c *cmdutil.Connection, job api.Job, 
 	changes.Live = true
 	var failed error
 	if !job.Status.Done() {
-		for seen, err := range c.Client.WatchJob(ctx, job.JobRef) {
-			if failed = err; err != nil {
-				break
-			}
-			seen.Duplicate = job.Duplicate
-			if job = seen; follow && !job.Status.Done() {
-				if changes.Row(job, statusText(&job), job.Attempts, job.Stored.Progress); changes.Err != nil {
-					return changes.Err
+		failed = remote.Reconnecting(ctx, g.Out.Warn, func() error {
+			return c.Admin.WatchJob(ctx, job.JobRef, func(seen api.Job) error {
+				seen.Duplicate = job.Duplicate
+				if job = seen; follow && !job.Status.Done() {
+					changes.Row(job, statusText(&job), job.Attempts, job.Stored.Progress)
 				}
-			}
-		}
+				return changes.Err
+			})
+		})
+	}
+	if changes.Err != nil {
+		return changes.Err
 	}
 	switch {
 	case job.Status == broker.JobFailed:

@@ -7,14 +7,13 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"parley/admin"
 	"parley/api"
 	"parley/broker"
 	"parley/cmd/internal/cli/cmdutil"
 	"parley/cmd/internal/cli/term"
 	"parley/host/deploy"
-	"parley/host/guest"
 	"parley/internal/english"
+	"parley/internal/remote"
 )
 
 func (g commands) cancel() *cobra.Command {
@@ -23,7 +22,7 @@ func (g commands) cancel() *cobra.Command {
 
 For a running job this waits up to 3 s, so the answer is normally final and the id can be used again. Otherwise the job
 has is_cancelling, and ends when its worker lets go of it. A workflow first cancels its children and runs its undo steps.
-A job that has completed or finally failed exits 3.`, func(a *admin.Admin, ctx context.Context, ref api.JobRef) (api.Job, error) {
+A job that has completed or finally failed exits 3.`, func(a *remote.UseCases, ctx context.Context, ref api.JobRef) (api.Job, error) {
 		if force {
 			return a.ForceCancelJob(ctx, ref)
 		}
@@ -40,7 +39,7 @@ func (g commands) retry() *cobra.Command {
 
 A workflow goes on at the step where it was parked, and runs that again. If the step has run and only its result could not
 be stored (InvalidResult), give that result with --result, and the step does not run again. That result cannot be changed.`,
-		func(a *admin.Admin, ctx context.Context, ref api.JobRef) (job api.Job, err error) {
+		func(a *remote.UseCases, ctx context.Context, ref api.JobRef) (job api.Job, err error) {
 			switch flags := cmd.Flags(); {
 			case flags.Changed("result") && flags.Changed("result-file"):
 				return job, cmdutil.Usagef("both --result and --result-file are given: give one")
@@ -78,7 +77,7 @@ func (g commands) signal() *cobra.Command {
 			}
 			return err
 		},
-		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, args []string) error {
+		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, args []string) error {
 			job, err := c.Admin.SignalJob(cmd.Context(), api.JobRef{Queue: args[0], ID: args[1], UID: uid}, signal)
 			if err != nil {
 				return err
@@ -101,10 +100,10 @@ func (g commands) upgrade() *cobra.Command {
 		Short: "Move workflows to the deployed version of their plugin",
 		Long: `Move unfinished workflows to the deployed version of their plugin, if their journals replay on it, and list the others.
 A workflow moves only together with its parent and children in the plugin.
-A replay runs in this process, without steps. It has the plugin's config, args, env and secrets only with --config.
+A replay runs in this process, or on the host of --remote, without steps. It has the plugin's config, args, env and secrets only with --config.
 It exits 3 if a job stays on its version.`,
 		Args: cmdutil.Between(1, "QUEUE", "ID"),
-		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, args []string) error {
+		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, args []string) error {
 			if req.Queue = args[0]; len(args) > 1 {
 				req.ID = args[1]
 			}
@@ -140,9 +139,9 @@ It exits 3 if a job stays on its version.`,
 	return cmd
 }
 
-func (g commands) upgradeJobs(ctx context.Context, a *admin.Admin, req api.UpgradeRequest, configFile string, report func(api.JobUpgrade) error) error {
+func (g commands) upgradeJobs(ctx context.Context, a *remote.UseCases, req api.UpgradeRequest, configFile string, report func(api.JobUpgrade) error) error {
 	if configFile == "" {
-		err := a.UpgradeJobs(ctx, req, deploy.CacheDir(""), report)
+		err := a.UpgradeJobs(ctx, req, nil, report)
 		rejected, ok := errors.AsType[*broker.Error](err)
 		if ok && errors.Is(err, broker.ErrInvalid) {
 			return rejected.WithHint("; if the plugin needs its config, env or secrets to start, add --config FILE")
@@ -153,5 +152,9 @@ func (g commands) upgradeJobs(ctx context.Context, a *admin.Admin, req api.Upgra
 	if err != nil {
 		return err
 	}
-	return a.UpgradeJobsWith(ctx, req, func(module []byte) (guest.Options, error) { return g.Settings.GuestOptions(f, i, module) }, report)
+	secrets, err := g.Settings.ReadSecrets(f, i)
+	if err != nil {
+		return err
+	}
+	return a.UpgradeJobs(ctx, req, &remote.Configured{Plugin: f.Plugins[i], Secrets: secrets}, report)
 }

@@ -35,7 +35,7 @@ cannot be changed, and dialog messages cannot be edited. An event records who ra
 			req, err = e.request(cmd)
 			return err
 		},
-		RunE: d.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, args []string) error {
+		RunE: d.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, args []string) error {
 			req.Path, req.SequenceNumber = pathOf(args[0]), seq
 			edited, err := c.Admin.EditMessage(cmd.Context(), req)
 			if err != nil {

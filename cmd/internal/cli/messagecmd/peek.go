@@ -24,9 +24,9 @@ The list is not a snapshot: on a busy queue, a message that is settled meanwhile
 prefetched are locked, also before their handler starts.`,
 		Args:    cmdutil.Exactly("PATH"),
 		PreRunE: func(*cobra.Command, []string) error { return cmp.Or(cmdutil.Positive("--max", most), where.Check()) },
-		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, args []string) error {
+		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, args []string) error {
 			p := g.Out.MessageRows(cmd, api.IsDeadLetterPath(args[0]))
-			skipped, err := c.Client.PeekEach(cmd.Context(), api.PeekRequest{Path: args[0], From: from, Max: most, Conversation: handle, Condition: where.Condition}, p.Yield)
+			skipped, err := c.Admin.PeekEach(cmd.Context(), api.PeekRequest{Path: args[0], From: from, Max: most, Conversation: handle, Condition: where.Condition}, p.Yield)
 			if err != nil {
 				return err
 			}

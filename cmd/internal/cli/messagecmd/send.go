@@ -46,12 +46,12 @@ how many.`,
 			}
 			return err
 		},
-		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, args []string) error {
+		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, args []string) error {
 			if file.name != "" {
 				return file.send(cmd, c, args[0])
 			}
 			p := g.Out.Progress("sending", count)
-			r, err := c.Client.SendCopies(cmd.Context(), api.SendCopiesRequest{Queue: args[0], Message: out, Count: count, Progress: p.Add})
+			r, err := c.Admin.SendCopies(cmd.Context(), api.SendCopiesRequest{Queue: args[0], Message: out, Count: count, Progress: p.Add})
 			p.End()
 			if err != nil && r.Count == 0 {
 				return err

@@ -45,7 +45,7 @@ func (f *sentFile) alone(cmd *cobra.Command, args []string) (err error) {
 }
 
 // send sends the lines. A regular file can be read twice, so it is validated in full first.
-func (f *sentFile) send(cmd *cobra.Command, c *cmdutil.Connection, queue string) error {
+func (f *sentFile) send(cmd *cobra.Command, c *cmdutil.Link, queue string) error {
 	req := api.NDJSONRequest{Queue: queue, Input: cmd.InOrStdin(), Name: f.name, OnDialogMessage: sync.OnceFunc(func() {
 		f.out.Warn("dialog messages are sent as plain messages, without their conversation and priority; parley deadletter resubmit keeps both")
 	})}
@@ -53,12 +53,12 @@ func (f *sentFile) send(cmd *cobra.Command, c *cmdutil.Connection, queue string)
 		defer func() { _ = f.in.Close() }()
 		req.Input = f.in
 	}
-	if _, err := c.Admin.Queue(cmd.Context(), queue); err != nil {
+	if _, err := c.Admin.Queue(cmd.Context(), queue); err != nil && !errors.Is(err, broker.ErrForbidden) { // a sender may not read it
 		return err
 	}
 	total := 0
 	if info, err := f.in.Stat(); err == nil && info.Mode().IsRegular() {
-		if total, err = c.Client.CheckNDJSON(cmd.Context(), req); err != nil {
+		if total, err = c.Admin.CheckNDJSON(cmd.Context(), req); err != nil {
 			return err
 		}
 		if _, err := f.in.Seek(0, io.SeekStart); err != nil {
@@ -67,7 +67,7 @@ func (f *sentFile) send(cmd *cobra.Command, c *cmdutil.Connection, queue string)
 	}
 	progress := f.out.Progress("sending "+f.name, total)
 	req.Progress = progress.Add
-	sent, err := c.Client.SendNDJSON(cmd.Context(), req)
+	sent, err := c.Admin.SendNDJSON(cmd.Context(), req)
 	progress.End()
 	if err != nil {
 		return f.stopped(sent, err)

@@ -45,14 +45,16 @@ comma-separated.`,
 			q.Within, q.Since, err = api.ParsePastTime("--since", since, time.Now())
 			return err
 		},
-		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, _ []string) error {
+		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, _ []string) error {
 			p := g.Out.Rows(cmd, "TIME", "TYPE", "QUEUE", "WHAT HAPPENED")
 			p.Live = q.Follow
 			var last string
-			err := c.Admin.Events(cmd.Context(), q, func(e api.Event) bool {
-				last = e.ID
-				p.Row(e, e.Time, e.Type, e.Queue, admin.EventText(&e.Event))
-				return p.Err == nil
+			err := cmdutil.Stream(cmd, g.Out, q.Follow, func() error {
+				return c.Admin.Events(cmd.Context(), q, func(e api.Event) bool {
+					last, q.After, q.Last = e.ID, e.ID, 0
+					p.Row(e, e.Time, e.Type, e.Queue, admin.EventText(&e.Event))
+					return p.Err == nil
+				})
 			})
 			if err != nil {
 				return err

@@ -28,8 +28,8 @@ attempts are kept too, and under dev all are. A plugin's attempt shows its HTTP 
 dead-lettered message is found, with its last ten failures, if it is among the oldest or newest 2,000 of its queue.
 --queue searches one queue in full.`,
 		Args: cmdutil.Exactly("MESSAGE_ID|TRACE_ID"),
-		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, args []string) error {
-			steps, err := c.Admin.Trace(cmd.Context(), api.TraceRequest{ID: args[0], Queue: queue}, nil)
+		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, args []string) error {
+			steps, err := c.Admin.Trace(cmd.Context(), api.TraceRequest{ID: args[0], Queue: queue})
 			if err != nil {
 				return err
 			}

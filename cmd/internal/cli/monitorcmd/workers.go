@@ -15,7 +15,7 @@ func (g commands) workers() *cobra.Command {
 		Use:   "workers",
 		Short: "List the Node and Python workers that poll for messages",
 		Args:  cmdutil.Exactly(),
-		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, _ []string) error {
+		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, _ []string) error {
 			workers, err := c.Admin.Workers(cmd.Context())
 			if err != nil {
 				return err

@@ -23,7 +23,7 @@ plugins use, stay. Asks for confirmation, unless --yes is given.`,
 		PreRunE: func(_ *cobra.Command, args []string) error {
 			return sure.Require("permanently deletes all stored versions of plugin " + args[0])
 		},
-		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, args []string) error {
+		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, args []string) error {
 			if err := sure.Ask("permanently deletes all stored versions of plugin %s", args[0]); err != nil {
 				return err
 			}

@@ -56,7 +56,7 @@ func (g commands) deploy() *cobra.Command {
 		Long:    deployHelp,
 		Args:    cmdutil.Exactly("PLUGIN"),
 		PreRunE: func(*cobra.Command, []string) error { return cmp.Or(f.trial.check(), f.from.check(g.Settings)) },
-		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, args []string) error {
+		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, args []string) error {
 			return g.runDeploy(cmd, c, &f, args[0])
 		}),
 	}
@@ -70,7 +70,7 @@ func (g commands) deploy() *cobra.Command {
 	return cmd
 }
 
-func (g commands) runDeploy(cmd *cobra.Command, c *cmdutil.Connection, f *deployFlags, name string) error {
+func (g commands) runDeploy(cmd *cobra.Command, c *cmdutil.Link, f *deployFlags, name string) error {
 	ctx := cmd.Context()
 	if err := c.Admin.CheckPluginName(ctx, name); err != nil {
 		return err

@@ -24,17 +24,19 @@ host keeps up to 100 lines a second, and the log says how many it dropped. host.
 			}
 			return nil
 		},
-		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, args []string) error {
+		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, args []string) error {
 			req.Plugin = args[0]
 			p, printed := g.Out.Rows(cmd), false
-			err := c.Admin.PluginLogs(cmd.Context(), req, func(line api.PluginLogLine) bool {
+			show := func(line api.PluginLogLine) bool {
+				req.After, req.Last = line.ID, 0
 				if printed = true; p.JSON {
 					p.Row(line)
 				} else {
 					p.Err = term.WriteLogLine(cmd.OutOrStdout(), &line)
 				}
 				return p.Err == nil
-			})
+			}
+			err := cmdutil.Stream(cmd, g.Out, req.Follow, func() error { return c.Admin.PluginLogs(cmd.Context(), req, show) })
 			if err != nil {
 				return err
 			}

@@ -56,7 +56,7 @@ A replay stops at the handler's first HTTP call or SQL statement and prints it. 
 and are not rolled back. SQL is rolled back with --live, and committed with --commit.`,
 		Args:    cmdutil.Between(1, "PLUGIN", "SEQ"),
 		PreRunE: r.read,
-		RunE:    g.Conn.Action(r.run),
+		RunE:    g.Conn.Anywhere(r.run),
 	}
 	f := cmd.Flags()
 	f.StringVar(&r.path, "deadletter", "", "queue that owns the dead letter")
@@ -86,12 +86,19 @@ func (r *replay) read(cmd *cobra.Command, args []string) error {
 	return nil
 }
 
-func (r *replay) run(cmd *cobra.Command, c *cmdutil.Connection, args []string) error {
+func (r *replay) run(cmd *cobra.Command, link *cmdutil.Link, args []string) error {
 	seq, err := cmdutil.ParseSequence(args[len(args)-1])
 	if err != nil {
 		return err
 	}
 	req := api.ReplayRequest{Path: r.path, SequenceNumber: seq, Live: r.live, Commit: r.commit}
+	if r.with == "" {
+		return r.runUnconfigured(cmd, link, req, strings.Join(args[:len(args)-1], ""))
+	}
+	c := link.Redis
+	if c == nil {
+		return cmdutil.Usagef("a replay with --config runs here, and so needs Redis: run it with --redis, or leave --config out")
+	}
 	var db *postgres.Database
 	result, err := c.Admin.ReplayDeadLetter(cmd.Context(), req, admin.ReplayOptions{
 		CacheDir: deploy.CacheDir(""),
@@ -114,47 +121,51 @@ func (r *replay) run(cmd *cobra.Command, c *cmdutil.Connection, args []string) e
 	return cmp.Or(r.print(cmd, &result), err)
 }
 
+// runUnconfigured gives the module what its manifest asks for.
+func (r *replay) runUnconfigured(cmd *cobra.Command, link *cmdutil.Link, req api.ReplayRequest, plugin string) error {
+	if req.Plugin, req.SHA256 = plugin, r.to; r.file != "" {
+		found, err := deploy.Load(cmd.Context(), r.settings.Registries, r.file)
+		if err != nil {
+			return asUsage(err)
+		}
+		req.Module = found.Code
+	}
+	result, err := link.Admin.ReplayDeadLetter(cmd.Context(), req)
+	if result.Outcome == "" {
+		return err
+	}
+	return cmp.Or(r.print(cmd, &result), err)
+}
+
 // version is the module that is meant, with its options.
 func (r *replay) version(cmd *cobra.Command, c *cmdutil.Connection, name, queue string) (module []byte, o guest.Options, err error) {
+	f, i, err := cmdutil.FindPlugin(r.with, name, queue)
+	if err != nil {
+		return nil, o, err
+	}
+	name, r.config, r.plugin = f.Plugins[i].Name, f, &f.Plugins[i]
+	if f.Plugins[i].Push != nil {
+		return nil, o, cmdutil.Usagef("%s is a push plugin and has no module to replay: resubmit the dead letter instead", name)
+	}
+	d, err := c.Client.Broker().Deployment(cmd.Context(), name)
+	if err != nil {
+		return nil, o, err
+	}
 	source := r.file
-	var f *config.File
-	i := 0
-	if r.with != "" {
-		if f, i, err = cmdutil.FindPlugin(r.with, name, queue); err != nil {
-			return nil, o, err
-		}
-		name, r.config, r.plugin = f.Plugins[i].Name, f, &f.Plugins[i]
-		if f.Plugins[i].Push != nil {
-			return nil, o, cmdutil.Usagef("%s is a push plugin and has no module to replay: resubmit the dead letter instead", name)
-		}
-		d, err := c.Client.Broker().Deployment(cmd.Context(), name)
-		if err != nil {
-			return nil, o, err
-		}
-		if r.to == "" && d.Digest == "" {
-			source = cmp.Or(source, f.Path(f.Plugins[i].Source))
-		}
+	if r.to == "" && d.Digest == "" {
+		source = cmp.Or(source, f.Path(f.Plugins[i].Source))
 	}
 	found, err := r.module(cmd, c, name, source)
-	if err == nil && f != nil {
-		err = deploy.Verify(f, f.Plugins[i].Name, &found)
+	if err == nil {
+		err = deploy.Verify(f, name, &found)
 	}
 	if err != nil {
 		return nil, o, err
 	}
-	module = found.Code
-	if f != nil {
-		if o, err = r.settings.GuestOptions(f, i, module); err == nil {
-			o.HTTP, err = liveClient(c, f, i)
-		}
-		return module, o, err
+	if o, err = r.settings.GuestOptions(f, i, found.Code); err == nil {
+		o.HTTP, err = liveClient(c, f, i)
 	}
-	options, err := allowed(module)
-	if err != nil {
-		return nil, o, err
-	}
-	o, err = options(&config.Plugin{Name: name})
-	return module, o, err
+	return found.Code, o, err
 }
 
 // module is that of source, or without one a version that was deployed.

@@ -16,7 +16,7 @@ func (g commands) list() *cobra.Command {
 		Use:   "list",
 		Short: "List all plugins with their deployed and running versions",
 		Args:  cmdutil.Exactly(),
-		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, _ []string) error {
+		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, _ []string) error {
 			plugins, err := c.Admin.Plugins(cmd.Context())
 			if err != nil {
 				return err
@@ -43,7 +43,7 @@ func (g commands) history() *cobra.Command {
 		Use:   "history PLUGIN",
 		Short: "Show the stored versions of a plugin, most recently deployed first",
 		Args:  cmdutil.Exactly("PLUGIN"),
-		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, args []string) error {
+		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, args []string) error {
 			versions, err := c.Admin.PluginVersions(cmd.Context(), args[0])
 			if err != nil {
 				return err
@@ -68,7 +68,7 @@ func (g commands) rollback() *cobra.Command {
 they do for plugin deploy. During a canary or shadow trial, rollback without --to only ends the trial. After a canary
 was aborted automatically, it reports that and keeps the running version; use --to to go further back.`,
 		Args: cmdutil.Exactly("PLUGIN"),
-		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, args []string) error {
+		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, args []string) error {
 			return runRollout(g, cmd, args[0], c.Admin.RollBackPlugin, api.RollbackRequest{Plugin: args[0], To: to, Wait: wait})
 		}),
 	}

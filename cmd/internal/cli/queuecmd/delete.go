@@ -43,7 +43,7 @@ To prevent that, first run parley queue disable QUEUE --what receive.`,
 			}
 			return sure.Require("permanently deletes " + what + " of " + strings.Join(args, ", "))
 		},
-		RunE: d.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, args []string) error {
+		RunE: d.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, args []string) error {
 			var filter api.DeadLetterFilter
 			if deadLetters != nil {
 				filter = deadLetters.Filter
@@ -67,7 +67,7 @@ To prevent that, first run parley queue disable QUEUE --what receive.`,
 }
 
 // purge plans, asks for confirmation and executes.
-func purge(ctx context.Context, c *cmdutil.Connection, sure *cmdutil.Confirmation, req api.PurgeRequest) (api.Purged, error) {
+func purge(ctx context.Context, c *cmdutil.Link, sure *cmdutil.Confirmation, req api.PurgeRequest) (api.Purged, error) {
 	plan, err := c.Admin.PlanPurge(ctx, req)
 	sure.Out.WarnSkipped(plan.Skipped)
 	if err != nil || plan.Messages == 0 && !req.Filter.IsZero() {
@@ -86,15 +86,17 @@ func purge(ctx context.Context, c *cmdutil.Connection, sure *cmdutil.Confirmatio
 }
 
 // warnOfSkippedUndo says nothing if the jobs cannot be listed, as on a queue without any.
-func warnOfSkippedUndo(ctx context.Context, c *cmdutil.Connection, out *term.Console, path string) {
+func warnOfSkippedUndo(ctx context.Context, c *cmdutil.Link, out *term.Console, path string) {
 	target := broker.ParsePath(path)
 	statuses := []broker.JobStatus{broker.JobWaiting, broker.JobQueued, broker.JobRetrying, broker.JobRunning}
 	if target.Sub != broker.SubNone {
 		statuses = []broker.JobStatus{broker.JobFailed}
 	}
-	hasBegun := func(job broker.Job) bool { return job.Version != "" && (job.DeadLettered || !job.Status.Done()) }
+	hasBegun := func(job api.Job) bool {
+		return job.Stored.Version != "" && (job.Stored.DeadLettered || !job.Status.Done())
+	}
 	for _, status := range statuses {
-		if page, _ := c.Client.Broker().ListJobs(ctx, target.Entity, status, "", broker.MaxJobPage); slices.ContainsFunc(page.Jobs, hasBegun) {
+		if page, _ := c.Admin.Jobs(ctx, api.JobsRequest{Queue: target.Entity, Status: status, Max: broker.MaxJobPage}); slices.ContainsFunc(page.Jobs, hasBegun) {
 			out.Warn(fmt.Sprintf("%s has half-run workflows, and this skips their undo steps; parley job cancel runs them", path))
 			return
 		}
@@ -117,7 +119,7 @@ that defines it does. An event records who ran the command.`,
 		PreRunE: func(_ *cobra.Command, args []string) error {
 			return sure.Require("permanently deletes queue " + strings.Join(args, ", ") + " with all its messages")
 		},
-		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, args []string) error {
+		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, args []string) error {
 			return g.Out.Each(cmd, term.Tally{Noun: "queue", Verb: "deleted"}, "queue", "status", args, func(name string) (any, any, error) {
 				plan, err := c.Admin.PlanDeleteQueue(cmd.Context(), api.DeleteQueueRequest{Name: name, Force: force, IncludeNewMessages: sure.Yes})
 				if err == nil && !plan.Missing {

@@ -28,7 +28,7 @@ conversations, and DEAD the dead letters. LOGS and MODULES include those of the 
 host runs are in the row "(no host)", and parley plugin delete frees their modules. Finished jobs are evicted when Redis
 needs the room; nothing else is.`,
 		Args: cmdutil.Exactly(),
-		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, _ []string) error {
+		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, _ []string) error {
 			usage, failed := c.Admin.MemoryUsage(cmd.Context())
 			if failed != nil && len(usage.Queues) == 0 {
 				return failed

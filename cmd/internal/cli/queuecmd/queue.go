@@ -23,7 +23,7 @@ func (g commands) enable() *cobra.Command {
 		Use:   "enable QUEUE...",
 		Short: "Enable a queue and reset its poison counters",
 		Args:  cmdutil.AtLeastOne("QUEUE"),
-		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, args []string) error {
+		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, args []string) error {
 			return g.switchAll(cmd, c, args, broker.QueueActive)
 		}),
 	}
@@ -51,7 +51,7 @@ there until it is resubmitted. To pause processing only, use --what receive.`,
 			}
 			return nil
 		},
-		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, args []string) error {
+		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, args []string) error {
 			return g.switchAll(cmd, c, args, status)
 		}),
 	}
@@ -60,7 +60,7 @@ there until it is resubmitted. To pause processing only, use --what receive.`,
 }
 
 // switchAll gives each queue the status, whatever becomes of the others.
-func (g commands) switchAll(cmd *cobra.Command, c *cmdutil.Connection, names []string, s broker.QueueStatus) error {
+func (g commands) switchAll(cmd *cobra.Command, c *cmdutil.Link, names []string, s broker.QueueStatus) error {
 	return g.Out.Each(cmd, term.Tally{Noun: "queue", Verb: "switched"}, "queue", "status", names, func(name string) (any, any, error) {
 		set, err := c.Admin.SetQueueStatus(cmd.Context(), name, s)
 		return set, set.Status, err

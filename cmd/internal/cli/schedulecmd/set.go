@@ -28,7 +28,7 @@ The first such schedule raises the namespace to storage format 3, which older re
 			s.Name, s.Properties, s.PropertyTypes = args[0], m.Properties, m.PropertyTypes
 			return err
 		},
-		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, _ []string) error {
+		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, _ []string) error {
 			schedule, _, err := c.Admin.SetSchedule(cmd.Context(), s)
 			if err != nil {
 				return err
@@ -52,7 +52,7 @@ func (g commands) remove() *cobra.Command {
 		Use:   "delete NAME...",
 		Short: "Remove schedules, whether set at run time or by a config file",
 		Args:  cmdutil.AtLeastOne("NAME"),
-		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, names []string) error {
+		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, names []string) error {
 			for _, name := range names {
 				removed, err := c.Admin.DeleteSchedule(cmd.Context(), name)
 				if errors.Is(err, broker.ErrScheduleOwner) {

@@ -1,0 +1,28 @@
+package hostcmd
+
+import (
+	"context"
+
+	"parley/broker"
+	"parley/internal/remote"
+)
+
+type otherMethods = broker.Deployments
+
+// deployments has the three methods that deploy.RestoreSources calls.
+type deployments struct {
+	otherMethods
+	cases *remote.UseCases
+}
+
+func (d deployments) Deployment(ctx context.Context, plugin string) (broker.Deployment, error) {
+	return d.cases.Deployment(ctx, plugin)
+}
+
+func (d deployments) StoreModule(ctx context.Context, code []byte) (string, error) {
+	return d.cases.StoreModule(ctx, code)
+}
+
+func (d deployments) ChangeDeployment(ctx context.Context, was, to broker.Deployment) (broker.Deployment, error) {
+	return d.cases.ChangeDeployment(ctx, was, to)
+}

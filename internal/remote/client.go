@@ -1,0 +1,186 @@
+package remote
+
+import (
+	"bufio"
+	"bytes"
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"io"
+	"math"
+	"net"
+	"net/http"
+	"net/http/httptrace"
+	"net/url"
+	"reflect"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"parley/api"
+	"parley/broker"
+	"parley/internal/buildinfo"
+)
+
+const (
+	connectTimeout = 10 * time.Second
+	// silenceTimeout ends a call that neither sends nor receives. A host writes something every 15 s.
+	silenceTimeout = 60 * time.Second
+)
+
+// Options name a host.
+type Options struct {
+	URL   string // may have a proxy's path prefix
+	Token string
+	Roots *x509.CertPool // nil: the system's
+	// Uploaded is told how much of a request has been sent. It may be nil.
+	Uploaded func(sent, total int)
+}
+
+type connection struct {
+	Options
+	http *http.Client
+}
+
+// Open returns the use cases of a host. It makes no request yet.
+func Open(opt Options) (_ *UseCases, closeIdle func(), _ error) {
+	switch u, err := url.Parse(opt.URL); {
+	case err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "":
+		return nil, nil, broker.ErrInvalid.With("the remote must be the URL of a host's HTTP API, such as https://parley.example.com")
+	case u.User != nil || u.RawQuery != "" || u.Fragment != "":
+		return nil, nil, broker.ErrInvalid.With("the remote's URL must have no user, query or fragment: give the token as PARLEY_TOKEN")
+	}
+	opt.URL = strings.TrimRight(opt.URL, "/")
+	transport := &http.Transport{
+		Proxy: http.ProxyFromEnvironment, DialContext: (&net.Dialer{Timeout: connectTimeout}).DialContext,
+		TLSClientConfig: &tls.Config{RootCAs: opt.Roots}, TLSHandshakeTimeout: connectTimeout,
+		DisableKeepAlives: true, // a connection that a proxy has just closed would make an outcome unknown
+	}
+	noRedirect := func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse } // it would take the token along
+	c, cases := &connection{opt, &http.Client{Transport: transport, CheckRedirect: noRedirect}}, new(UseCases)
+	for _, o := range Operations() {
+		function := cases.function(&o)
+		function.Set(reflect.MakeFunc(function.Type(), func(arguments []reflect.Value) []reflect.Value {
+			results, err := c.call(arguments[0].Interface().(context.Context), &o, arguments[1:], slices.Collect(function.Type().Outs()))
+			if results == nil {
+				return failedResults(function.Type(), err)
+			}
+			return results
+		}))
+	}
+	return cases, transport.CloseIdleConnections, nil
+}
+
+var errSilence = fmt.Errorf("nothing has arrived for %v", silenceTimeout)
+
+// call makes one request, and never repeats it. It returns neither results nor an error if a callback has returned false.
+func (c *connection) call(caller context.Context, o *Operation, arguments []reflect.Value, resultTypes []reflect.Type) ([]reflect.Value, error) {
+	var e encoder
+	f, err := e.frame(arguments)
+	if err != nil {
+		return nil, err
+	}
+	ctx, cancel := context.WithCancelCause(caller)
+	defer cancel(nil)
+	silence := time.AfterFunc(silenceTimeout, func() { cancel(errSilence) })
+	defer silence.Stop()
+	var hasConnected atomic.Bool
+	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{GotConn: func(httptrace.GotConnInfo) { hasConnected.Store(true) }})
+	broken := func(err error) error {
+		switch {
+		case caller.Err() != nil && o.Changes && hasConnected.Load():
+			return fmt.Errorf("%w; the host may have done some or all of it", api.ErrInterrupted)
+		case caller.Err() != nil:
+			return caller.Err()
+		case errors.Is(context.Cause(ctx), errSilence):
+			err = errSilence
+		}
+		if !hasConnected.Load() {
+			return c.unreachable(err)
+		}
+		return c.lost(o, err)
+	}
+
+	response, err := c.post(ctx, o, f.encode(), silence)
+	if err != nil {
+		return nil, broken(err)
+	}
+	defer response.Body.Close()
+	if response.StatusCode != http.StatusOK || response.Header.Get("Content-Type") != MediaType {
+		return nil, c.rejection(o, response)
+	}
+	answer := bufio.NewReader(watchedReader{response.Body, func(int) { silence.Reset(silenceTimeout) }})
+	for {
+		silence.Reset(silenceTimeout)
+		f, err := readFrame(answer)
+		if err != nil {
+			return nil, broken(err)
+		}
+		silence.Stop() // a pager may hold the output for as long as it likes
+		results, goesOn, err := deliver(&f, e.callbacks, resultTypes)
+		if errors.Is(err, errMalformed) {
+			return nil, c.lost(o, err)
+		} else if !goesOn {
+			return results, err
+		}
+	}
+}
+
+func (c *connection) post(ctx context.Context, o *Operation, body []byte, silence *time.Timer) (*http.Response, error) {
+	sent := 0
+	upload := watchedReader{bytes.NewReader(body), func(n int) {
+		silence.Reset(silenceTimeout)
+		if sent += n; c.Uploaded != nil && n > 0 {
+			c.Uploaded(sent, len(body))
+		}
+	}}
+	request, err := http.NewRequestWithContext(ctx, http.MethodPost, c.URL+o.Path(), upload)
+	if err != nil {
+		return nil, err
+	}
+	request.ContentLength = int64(len(body))
+	request.Header.Set("Authorization", "Bearer "+c.Token)
+	request.Header.Set("Content-Type", MediaType)
+	request.Header.Set("User-Agent", "parley/"+buildinfo.Current().String())
+	return c.http.Do(request)
+}
+
+// deliver returns the results of a last frame, or passes another to its callback.
+func deliver(f *frame, callbacks []reflect.Value, resultTypes []reflect.Type) (results []reflect.Value, goesOn bool, err error) {
+	d := decoder{budget: math.MaxInt}
+	if f.Callback == 0 {
+		if results, err = d.values(f, resultTypes); err != nil {
+			return nil, false, err
+		}
+		return results, false, nil
+	}
+	if f.Callback < 0 || f.Callback > len(callbacks) {
+		return nil, false, errMalformed
+	}
+	callback := callbacks[f.Callback-1]
+	arguments, err := d.values(f, slices.Collect(callback.Type().Ins()))
+	if err != nil {
+		return nil, false, err
+	}
+	for _, returned := range callback.Call(arguments) {
+		if err, _ = returned.Interface().(error); err != nil || returned.Interface() == false {
+			return nil, false, err
+		}
+	}
+	return nil, true, nil
+}
+
+// watchedReader reports each read.
+type watchedReader struct {
+	io.Reader
+	read func(n int)
+}
+
+func (r watchedReader) Read(p []byte) (int, error) {
+	n, err := r.Reader.Read(p)
+	r.read(n)
+	return n, err
+}

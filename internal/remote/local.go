@@ -1,0 +1,196 @@
+package remote
+
+import (
+	"context"
+	"iter"
+	"reflect"
+
+	"parley/admin"
+	"parley/api"
+	"parley/broker"
+	"parley/host/config"
+	"parley/host/deploy"
+	"parley/host/guest"
+	"parley/host/manifest"
+)
+
+// Local returns the use cases of a, for one principal. cacheDir is for compiled code, and may be empty.
+func Local(a *admin.Admin, p api.Principal, cacheDir func() string) *UseCases {
+	cases, methods := new(UseCases), reflect.ValueOf(local{a, p, cacheDir})
+	for _, o := range Operations() {
+		cases.function(&o).Set(methods.MethodByName(o.Name))
+	}
+	return cases
+}
+
+// local has the use cases whose arguments or results in package admin are not plain data, and checks the principal for those of package client.
+type local struct {
+	*admin.Admin
+	principal api.Principal
+	cacheDir  func() string
+}
+
+func (l local) Namespace(context.Context) (string, error) { return l.Client().Namespace(), nil }
+
+// maySendPlainly rejects a send that could change the job of another sender.
+func (l local) maySendPlainly(ctx context.Context, queue string) error {
+	if err := l.AuthorizeEnqueue(ctx, l.principal, api.PermissionSend, queue); err != nil || l.principal.JobOwner() == "" {
+		return err
+	}
+	if q, err := l.Client().Broker().QueueSettings(ctx, queue); err != nil || !q.Jobs.On() {
+		return err
+	}
+	return broker.ErrForbidden.With("with the role send, start a job on %s with parley job start, which makes it the token's own", queue)
+}
+
+func (l local) SendCopies(ctx context.Context, req api.SendCopiesRequest) (api.Receipt, error) {
+	if err := l.maySendPlainly(ctx, req.Queue); err != nil {
+		return api.Receipt{}, err
+	}
+	return l.Client().SendCopies(ctx, req)
+}
+
+func (l local) CheckNDJSON(ctx context.Context, req api.NDJSONRequest) (int, error) {
+	if err := l.maySendPlainly(ctx, req.Queue); err != nil {
+		return 0, err
+	}
+	return l.Client().CheckNDJSON(ctx, req)
+}
+
+func (l local) SendNDJSON(ctx context.Context, req api.NDJSONRequest) (api.BatchReceipt, error) {
+	if err := l.maySendPlainly(ctx, req.Queue); err != nil {
+		return api.BatchReceipt{}, err
+	}
+	return l.Client().SendNDJSON(ctx, req)
+}
+
+func (l local) PeekEach(ctx context.Context, req api.PeekRequest, yield func(api.Message) bool) (api.Skipped, error) {
+	if err := l.principal.Check(api.PermissionPeek, req.Path); err != nil {
+		return api.Skipped{}, err
+	}
+	return l.Client().PeekEach(ctx, req, yield)
+}
+
+func (l local) RunResubmit(ctx context.Context, job api.ResubmitJob, opt api.ResubmitOptions) (api.ResubmitJob, api.ResubmitSummary, error) {
+	summary, err := l.Admin.RunResubmit(ctx, &job, opt)
+	return job, summary, err
+}
+
+func (l local) StartBulkAction(ctx context.Context, req api.BulkRequest, started func(api.BulkAction)) (api.BulkAction, error) {
+	action, run, err := l.Admin.StartBulkAction(ctx, req)
+	if err != nil {
+		return action, err
+	}
+	started(action)
+	return run(ctx), nil
+}
+
+func (l local) ResumeBulkAction(ctx context.Context, id string, started func(api.BulkAction)) (api.BulkAction, error) {
+	action, run, err := l.Admin.ResumeBulkAction(ctx, id)
+	if err != nil {
+		return action, err
+	}
+	started(action)
+	return run(ctx), nil
+}
+
+// StartJob also sends the signal, unless that is nil.
+func (l local) StartJob(ctx context.Context, queue string, m api.Outgoing, signal *api.Signal) (api.Job, error) {
+	if err := l.principal.Check(api.PermissionSend, queue); err != nil {
+		return api.Job{}, err
+	}
+	opt := api.SendOptions{Signal: signal, JobOwner: l.principal.JobOwner()}
+	if signal != nil && signal.Key != "" { // as in the client's StartAndSignalJob, which takes no owner
+		opt.IdempotencyKey, opt.AnyContent = "signal/"+m.MessageID+"\n"+signal.Name+"\n"+signal.Key, true
+	}
+	return l.Client().StartJobWith(ctx, queue, opt, m)
+}
+
+func (l local) JobFailures(ctx context.Context, ref api.JobRef) ([]api.PluginFailure, error) {
+	job, err := l.JobWithSteps(ctx, ref)
+	if err != nil {
+		return nil, err
+	}
+	return l.Admin.JobFailures(ctx, &job)
+}
+
+func (l local) WatchJob(ctx context.Context, ref api.JobRef, seen func(api.Job) error) error {
+	job, err := l.Job(ctx, ref)
+	if err != nil {
+		return err
+	}
+	return each(l.Client().WatchJob(ctx, job.JobRef), seen)
+}
+
+func (l local) FollowJobOutput(ctx context.Context, req api.JobOutputRequest, seen func(api.JobOutput) error) error {
+	if _, err := l.JobOutput(ctx, req); err != nil {
+		return err
+	}
+	if req.After == "" { // the id alone might name another sender's job by now
+		return broker.ErrInvalid.With("following a job's output needs the position of a page")
+	}
+	return each(l.Client().FollowJobOutput(ctx, req.JobRef, req.After), seen)
+}
+
+func each[T any](all iter.Seq2[T, error], seen func(T) error) error {
+	for item, err := range all {
+		if err == nil {
+			err = seen(item)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// UpgradeJobs replays without config and secrets if configured is nil.
+func (l local) UpgradeJobs(ctx context.Context, req api.UpgradeRequest, configured *Configured, report func(api.JobUpgrade) error) error {
+	if configured == nil {
+		return l.Admin.UpgradeJobs(ctx, req, l.cacheDir(), report)
+	}
+	return l.UpgradeJobsWith(ctx, req, func(module []byte) (guest.Options, error) {
+		m, err := manifest.Of(module)
+		if err != nil {
+			return guest.Options{}, err
+		}
+		granted, _, err := m.Grant(&config.File{Plugins: []config.Plugin{configured.Plugin}}, 0)
+		options := deploy.GuestOptions(&granted)
+		options.Secrets, options.CacheDir = guest.NewSecrets(configured.Secrets), l.cacheDir()
+		return options, err
+	}, report)
+}
+
+func (l local) Apply(ctx context.Context, plan api.ApplyPlan) ([]api.Change, error) {
+	plan.Definitions.Origin.Relayed = true // a host must go on restoring its own definitions
+	return l.Admin.Apply(ctx, plan)
+}
+
+func (l local) Deployment(ctx context.Context, plugin string) (broker.Deployment, error) {
+	if err := l.principal.Check(api.PermissionManage, ""); err != nil {
+		return broker.Deployment{}, err
+	}
+	return l.Client().Broker().Deployment(ctx, plugin)
+}
+
+func (l local) StoreModule(ctx context.Context, code []byte) (string, error) {
+	if err := l.principal.Check(api.PermissionManage, ""); err != nil {
+		return "", err
+	}
+	return l.Client().Broker().StoreModule(ctx, code)
+}
+
+func (l local) ChangeDeployment(ctx context.Context, was, to broker.Deployment) (broker.Deployment, error) {
+	if err := l.principal.Check(api.PermissionManage, ""); err != nil {
+		return broker.Deployment{}, err
+	}
+	return l.Client().Broker().ChangeDeployment(ctx, was, to)
+}
+
+func (l local) ReplayDeadLetter(ctx context.Context, req api.ReplayRequest) (admin.Replayed, error) {
+	return l.Admin.ReplayDeadLetter(ctx, req, admin.ReplayOptions{CacheDir: l.cacheDir()})
+}
+
+func (l local) Trace(ctx context.Context, req api.TraceRequest) ([]api.TraceStep, error) {
+	return l.Admin.Trace(ctx, req, nil)
+}

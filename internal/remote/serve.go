@@ -1,0 +1,115 @@
+package remote
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/url"
+	"reflect"
+	"slices"
+
+	"parley/broker"
+)
+
+// MediaType is that of requests and answers.
+const MediaType = "application/vnd.parley.frames"
+
+// KeepAlive may be written between the frames of an answer.
+const KeepAlive = "\n"
+
+// maxArgumentBytes bounds the memory of a request's arguments, apart from their texts and bytes.
+const maxArgumentBytes = 64 << 20
+
+// Request is a call that a host has received.
+type Request struct {
+	Operation
+	// Write sends a part of the answer, and reports whether that worked. It must be safe for concurrent use.
+	Write func([]byte) bool
+	// Conceal returns an error without what the caller may not see.
+	Conceal func(error) error
+
+	function  reflect.Value
+	arguments []reflect.Value
+}
+
+var errCallerGone = errors.New("the caller has gone")
+
+// Decode reads the arguments, whose JSON may have maxJSON bytes.
+func (r *Request) Decode(cases *UseCases, body []byte, maxJSON int) error {
+	r.function = cases.function(&r.Operation)
+	f, err := parseFrame(body, maxJSON)
+	if err == nil {
+		d := decoder{budget: maxArgumentBytes, isStrict: true, callback: r.callback}
+		r.arguments, err = d.values(&f, slices.Collect(r.function.Type().Ins())[1:])
+	}
+	if err != nil {
+		return broker.ErrInvalid.With("the request %s is rejected: %v", r.Name, err)
+	}
+	return nil
+}
+
+// callback makes a function that calls the caller's. It cannot wait for a result, so a caller that wants no more disconnects.
+func (r *Request) callback(number int, t reflect.Type) reflect.Value {
+	return reflect.MakeFunc(t, func(arguments []reflect.Value) []reflect.Value {
+		var err error
+		if !r.send(number, arguments) {
+			err = errCallerGone
+		}
+		switch {
+		case t.NumOut() == 0:
+			return nil
+		case t.Out(0) == errorType:
+			return []reflect.Value{reflect.ValueOf(&err).Elem()}
+		}
+		return []reflect.Value{reflect.ValueOf(err == nil)}
+	})
+}
+
+func (r *Request) send(callback int, values []reflect.Value) bool {
+	e := encoder{conceal: r.Conceal}
+	f, err := e.frame(values)
+	f.Callback = callback
+	return err == nil && r.Write(f.encode())
+}
+
+// Run calls the use case. It returns that one's error, and the function that sends its results.
+func (r *Request) Run(ctx context.Context) (answer func(), err error) {
+	var results []reflect.Value
+	answer = func() { r.send(0, results) }
+	defer func() {
+		if value := recover(); value != nil { // a request can lack what the command line always sends
+			err = fmt.Errorf("the request %s made its use case panic: %v", r.Name, value)
+			results = failedResults(r.function.Type(), err)
+		}
+	}()
+	results = r.function.Call(append([]reflect.Value{reflect.ValueOf(ctx)}, r.arguments...))
+	err, _ = results[len(results)-1].Interface().(error)
+	return answer, err
+}
+
+// Subject returns the queue that the request is about, or "", and a path that also names its job, plugin or bulk action.
+func (r *Request) Subject() (queue, path string) {
+	first := r.arguments[0]
+	if first.Kind() == reflect.String {
+		return "", r.Path() + "/" + url.PathEscape(first.String())
+	}
+	path = r.Path()
+	for _, name := range []string{"Queue", "ID", "Plugin"} {
+		if field := first.FieldByName(name); field.IsValid() && field.String() != "" {
+			if path += "/" + url.PathEscape(field.String()); name == "Queue" {
+				queue = broker.ParsePath(field.String()).Entity
+			}
+		}
+	}
+	return queue, path
+}
+
+// failedResults are zero, except for the error at their end.
+func failedResults(function reflect.Type, err error) []reflect.Value {
+	var results []reflect.Value
+	for t := range function.Outs() {
+		results = append(results, reflect.Zero(t))
+	}
+	results[len(results)-1] = reflect.ValueOf(&err).Elem()
+	return results
+}

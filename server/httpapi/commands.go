@@ -1,0 +1,72 @@
+package httpapi
+
+import (
+	"context"
+	"errors"
+	"net/http"
+
+	"github.com/danielgtaylor/huma/v2"
+
+	"parley/broker"
+	"parley/internal/remote"
+)
+
+// commandRoutes serve parley --remote. They are private, so the OpenAPI document leaves them out. Each use case checks the principal itself.
+func (h *Handler) commandRoutes() {
+	for _, op := range remote.Operations() {
+		rt := &route{
+			id: op.Name, method: http.MethodPost, path: op.Path(), scope: scopeToken, waits: true, uploader: op.Uploader,
+			format: formatMessages, rawBody: map[string]*huma.Schema{remote.MediaType: binarySchema},
+		}
+		h.mux.HandleFunc(rt.method+" "+rt.path, func(w http.ResponseWriter, r *http.Request) {
+			h.serve(rt, w, r, func(c *call) { c.runCommand(&op) })
+		})
+	}
+}
+
+func (c *call) runCommand(op *remote.Operation) {
+	request := remote.Request{Operation: *op, Conceal: c.conceal}
+	noCache := func() string { return "" }
+	if err := request.Decode(remote.Local(c.h.admin, c.principal, noCache), c.body, int(c.h.options.Limits.MaxBody)); err != nil {
+		c.fail(err)
+		return
+	}
+	ctx, cancel := context.WithCancel(c.ctx)
+	defer cancel()
+	if op.Pauses || op.Follows {
+		defer context.AfterFunc(c.h.draining, cancel)()
+	}
+	if op.Finishes {
+		ctx = context.WithoutCancel(ctx)
+	}
+	c.setStreamHeaders()
+	c.Header().Set("Content-Type", remote.MediaType)
+	stream := &eventStream{call: c, end: cancel, keepAlive: remote.KeepAlive}
+	defer stream.close()
+	stream.write(remote.KeepAlive)
+	request.Write = func(frame []byte) bool { return stream.write(string(frame)) }
+
+	answer, err := request.Run(ctx)
+	if isOwnJob := c.principal.JobOwner() != ""; err == nil && op.Recorded && !isOwnJob {
+		c.recordAs(request.Subject())
+	}
+	if wasDropped := op.Follows && ctx.Err() != nil; !wasDropped { // its caller reconnects, and then learns of a revoked token too
+		answer()
+	}
+}
+
+// conceal returns as much of an error as problem would show to this caller.
+func (c *call) conceal(err error) error {
+	if cause := context.Cause(c.ctx); errors.Is(cause, broker.ErrUnauthenticated) {
+		return cause
+	}
+	if c.isTrusted() {
+		return err
+	}
+	shown := broker.Error{Reason: "Failed", Exit: broker.ExitFailed}
+	if known, ok := errors.AsType[*broker.Error](err); ok {
+		shown = *known
+	}
+	shown.Text, shown.Hint = c.describe(err).Detail, ""
+	return &shown
+}

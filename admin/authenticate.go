@@ -58,7 +58,7 @@ func (a *Admin) Authenticate(ctx context.Context, secret string) (api.Principal,
 	case t.Expired(index.value.set.Now.Add(time.Since(index.began))):
 		return api.Principal{}, errExpired(t)
 	default:
-		return api.Principal{Name: t.Name, Role: api.Role(t.Role), Scopes: t.Scopes, ID: hash[:tokenIDChars]}, nil
+		return api.Principal{Name: t.Name, Role: api.Role(t.Role), Scopes: t.Scopes, Plugins: t.Plugins, ID: hash[:tokenIDChars]}, nil
 	}
 }
 

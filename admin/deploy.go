@@ -21,10 +21,10 @@ import (
 // DeployPlugin validates a module, stores it, and waits until all hosts run it, as the stable version or on trial. Nothing changes if the module
 // is invalid, or has new capabilities that req does not allow. progress may be nil.
 func (a *Admin) DeployPlugin(ctx context.Context, req api.DeployRequest, progress func(api.RolloutProgress)) (api.Rollout, error) {
-	if err := mayManage(ctx, wholeNamespace); err != nil {
+	if err := mayDeploy(ctx, req.Plugin); err != nil {
 		return api.Rollout{}, err
 	}
-	if err := checkTrialRequest(&req); err != nil {
+	if err := cmp.Or(checkTrialRequest(&req), checkProvenance(&req)); err != nil {
 		return api.Rollout{}, err
 	}
 	req.Source = cmp.Or(req.Source, "upload")
@@ -44,7 +44,8 @@ func (a *Admin) DeployPlugin(ctx context.Context, req api.DeployRequest, progres
 	if err != nil {
 		return api.Rollout{}, err
 	}
-	d := rollout{a, req, hosts, change, progress, broker.DeployedVersion{Digest: info.Digest, Bytes: info.Size, From: req.Source, Signatures: req.Signatures}}
+	version := broker.DeployedVersion{Digest: info.Digest, Bytes: info.Size, From: req.Source, Commit: req.Commit, Note: req.Note, Signatures: req.Signatures}
+	d := rollout{a, req, hosts, change, progress, version}
 	if err := d.addSignatures(ctx); err != nil {
 		return api.Rollout{}, err
 	}
@@ -67,7 +68,7 @@ func checkTrialRequest(req *api.DeployRequest) error {
 // CheckPluginName rejects a plugin that no host serves and nobody has deployed, unless no host is up at all. DeployPlugin checks this too;
 // call it first if getting the module is slow.
 func (a *Admin) CheckPluginName(ctx context.Context, plugin string) error {
-	if err := mayManage(ctx, wholeNamespace); err != nil {
+	if err := mayDeploy(ctx, plugin); err != nil {
 		return err
 	}
 	_, err := a.hostsOfKnownPlugin(ctx, plugin)
@@ -81,7 +82,7 @@ func (a *Admin) hostsOfKnownPlugin(ctx context.Context, plugin string) (pluginHo
 	}
 	d, err := a.broker.Deployment(ctx, plugin)
 	if err == nil && d.Revision == 0 {
-		hint := near.Hint(plugin, slices.Sorted(maps.Keys(byPlugin)), "parley plugin list shows those there are")
+		hint := near.Hint(plugin, pluginsToSuggest(ctx, slices.Sorted(maps.Keys(byPlugin))), "parley plugin list shows those there are")
 		err = broker.ErrUnknownEntity.With("no host serves a plugin %q", plugin).WithHint("; %s", hint)
 	}
 	return nil, err
@@ -134,12 +135,19 @@ func (d *rollout) replaceStable(ctx context.Context) (api.Rollout, error) {
 	if err != nil {
 		return api.Rollout{}, err
 	}
+	return d.awaitStable(ctx, before)
+}
+
+// awaitStable waits for the hosts to run the version, which has replaced the one with the digest before, or is that one.
+func (d *rollout) awaitStable(ctx context.Context, before string) (api.Rollout, error) {
 	deployed := api.Deployed{
 		Plugin: d.req.Plugin, SHA256: d.version.Digest, Before: before, Status: api.RolloutUnchanged,
 		Added: d.capabilities.added, Dropped: d.capabilities.dropped, Module: d.req.Source,
 	}
 	if before == d.version.Digest {
-		return d.awaitDeployed(ctx, deployed, d.req.Wait, d.progress)
+		result, err := d.awaitDeployed(ctx, deployed, d.req.Wait, d.progress)
+		result.Warnings = append(d.unrecordedNoteWarnings(ctx), result.Warnings...)
+		return result, err
 	}
 	deployed.Status = api.RolloutDeployed
 	result, err := d.awaitDeployed(ctx, deployed, d.req.Wait, d.progress)
@@ -170,42 +178,6 @@ func (d *rollout) store(ctx context.Context) (before string, err error) {
 		return d.hosts.effective(current).Deploy(d.version), nil
 	})
 	return current.Digest, err
-}
-
-func (d *rollout) startTrial(ctx context.Context) (result api.Rollout, err error) {
-	plugin, digest := d.req.Plugin, d.version.Digest
-	current, err := d.broker.Deployment(ctx, plugin)
-	if err != nil {
-		return result, err
-	}
-	if current.Digest == digest || current.Revision == 0 && d.hosts.allRun(digest) {
-		return result, broker.ErrNoTrial.With("version %s of plugin %s runs already: there is nothing to try", broker.ShortDigest(digest), plugin)
-	}
-	if _, err = d.broker.StoreModule(ctx, d.req.Module); err != nil {
-		return result, err
-	}
-	_, err = d.changeDeployment(ctx, current, func(current broker.Deployment) (broker.Deployment, error) {
-		return current.Try(d.version, d.req.Canary), nil
-	})
-	if err != nil {
-		return result, err
-	}
-	_, result.Incomplete, err = d.awaitHosts(ctx, hostWait{plugin, d.req.Wait, d.progress, func(h *pluginHost) (bool, string) {
-		if h.Refused == digest {
-			return true, fmt.Sprintf("plugin %s: host %s cannot try version %s, and keeps %s: %s", plugin, h.name, broker.ShortDigest(digest), broker.ShortDigest(h.Digest), h.Refusal)
-		}
-		return h.OnTrial == digest, ""
-	}})
-	if err != nil {
-		return result, err
-	}
-	result.Warnings = d.nameWarnings(ctx)
-	trial, err := d.PluginTrial(ctx, plugin)
-	if err == nil {
-		trial.Added, trial.Dropped = d.capabilities.added, d.capabilities.dropped
-		result.Trial = &trial
-	}
-	return result, err
 }
 
 // nameWarnings warns if the module's manifest has another name than that of the version it replaces or runs beside, which suggests the wrong

@@ -34,7 +34,8 @@ func (a *Admin) EventCursor(ctx context.Context) (string, error) {
 // RecordChange emits the event api_change with the actor of ctx, for a change that has no event of its own. queue may be empty.
 func (a *Admin) RecordChange(ctx context.Context, queue, operation, path string) error {
 	p := principal(ctx)
-	if err := p.Check(api.PermissionOperate, queue); err != nil && (queue != "" || !p.Role.Allows(api.PermissionOperate)) {
+	makesChanges := p.Role.Allows(api.PermissionOperate) || p.Role.Allows(api.PermissionDeploy)
+	if err := p.Check(api.PermissionOperate, queue); err != nil && (queue != "" || !makesChanges) {
 		return err
 	}
 	return a.broker.RecordChange(ctx, queue, operation, path)

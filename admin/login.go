@@ -24,6 +24,9 @@ func (a *Admin) BeginLogin(ctx context.Context, person api.Principal, lifetime t
 	if !strings.HasPrefix(person.Name, api.UserPrefix) || !slices.Contains(api.Roles(), person.Role) || lifetime <= 0 {
 		return "", broker.ErrInvalid.With("a login needs a name that begins with %q, a role and a lifetime", api.UserPrefix)
 	}
+	if person.Role == api.RoleDeploy {
+		return "", broker.ErrInvalid.With("the role deploy is for tokens, and cannot use the console")
+	}
 	secret = loginPrefix + base64.RawURLEncoding.EncodeToString([]byte(person.Name)) + "." + rand.Text()
 	session := broker.AccessToken{Name: person.Name, SHA256: hashSecret(secret), Role: string(person.Role), Scopes: person.Scopes, WeakerRoles: person.WeakerRoles}
 	return secret, a.broker.Logins().Begin(ctx, session, lifetime)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"parley/api"
@@ -80,6 +81,11 @@ func (hosts pluginHosts) versions() []api.HostVersion {
 	return all
 }
 
+// refusals returns the hosts that reject the version.
+func (hosts pluginHosts) refusals(digest string) []api.HostVersion {
+	return slices.DeleteFunc(hosts.versions(), func(h api.HostVersion) bool { return h.Refused == "" || h.Refused != digest || h.SHA256 == digest })
+}
+
 // fault returns why the host cannot handle the plugin's messages, or "". queues are the sorted names of all queues.
 func (h *pluginHost) fault(queues []string) string {
 	queue := broker.ParsePath(h.Queue).Entity
@@ -107,7 +113,7 @@ type hostWait struct {
 	check    func(*pluginHost) (done bool, failure string) // a host that is done with a failure will never switch
 }
 
-// awaitHosts polls until every host is done. incomplete names a host that failed or was too slow.
+// awaitHosts polls until every host is done. incomplete names each host that failed, and one that was too slow.
 func (a *Admin) awaitHosts(ctx context.Context, w hostWait) (hosts pluginHosts, incomplete string, err error) {
 	deadline := time.NewTimer(w.timeout)
 	defer deadline.Stop()
@@ -117,11 +123,12 @@ func (a *Admin) awaitHosts(ctx context.Context, w hostWait) (hosts pluginHosts, 
 		if hosts, err = a.hostsOfPlugin(ctx, w.plugin); err != nil {
 			return hosts, "", err
 		}
-		slow, failure, switched, compiling := "", "", 0, 0
+		var failures []string
+		slow, switched, compiling := "", 0, 0
 		for i := range hosts {
 			switch done, failed := w.check(&hosts[i]); {
 			case failed != "":
-				failure = failed
+				failures = append(failures, failed)
 			case done:
 				switched++
 			default:
@@ -135,7 +142,7 @@ func (a *Admin) awaitHosts(ctx context.Context, w hostWait) (hosts pluginHosts, 
 			w.progress(api.RolloutProgress{Switched: switched, Hosts: len(hosts), Compiling: compiling})
 		}
 		if slow == "" {
-			return hosts, failure, nil
+			return hosts, strings.Join(failures, "; "), nil
 		}
 		expired := deadline.C
 		if compiling > 0 && w.timeout == extendableWait {
@@ -145,7 +152,8 @@ func (a *Admin) awaitHosts(ctx context.Context, w hostWait) (hosts pluginHosts, 
 		select {
 		case <-poll.C:
 		case <-expired:
-			return hosts, fmt.Sprintf("the version is deployed, but host %s is not running it after %v: check progress with parley plugin list", slow, w.timeout), nil
+			late := fmt.Sprintf("the version is deployed, but host %s is not running it after %v: check progress with parley plugin list", slow, w.timeout)
+			return hosts, strings.Join(append(failures, late), "; "), nil
 		case <-ctx.Done():
 			return hosts, "", ctx.Err()
 		}
@@ -156,8 +164,7 @@ func (a *Admin) awaitHosts(ctx context.Context, w hostWait) (hosts pluginHosts, 
 func (a *Admin) awaitDeployed(ctx context.Context, d api.Deployed, timeout time.Duration, progress func(api.RolloutProgress)) (api.Rollout, error) {
 	hosts, incomplete, err := a.awaitHosts(ctx, hostWait{d.Plugin, timeout, progress, func(h *pluginHost) (bool, string) {
 		if h.Digest != d.SHA256 && h.Refused == d.SHA256 {
-			return true, fmt.Sprintf("host %s keeps version %s, since %s cannot run there: %s; run parley plugin rollback %s to revert all hosts",
-				h.name, broker.ShortDigest(h.Digest), broker.ShortDigest(d.SHA256), h.Refusal, d.Plugin)
+			return true, fmt.Sprintf("host %s keeps version %s, since %s cannot run there: %s", h.name, broker.ShortDigest(h.Digest), broker.ShortDigest(d.SHA256), h.Refusal)
 		}
 		return h.Digest == d.SHA256, ""
 	}})
@@ -168,8 +175,12 @@ func (a *Admin) awaitDeployed(ctx context.Context, d api.Deployed, timeout time.
 	if incomplete != "" {
 		incomplete = "plugin " + d.Plugin + ": " + incomplete
 	}
+	refusals := hosts.refusals(d.SHA256)
+	if incomplete != "" && len(refusals) > 0 {
+		incomplete += "; run parley plugin rollback " + d.Plugin + " to revert all hosts"
+	}
 	if err != nil {
 		err = fmt.Errorf("plugin %s: %w", d.Plugin, err)
 	}
-	return api.Rollout{Deployed: &d, Incomplete: incomplete, Warnings: a.pinnedWarnings(ctx, &d)}, err
+	return api.Rollout{Deployed: &d, Incomplete: incomplete, Refusals: refusals, Warnings: a.pinnedWarnings(ctx, &d)}, err
 }

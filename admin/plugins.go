@@ -13,7 +13,7 @@ import (
 
 // Plugins returns the plugins that a host serves or that were deployed, by name. A scope covers a plugin whose queues it all covers.
 func (a *Admin) Plugins(ctx context.Context) ([]api.Plugin, error) {
-	if err := mayList(ctx); err != nil {
+	if err := mayList(ctx); err != nil && !onlyDeploys(ctx) {
 		return nil, err
 	}
 	stored, err := a.broker.Deployments(ctx)
@@ -48,9 +48,13 @@ func (a *Admin) Plugins(ctx context.Context) ([]api.Plugin, error) {
 			return nil, err
 		}
 		v, _ := d.Version(d.Digest)
+		fault := hosts[name].fault(queues)
+		if fault != "" && onlyDeploys(ctx) { // it can quote a handler's error
+			fault = "a host cannot handle its messages; a token with the role read shows why"
+		}
 		plugins = append(plugins, api.Plugin{
 			Plugin: name, SHA256: d.Digest, Deployed: api.Time(v.Time), Client: v.Client, Versions: len(d.History), Hosts: hosts[name].versions(), Trial: trial,
-			Error: hosts[name].fault(queues),
+			Error: fault,
 		})
 	}
 	return plugins, nil
@@ -59,6 +63,9 @@ func (a *Admin) Plugins(ctx context.Context) ([]api.Plugin, error) {
 // pluginScope returns the test of whether the principal may see a plugin. One that no host serves is outside every scope.
 func (a *Admin) pluginScope(ctx context.Context) (func(plugin string) bool, error) {
 	p := principal(ctx)
+	if onlyDeploys(ctx) {
+		return func(plugin string) bool { return p.CheckDeploy(plugin) == nil }, nil
+	}
 	if p.Unscoped() {
 		return func(string) bool { return true }, nil
 	}
@@ -83,9 +90,22 @@ func (a *Admin) mayReadPlugin(ctx context.Context, plugin string) error {
 	return mayRead(ctx, wholeNamespace)
 }
 
+// mayReadVersions also admits the role deploy, which mayReadPlugin keeps from logs and failures.
+func (a *Admin) mayReadVersions(ctx context.Context, plugin string) error {
+	if onlyDeploys(ctx) {
+		return mayDeploy(ctx, plugin)
+	}
+	return a.mayReadPlugin(ctx, plugin)
+}
+
+// pluginsToSuggest removes the names that a hint must not show to the principal.
+func pluginsToSuggest(ctx context.Context, names []string) []string {
+	return slices.DeleteFunc(names, func(name string) bool { return onlyDeploys(ctx) && mayDeploy(ctx, name) != nil })
+}
+
 // PluginVersions returns the stored versions of a plugin, most recently deployed first, and then those that only workflows hold.
 func (a *Admin) PluginVersions(ctx context.Context, plugin string) ([]api.PluginVersion, error) {
-	if err := a.mayReadPlugin(ctx, plugin); err != nil {
+	if err := a.mayReadVersions(ctx, plugin); err != nil {
 		return nil, err
 	}
 	held, err := a.broker.HeldVersions(ctx)
@@ -114,7 +134,7 @@ func (a *Admin) PluginVersions(ctx context.Context, plugin string) ([]api.Plugin
 
 // PluginTrial returns the results of a plugin's canary or shadow, or of the canary that was aborted last. Without one it returns broker.ErrNoTrial.
 func (a *Admin) PluginTrial(ctx context.Context, plugin string) (api.Trial, error) {
-	if err := a.mayReadPlugin(ctx, plugin); err != nil {
+	if err := a.mayReadVersions(ctx, plugin); err != nil {
 		return api.Trial{}, err
 	}
 	d, err := a.deployment(ctx, plugin)
@@ -147,6 +167,9 @@ func (a *Admin) trialOf(ctx context.Context, d *broker.Deployment) (*api.Trial, 
 	if err != nil {
 		return nil, err
 	}
+	if onlyDeploys(ctx) {
+		counts.Differences = nil // their names are made of keys in bodies and state
+	}
 	return api.NewTrial(d, &counts), nil
 }
 
@@ -164,7 +187,7 @@ func (a *Admin) deployment(ctx context.Context, plugin string) (broker.Deploymen
 	for i := range all {
 		names[i] = all[i].Plugin
 	}
-	return d, broker.ErrUnknownEntity.With("plugin %q was never deployed; %s", plugin, near.Hint(plugin, names, "its hosts run the source in their config files"))
+	return d, broker.ErrUnknownEntity.With("plugin %q was never deployed; %s", plugin, near.Hint(plugin, pluginsToSuggest(ctx, names), "its hosts run the source in their config files"))
 }
 
 // StoredModule is a version of a plugin as it is stored in Redis.

@@ -53,6 +53,11 @@ func mayManage(ctx context.Context, path string) error {
 	return principal(ctx).Check(api.PermissionManage, path)
 }
 
+func mayDeploy(ctx context.Context, plugin string) error { return principal(ctx).CheckDeploy(plugin) }
+
+// onlyDeploys reports whether the principal has the role deploy, which must see nothing that comes from messages or their handlers.
+func onlyDeploys(ctx context.Context) bool { return principal(ctx).Role == api.RoleDeploy }
+
 func mayOperate(ctx context.Context, path string) error {
 	return principal(ctx).Check(api.PermissionOperate, path)
 }

@@ -3,6 +3,7 @@ package admin
 import (
 	"context"
 	"encoding/json"
+	"fmt"
 	"reflect"
 	"slices"
 	"strings"
@@ -57,7 +58,7 @@ func argument(typ reflect.Type, queue string, seen func([]reflect.Value)) reflec
 			return slices.Repeat([]reflect.Value{reflect.ValueOf(true)}, typ.NumOut())
 		}))
 	case reflect.Struct:
-		for _, name := range []string{"Path", "Name", "Queue", "ID"} {
+		for _, name := range []string{"Path", "Name", "Queue", "ID", "Plugin"} {
 			if f := v.FieldByName(name); f.Kind() == reflect.String {
 				f.SetString(queue)
 			}
@@ -80,6 +81,7 @@ func TestEveryUseCaseAuthorizes(t *testing.T) {
 		Rule Rules ScanDeadLetters Schedule SchedulePage SearchDeadLetters SearchJobs PlanRerun PreviewBulkJobs RecentAttempts SessionState Sessions TestRules Topic`), lists...)
 	operations := append(strings.Fields(`CancelJob RetryJob RerunJob SignalJob Resubmit PlanResubmit RunResubmit
 		StartBulkAction CancelBulkAction ResumeBulkAction RecordChange`), reads...)
+	deploys := strings.Fields("CheckPluginName DeployPlugin PromotePlugin RollBackPlugin PluginTrial PluginVersions Plugins")
 	for method, useCase := range reflect.ValueOf(a).Methods() {
 		if name := method.Name; name == "Client" || name == "WithHistory" || name == "EndLogin" || strings.HasPrefix(name, "Authorize") || strings.Contains(name, "Authenticate") {
 			continue
@@ -114,9 +116,59 @@ func TestEveryUseCaseAuthorizes(t *testing.T) {
 		if _, err := call(api.Principal{Role: api.RoleOperate}); (broker.KindOf(err) != broker.ErrorForbidden) != slices.Contains(operations, method.Name) {
 			t.Errorf("%s with the role operate: got %v", method.Name, err)
 		}
-		shown, err := call(api.Principal{Role: api.RoleManage, Scopes: []string{"other"}})
+		for _, plugins := range [][]string{nil, {secret}} {
+			if _, err := call(api.Principal{Role: api.RoleDeploy, Plugins: plugins}); (broker.KindOf(err) != broker.ErrorForbidden) != slices.Contains(deploys, method.Name) {
+				t.Errorf("%s with the role deploy for %v: got %v", method.Name, plugins, err)
+			}
+		}
+		shown, err := call(api.Principal{Role: api.RoleDeploy, Plugins: []string{"other"}})
+		if strings.Contains(shown, secret) || method.Name != "Plugins" && broker.KindOf(err) != broker.ErrorForbidden {
+			t.Errorf("%s with the role deploy for another plugin: got %s, %v", method.Name, shown, err)
+		}
+		shown, err = call(api.Principal{Role: api.RoleManage, Scopes: []string{"other"}})
 		if strings.Contains(shown, secret) || !slices.Contains(lists, method.Name) && broker.KindOf(err) != broker.ErrorForbidden {
 			t.Errorf("%s with another scope: got %s, %v", method.Name, shown, err)
 		}
+	}
+}
+
+func TestADeployerSeesNothingOfMessagesOrOtherPlugins(t *testing.T) {
+	t.Parallel()
+	a := connect(t, redistest.Shared(t).URL(), redistest.Namespace(t))
+	must(t, a.CreateQueue(t.Context(), "q"))
+	monitors := []broker.MonitorReport{{Queue: "q", Plugin: "shop", Recess: "secret error"}, {Queue: "r", Plugin: "secrets"}}
+	must(t, a.broker.PublishHost(t.Context(), broker.HostReport{Name: "h", Monitors: monitors}, time.Hour))
+	digest, err := a.broker.StoreModule(t.Context(), []byte("module"))
+	must(t, err)
+	for _, m := range monitors {
+		d := broker.Deployment{Plugin: m.Plugin}
+		d, err = a.broker.ChangeDeployment(t.Context(), d, d.Try(broker.DeployedVersion{Digest: digest}, 0))
+		must(t, err)
+		counts := broker.Trial{Compared: 1, Different: 1, Differences: map[string]broker.FieldDifference{"effects[0].body.secret": {Count: 1}}}
+		_, _, err = a.broker.CountTrial(t.Context(), m.Plugin, d.Trial, broker.TrialReport{Trial: counts})
+		must(t, err)
+	}
+	for role, wantsSecrets := range map[api.Role]bool{api.RoleManage: true, api.RoleDeploy: false} {
+		ctx := WithPrincipal(t.Context(), api.Principal{Role: role, Plugins: []string{"sh*", "secretz"}})
+		plugins, err := a.Plugins(ctx)
+		must(t, err)
+		shop := plugins[len(plugins)-1]
+		trial, err := a.PluginTrial(ctx, "shop")
+		must(t, err)
+		_, neverDeployed := a.PluginVersions(ctx, "secretz")
+		for secret, shown := range map[string]any{
+			"secret error": shop.Error, "body.secret": []any{*shop.Trial, trial}, "{secrets ": plugins,
+			`"secrets"`: []error{neverDeployed, a.CheckPluginName(ctx, "secretz")},
+		} {
+			if strings.Contains(fmt.Sprint(shown), secret) != wantsSecrets {
+				t.Errorf("the role %s sees %v; want %s in it: %v", role, shown, secret, wantsSecrets)
+			}
+		}
+		if shop.Error == "" || trial.Different != 1 {
+			t.Errorf("the role %s sees %+v and %+v", role, shop, trial)
+		}
+	}
+	if _, err := a.BeginLogin(t.Context(), api.Principal{Name: api.UserPrefix + "ada", Role: api.RoleDeploy}, time.Hour); broker.KindOf(err) != broker.ErrorInvalid {
+		t.Errorf("a login with the role deploy: got %v", err)
 	}
 }

@@ -3,6 +3,7 @@ package admin
 import (
 	"context"
 	"fmt"
+	"strings"
 
 	"parley/api"
 	"parley/broker"
@@ -12,7 +13,7 @@ import (
 // RollBackPlugin ends a trial or returns to an earlier version, and waits for the hosts. After a canary was aborted, it changes nothing unless
 // req.To is set. progress may be nil.
 func (a *Admin) RollBackPlugin(ctx context.Context, req api.RollbackRequest, progress func(api.RolloutProgress)) (api.Rollout, error) {
-	if err := mayManage(ctx, wholeNamespace); err != nil {
+	if err := mayDeploy(ctx, req.Plugin); err != nil {
 		return api.Rollout{}, err
 	}
 	was, err := a.deploymentAsSeen(ctx, req.Plugin, req.Seen)
@@ -63,7 +64,7 @@ func abortedCanaryText(d *broker.Deployment) string {
 // PromotePlugin makes the canary or shadow the stable version, and waits for the hosts. A version that every host rejects is not promoted.
 // progress may be nil.
 func (a *Admin) PromotePlugin(ctx context.Context, req api.PromoteRequest, progress func(api.RolloutProgress)) (api.Rollout, error) {
-	if err := mayManage(ctx, wholeNamespace); err != nil {
+	if err := mayDeploy(ctx, req.Plugin); err != nil {
 		return api.Rollout{}, err
 	}
 	was, err := a.deploymentAsSeen(ctx, req.Plugin, req.Seen)
@@ -75,8 +76,12 @@ func (a *Admin) PromotePlugin(ctx context.Context, req api.PromoteRequest, progr
 		return api.Rollout{}, err
 	}
 	if hosts.allReject(was.OnTrial()) {
+		var reasons []string
+		for i := range hosts {
+			reasons = append(reasons, "host "+hosts[i].name+": "+hosts[i].Refusal)
+		}
 		return api.Rollout{}, conflict{fmt.Errorf("version %s is not promoted, since no host can run it: %s; parley plugin rollback %s ends its trial",
-			broker.ShortDigest(was.OnTrial()), hosts[0].Refusal, was.Plugin)}
+			broker.ShortDigest(was.OnTrial()), strings.Join(reasons, "; "), was.Plugin)}
 	}
 	d, err := a.changeDeployment(ctx, was, promoteFrom(&was))
 	if err != nil {

@@ -16,7 +16,7 @@ import (
 // secretPrefix lets people and secret scanners recognize a token.
 const secretPrefix = "parley_"
 
-// maxScopes is how many entity patterns one token may have.
+// maxScopes is how many entity or plugin patterns one token may have.
 const maxScopes = 32
 
 var tokenName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._@-]{0,63}$`)
@@ -30,7 +30,8 @@ func (a *Admin) CreateToken(ctx context.Context, req api.CreateTokenRequest) (ap
 		return api.CreatedToken{}, err
 	}
 	secret := secretPrefix + strings.ToLower(rand.Text())
-	t, err := a.broker.CreateAccessToken(ctx, broker.AccessToken{Name: req.Name, SHA256: hashSecret(secret), Role: string(req.Role), Scopes: req.Scopes}, req.TTL)
+	stored := broker.AccessToken{Name: req.Name, SHA256: hashSecret(secret), Role: string(req.Role), Scopes: req.Scopes, Plugins: req.Plugins}
+	t, err := a.broker.CreateAccessToken(ctx, stored, req.TTL)
 	if err != nil {
 		return api.CreatedToken{}, err
 	}
@@ -48,11 +49,22 @@ func checkTokenRequest(req *api.CreateTokenRequest) error {
 	case !tokenName.MatchString(req.Name):
 		return broker.ErrName.With("the token name %.80q must have 1 to 64 letters, digits or . _ @ - and start with a letter or digit", req.Name)
 	case !slices.Contains(api.Roles(), req.Role):
-		return broker.ErrInvalid.With("the role must be send, listen, read, operate or manage, got %q", req.Role)
+		return broker.ErrInvalid.With("the role must be send, listen, read, operate, deploy or manage, got %q", req.Role)
 	case req.TTL < 0:
 		return broker.ErrInvalid.With("the token's time to live is negative")
 	case len(req.Scopes) > maxScopes:
 		return broker.ErrInvalid.With("a token has at most %d entities: use * to match several", maxScopes)
+	case len(req.Plugins) > maxScopes:
+		return broker.ErrInvalid.With("a token has at most %d plugins: use * to match several", maxScopes)
+	case req.Role == api.RoleDeploy && len(req.Scopes) > 0:
+		return broker.ErrInvalid.With("the role deploy is limited by plugins, not by entities").WithHint(": use --plugin")
+	case req.Role != api.RoleDeploy && len(req.Plugins) > 0:
+		return broker.ErrInvalid.With("only the role deploy can be limited to plugins, not the role %s", req.Role).WithHint(": use --role deploy, or --entity")
+	}
+	for _, plugin := range req.Plugins {
+		if err := broker.CheckTypeName("plugin", plugin); err != nil {
+			return err
+		}
 	}
 	for _, scope := range req.Scopes {
 		if path := broker.ParsePath(scope); path.Sub != broker.SubNone {

@@ -53,7 +53,7 @@ func (a *Admin) foreignChildWarnings(ctx context.Context, plugin string, pinned 
 	own := &byPlugin[plugin][0]
 	if targets := a.otherJobQueues(ctx, own); pinned[own.Queue] > 0 && len(targets) > 0 {
 		warnings = append(warnings, fmt.Sprintf("%s of queue %s may start children on %s, where another plugin or a worker runs its current code; "+
-			"that code must still accept what their version sends", english.Plural(pinned[own.Queue], "unfinished job"), own.Queue, english.FirstFew(targets)))
+			"that code must still accept what their version sends", english.Plural(pinned[own.Queue], "unfinished job"), own.Queue, foreignQueuesText(ctx, targets)))
 	}
 	recent, err := a.broker.ListJobs(ctx, own.Queue, "", "", recentJobs)
 	if err != nil { // it is no job queue
@@ -78,9 +78,17 @@ func (a *Admin) foreignChildWarnings(ctx context.Context, plugin string, pinned 
 	}
 	if waiting > 0 {
 		warnings = append(warnings, fmt.Sprintf("%s of %s may start children on queue %s, which now run this version; it must still accept what they send",
-			english.Plural(waiting, "waiting job"), english.FirstFew(queues), own.Queue))
+			english.Plural(waiting, "waiting job"), foreignQueuesText(ctx, queues), own.Queue))
 	}
 	return warnings
+}
+
+// foreignQueuesText names queues of other plugins, unless the principal is limited to its own.
+func foreignQueuesText(ctx context.Context, queues []string) string {
+	if len(principal(ctx).Plugins) > 0 {
+		return english.Plural(len(queues), "other queue")
+	}
+	return english.FirstFew(queues)
 }
 
 // otherJobQueues returns those on which a plugin may start children.

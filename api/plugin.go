@@ -43,6 +43,14 @@ type PluginVersion struct {
 	Module   string `json:"module"`
 	Before   string `json:"before_sha256"`
 	Jobs     int64  `json:"pinned_jobs"` // unfinished workflows that hold it
+	Commit   string `json:"commit"`      // "" if unknown
+	Note     string `json:"note"`
+}
+
+// ShortCommit abbreviates the commit for display, and keeps its suffix -dirty.
+func (v PluginVersion) ShortCommit() string {
+	hash := strings.TrimSuffix(v.Commit, "-dirty")
+	return hash[:min(12, len(hash))] + v.Commit[len(hash):]
 }
 
 // NewPluginVersion converts version v of deployment d.
@@ -56,7 +64,7 @@ func NewPluginVersion(d *broker.Deployment, v *broker.DeployedVersion) PluginVer
 	case d.Shadow:
 		status = "shadow"
 	}
-	return PluginVersion{d.Plugin, v.Digest, status, Time(v.Time), v.Client, v.Bytes, v.From, v.Before, 0}
+	return PluginVersion{d.Plugin, v.Digest, status, Time(v.Time), v.Client, v.Bytes, v.From, v.Before, 0, v.Commit, v.Note}
 }
 
 // Plugin is a plugin with its deployed version and its hosts.

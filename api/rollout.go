@@ -20,6 +20,13 @@ type DeployRequest struct {
 	Canary     float64                  // run it as a canary on this share of the work, 0.01 to 0.99
 	Shadow     bool                     // run it as a shadow
 	Wait       time.Duration            // how long to wait for the hosts to run it
+
+	// Commit and Note are recorded with the version, and do not change its digest.
+	Commit string // a git commit in hexadecimal, followed by -dirty if there were uncommitted changes
+	Note   string // at most 1,000 bytes
+
+	// SkipTrialIfStable reports a canary or shadow that is already the stable version as unchanged, instead of with broker.ErrNoTrial.
+	SkipTrialIfStable bool
 }
 
 // RollbackRequest ends a trial, or returns to an earlier version of a plugin.
@@ -50,6 +57,9 @@ type Rollout struct {
 	Trial      *Trial    `json:"trial,omitempty"`
 	Incomplete string    `json:"incomplete,omitempty"` // why some host does not run the version
 	Warnings   []string  `json:"warnings,omitempty"`
+
+	// Refusals are the hosts that reject the version. Incomplete names each of them too.
+	Refusals []HostVersion `json:"plugin_hosts,omitempty"`
 }
 
 // RolloutProgress says how many of a plugin's hosts have switched.

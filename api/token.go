@@ -17,11 +17,14 @@ const (
 	RoleListen  Role = "listen"  // receives, settles and peeks
 	RoleRead    Role = "read"    // views everything and changes nothing
 	RoleOperate Role = "operate" // reads; signals, retries, reruns and cancels jobs, which deletes their dead letters; resubmits dead letters
+	RoleDeploy  Role = "deploy"  // deploys, promotes and rolls back plugins, and sees their versions but no messages
 	RoleManage  Role = "manage"  // does everything
 )
 
 // Roles returns all roles.
-func Roles() []Role { return []Role{RoleSend, RoleListen, RoleRead, RoleOperate, RoleManage} }
+func Roles() []Role {
+	return []Role{RoleSend, RoleListen, RoleRead, RoleOperate, RoleDeploy, RoleManage}
+}
 
 // Permission is what a class of requests needs.
 type Permission string
@@ -33,6 +36,7 @@ const (
 	PermissionPeek    Permission = "peek"    // read a queue's messages without locking them
 	PermissionRead    Permission = "read"    // any other view
 	PermissionOperate Permission = "operate" // signal, retry, rerun or cancel a job, or resubmit a dead letter
+	PermissionDeploy  Permission = "deploy"  // deploy, promote or roll back a plugin; see Principal.CheckDeploy
 	PermissionManage  Permission = "manage"  // any other change
 )
 
@@ -47,6 +51,8 @@ func (r Role) Allows(need Permission) bool {
 		return need == PermissionRead || need == PermissionPeek
 	case RoleOperate:
 		return need == PermissionOperate || RoleRead.Allows(need)
+	case RoleDeploy:
+		return need == PermissionDeploy
 	}
 	return r == RoleManage
 }
@@ -61,6 +67,8 @@ type Principal struct {
 	ID string `json:"-"`
 	// WeakerRoles has the scopes of the roles that a person holds on more entities than Role. Only the console reads it.
 	WeakerRoles map[string][]string `json:"weaker_roles,omitempty"`
+	// Plugins are the names, with * as in Scopes, to which the role deploy is limited. None means all plugins.
+	Plugins []string `json:"plugins,omitempty"`
 }
 
 // UserPrefix begins the name of a person who has logged in by single sign-on. No access token has such a name.
@@ -74,8 +82,8 @@ func (p Principal) Actor() string {
 	return "token:" + p.Name
 }
 
-// Unscoped reports whether the principal is not limited to some entities.
-func (p Principal) Unscoped() bool { return len(p.Scopes) == 0 }
+// Unscoped reports whether the principal covers all entities. The role deploy covers none.
+func (p Principal) Unscoped() bool { return len(p.Scopes) == 0 && p.Role != RoleDeploy }
 
 // InScope reports whether the scopes cover path, whatever the role. A dead-letter queue is covered with its entity, and a subscription with
 // its topic. The path "" stands for the namespace itself, which only an unscoped principal covers.
@@ -137,6 +145,17 @@ func (p Principal) Check(need Permission, path string) error {
 	return broker.ErrForbidden.With("token %q is limited to %s, which does not cover %q", p.Name, strings.Join(p.Scopes, ", "), path)
 }
 
+// CheckDeploy returns broker.ErrForbidden unless the principal may change which versions of the plugin run.
+func (p Principal) CheckDeploy(plugin string) error {
+	if p.Role != RoleDeploy {
+		return p.Check(PermissionDeploy, "")
+	}
+	if len(p.Plugins) == 0 || slices.ContainsFunc(p.Plugins, func(pattern string) bool { return matches(pattern, plugin) }) {
+		return nil
+	}
+	return broker.ErrForbidden.With("token %q may deploy only %s, not %q", p.Name, strings.Join(p.Plugins, ", "), plugin)
+}
+
 // CheckRole returns broker.ErrForbidden unless the principal's role includes the permission. It suits lists, which InScope then filters.
 func (p Principal) CheckRole(need Permission) error {
 	if p.Role.Allows(need) {
@@ -157,6 +176,8 @@ type CreateTokenRequest struct {
 	Role   Role
 	Scopes []string      // see Principal.Scopes
 	TTL    time.Duration // 0: it never expires
+
+	Plugins []string // see Principal.Plugins
 }
 
 // Token is an access token without its secret.
@@ -176,7 +197,8 @@ type CreatedToken struct {
 
 // NewToken converts t. now is the broker's clock.
 func NewToken(t *broker.AccessToken, now time.Time) Token {
-	j := Token{Principal{Name: t.Name, Role: Role(t.Role), Scopes: append([]string{}, t.Scopes...), WeakerRoles: t.WeakerRoles}, Time(t.CreatedAt), t.CreatedBy, Time(t.ExpiresAt), "active"}
+	holder := Principal{Name: t.Name, Role: Role(t.Role), Scopes: append([]string{}, t.Scopes...), WeakerRoles: t.WeakerRoles, Plugins: t.Plugins}
+	j := Token{holder, Time(t.CreatedAt), t.CreatedBy, Time(t.ExpiresAt), "active"}
 	if t.Expired(now) {
 		j.Status = "expired"
 	}

@@ -19,6 +19,9 @@ type AccessToken struct {
 	ExpiresAt time.Time `json:"expires_at,omitzero"` // by the broker's clock; zero: never
 
 	WeakerRoles map[string][]string `json:"weaker_roles,omitempty"` // of a login: the wider scopes of other roles
+
+	// Plugins limits the role deploy. It is apart from Scopes, which older builds would show as queues.
+	Plugins []string `json:"plugins,omitempty"`
 }
 
 // AccessTokenSet is the tokens of a namespace at one moment.

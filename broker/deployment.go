@@ -2,6 +2,7 @@ package broker
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -45,6 +46,10 @@ type DeployedVersion struct {
 	Before string    `json:"before,omitempty"` // digest of the version that ran until then, to which a rollback returns; "": none
 	Time   time.Time `json:"time"`             // when it was deployed last, by the broker's clock; zero in a change: now
 	Client string    `json:"client"`           // who deployed it; "" in a change: this client
+
+	// An older build that changes the deployment drops these two.
+	Commit string `json:"commit,omitempty"` // the git commit that it was built from, as its deployer reported it
+	Note   string `json:"note,omitempty"`
 
 	// Signatures are stored with the module, so that hosts can verify what they load from the broker. They are unverified here.
 	Signatures []ModuleSignature `json:"signatures,omitempty"`
@@ -265,6 +270,7 @@ func (d Deployment) with(v DeployedVersion) Deployment {
 	old, needed := d.History, append(d.running(), current.Before)
 	if same, known := d.Version(v.Digest); known {
 		v.Signatures = joined(v.Signatures, same.Signatures) // they are valid for the same bytes
+		v.Commit, v.Note = cmp.Or(v.Commit, same.Commit), cmp.Or(v.Note, same.Note)
 	}
 	d.History = []DeployedVersion{v}
 	for _, o := range old {

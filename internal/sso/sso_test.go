@@ -98,6 +98,7 @@ func TestCheck(t *testing.T) {
 		"nobody":                    func(o *Options) { o.Allow = nil },
 		"rule 2 of allow: it needs": func(o *Options) { o.Allow[1].Groups = nil },
 		"in full":                   func(o *Options) { o.Allow[1].Groups = []string{"*"} },
+		`got "deploy"`:              func(o *Options) { o.Allow[0].Role = api.RoleDeploy },
 		"read, operate or manage":   func(o *Options) { o.Allow[0].Role = api.RoleSend },
 		"for a domain":              func(o *Options) { o.Allow[0].Emails = []string{"*corp.example"} },
 		"entities is empty":         func(o *Options) { o.Allow[0].Entities = []string{} },

@@ -67,7 +67,7 @@ func (s *site) addShop(label string) shop {
 	for i, share := range []float64{0, 0, 0.1} {
 		digest, err := s.broker.StoreModule(s.ctx, []byte{byte(i)})
 		s.ok(err)
-		version := broker.DeployedVersion{Digest: digest, From: label + "module"}
+		version := broker.DeployedVersion{Digest: digest, From: label + "module", Commit: label + "commit", Note: label + "note"}
 		next := d.Deploy(version)
 		if share > 0 {
 			next = d.Try(version, share)
@@ -302,6 +302,7 @@ func TestLogin(t *testing.T) {
 	for secret, status := range map[string]int{"": http.StatusUnauthorized, "parley_x": http.StatusUnauthorized, s.token(api.RoleSend).Secret: http.StatusForbidden} {
 		b.post("login", url.Values{"token": {secret}}).want(status)
 	}
+	b.post("login", url.Values{"token": {s.token(api.RoleDeploy).Secret}}).want(http.StatusForbidden, "has the role deploy")
 	token := s.token(api.RoleRead)
 	form.Set("token", token.Secret)
 	r := b.post("login", form).want(http.StatusOK, "The queue is empty")

@@ -42,14 +42,16 @@ var access = []struct {
 	{"read operate manage", rejectsForeign, "getQueue getTopic listRules testRules groupDeadLetters listResubmitJobs listSessions getSessionState getDialog listRetained getSchedule getBulkAction"},
 	{"read operate manage", filters, "listQueues listTopics listDialogs listSchedules listHosts listWorkers getTrace listEvents streamEvents searchDeadLetters searchJobs previewBulkJobs listBulkActions"},
 	{"read operate manage", rejectsForeign, "getPlugin listPluginLogs streamPluginLogs"},
-	{"read operate manage", needsUnscoped, "listDefinitions listPlugins listPluginVersions getPluginTrial listDatabases getMemory audit"},
+	{"read operate manage", needsUnscoped, "listDefinitions listDatabases getMemory audit"},
+	{"read operate deploy manage", needsUnscoped, "listPlugins listPluginVersions getPluginTrial"},
+	{"deploy manage", needsUnscoped, "deployPlugin rollBackPlugin promotePlugin"},
 	{"operate manage", rejectsForeign, "retryJob rerunJob resubmit startResubmitJob resumeResubmitJob startBulkResubmit startBulkJobs " +
 		"cancelBulkAction resumeBulkAction"},
 	{"manage", rejectsForeign, "deleteQueue setQueueStatus purge deleteMessage deadLetterMessage editMessage purgeDeadLetters deleteDeadLetter " +
 		"editDeadLetter clearSessionState setSessionValue deleteSessionValue moveDialog pauseSchedule resumeSchedule runSchedule " +
 		"setSchedule deleteSchedule startBulkPurge forgetJob supplyStepResult"},
-	{"manage", needsUnscoped, "plan apply removeDefinition deployPlugin rollBackPlugin promotePlugin replay repair"},
-	{"send listen read operate manage", filters, "whoami"},
+	{"manage", needsUnscoped, "plan apply removeDefinition replay repair"},
+	{"send listen read operate deploy manage", filters, "whoami"},
 }
 
 // completions make a request valid enough to reach the checks in its handler, and keep it from ending the test's fixtures.
@@ -116,6 +118,7 @@ func TestEveryRouteEnforcesRolesAndScopes(t *testing.T) {
 	}
 	own, foreign := x.newToken("own", api.RoleManage, "shop*"), x.newToken("foreign", api.RoleManage, "bank*")
 	ownOperator, foreignOperator := x.newToken("own-op", api.RoleOperate, "shop*"), x.newToken("foreign-op", api.RoleOperate, "bank*")
+	ownDeployer, foreignDeployer := x.newDeployToken("own-ci", "p"), x.newDeployToken("foreign-ci", "shop*") // a plugin's name is no entity
 	revoked := x.newToken("revoked", api.RoleManage)
 	x.as(revoked).want(200, "GET /v1/whoami", "")
 	must(t, x.admin.RevokeToken(t.Context(), "revoked"))
@@ -152,6 +155,11 @@ func TestEveryRouteEnforcesRolesAndScopes(t *testing.T) {
 			operates := strings.Contains(rule.roles, "operate")
 			expect("an operator of its scope", ownOperator, operates && rule.scope != needsUnscoped)
 			expect("an operator of a foreign scope", foreignOperator, operates && rule.scope == filters)
+			deploys := strings.Contains(rule.roles, "deploy")
+			expect("a deployer of its plugin", ownDeployer, deploys)
+			if r := expect("a deployer of other plugins", foreignDeployer, deploys && !strings.Contains(op.line, "{plugin}")); id == "listPlugins" {
+				x.equal("the plugins of a foreign deployer", r.column("plugin"), "")
+			}
 			for role, token := range tokens {
 				expect("the role "+string(role), token, slices.Contains(strings.Fields(rule.roles), string(role)))
 			}

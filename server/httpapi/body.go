@@ -75,7 +75,7 @@ func (c *call) readBody(memory *gauge) (held int64, err error) {
 	for err == nil && int64(len(c.body)) <= limit {
 		if int64(len(c.body)) == held {
 			more := max(3*held, firstBodyBuffer)
-			// Only an unscoped manage token can upload. Growing by steps, concurrent uploads would all run out of memory halfway.
+			// Only a token that may deploy can upload. Growing by steps, concurrent uploads would all run out of memory halfway.
 			if held+more >= length || c.route.upload && c.r.ContentLength > 0 {
 				more = length + 1 - held // one more byte finds the end, or an excess
 			}

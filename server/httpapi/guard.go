@@ -80,7 +80,10 @@ func (c *call) guard(next func(*call)) error {
 	if c.route.waits {
 		slots = &c.h.streams
 	}
-	slots, memory = slots.shareOf(c.principal), memory.shareOf(c.principal)
+	slots = slots.shareOf(c.principal)
+	if !c.route.upload { // the largest module exceeds a share
+		memory = memory.shareOf(c.principal)
+	}
 	if !slots.take(1) {
 		if slots.whole != nil {
 			return overloaded(fmt.Sprintf("this host serves at most %d such requests, and %d of one scoped token", slots.whole.limit, slots.limit))
@@ -155,6 +158,14 @@ func (c *call) authorize() error {
 		return c.h.admin.AuthorizeDeadLetter(c.ctx, p, need, c.entity())
 	case scopeDialog:
 		return c.h.admin.AuthorizeDialog(c.ctx, p, need, c.param("handle"))
+	case scopePlugin:
+		if p.Role != api.RoleDeploy {
+			return p.Check(need, "")
+		}
+		if plugin := c.param("plugin"); plugin != "" {
+			return p.CheckDeploy(plugin)
+		}
+		return nil // the use case filters the list
 	}
 	return p.Check(need, "") // also for a route that forgot its scope
 }

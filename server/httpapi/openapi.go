@@ -157,7 +157,8 @@ func documentAccess(op *huma.Operation, rt *route) {
 	}
 	var roles []string
 	for _, role := range api.Roles() {
-		if rt.scope == scopeToken || role.Allows(rt.need) || rt.orOwner && role == api.RoleSend {
+		isAlsoAdmitted := rt.orOwner && role == api.RoleSend || rt.scope == scopePlugin && role == api.RoleDeploy
+		if rt.scope == scopeToken || role.Allows(rt.need) || isAlsoAdmitted {
 			roles = append(roles, string(role))
 		}
 	}
@@ -166,6 +167,9 @@ func documentAccess(op *huma.Operation, rt *route) {
 	access := "Needs the role " + strings.Join(roles, " or ")
 	if rt.scope == scopeNamespace {
 		access += ", and an unscoped token"
+	}
+	if rt.scope == scopePlugin {
+		access += ", and a token without entities. A deploy token reaches only its plugins"
 	}
 	if rt.orOwner {
 		access += ". A send token finds only the jobs and messages that it sent"

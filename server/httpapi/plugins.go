@@ -18,7 +18,9 @@ type deployInput struct {
 	Allow     bool    `query:"allow" doc:"Permit capabilities that the running version does not have"`
 	Canary    float64 `query:"canary" minimum:"0.01" maximum:"0.99" doc:"Run it as a canary on this share of the work"`
 	Shadow    bool    `query:"shadow" doc:"Run it as a shadow"`
-	Source    string  `query:"source" maxLength:"256" doc:"A label for the history, such as a commit; never read or fetched"`
+	Source    string  `query:"source" maxLength:"256" doc:"A label for the history, such as a file name; never read or fetched"`
+	Commit    string  `query:"commit" doc:"The git commit that the module was built from, for the history"`
+	Note      string  `query:"note" doc:"A note for the history, of at most 1,000 bytes"`
 	Signature string  `header:"Parley-Signature" doc:"The content of the module's .sig file"`
 }
 
@@ -33,8 +35,8 @@ func (h *Handler) pluginRoutes() {
 	g := group{h, "plugins"}
 	const plugin = " /v1/plugins/{plugin}"
 	h.pluginActivityRoutes(g)
-	incomplete := map[int]string{http.StatusAccepted: "The change is stored, but not every host runs the version; incomplete says why"}
-	add(g, "GET /v1/plugins", route{id: "listPlugins", summary: "List plugins", need: api.PermissionRead, scope: scopeNamespace},
+	incomplete := map[int]string{http.StatusAccepted: "The change is stored, and no host rejects it, but not every host runs the version yet"}
+	add(g, "GET /v1/plugins", route{id: "listPlugins", summary: "List plugins", need: api.PermissionRead, scope: scopePlugin},
 		func(ctx context.Context, _ *call, in *pageInput) (page[api.Plugin], error) {
 			plugins, err := h.admin.Plugins(ctx)
 			if err != nil {
@@ -42,20 +44,20 @@ func (h *Handler) pluginRoutes() {
 			}
 			return pageOf(in.Page, plugins, func(p *api.Plugin) string { return p.Plugin })
 		})
-	add(g, "GET"+plugin+"/versions", route{id: "listPluginVersions", summary: "List a plugin's stored versions", need: api.PermissionRead, scope: scopeNamespace},
+	add(g, "GET"+plugin+"/versions", route{id: "listPluginVersions", summary: "List a plugin's stored versions", need: api.PermissionRead, scope: scopePlugin},
 		func(ctx context.Context, c *call, _ *none) (list[api.PluginVersion], error) {
 			return listOf(h.admin.PluginVersions(ctx, c.param("plugin")))
 		})
-	add(g, "GET"+plugin+"/trial", route{id: "getPluginTrial", summary: "Show the results of a canary or shadow", need: api.PermissionRead, scope: scopeNamespace},
+	add(g, "GET"+plugin+"/trial", route{id: "getPluginTrial", summary: "Show the results of a canary or shadow", need: api.PermissionRead, scope: scopePlugin},
 		func(ctx context.Context, c *call, _ *none) (api.Trial, error) {
 			return h.admin.PluginTrial(ctx, c.param("plugin"))
 		})
 	add(g, "POST"+plugin+"/versions", route{
-		id: "deployPlugin", summary: "Upload a module and deploy it", need: api.PermissionManage, scope: scopeNamespace, waits: true, upload: true,
+		id: "deployPlugin", summary: "Upload a module and deploy it", need: api.PermissionDeploy, scope: scopePlugin, waits: true, upload: true,
 		rawBody: moduleBody, also: incomplete,
 	}, h.deploy)
 	add(g, "POST"+plugin+"/rollback", route{
-		id: "rollBackPlugin", summary: "End a trial, or return to an earlier version", need: api.PermissionManage, scope: scopeNamespace, waits: true, also: incomplete,
+		id: "rollBackPlugin", summary: "End a trial, or return to an earlier version", need: api.PermissionDeploy, scope: scopePlugin, waits: true, also: incomplete,
 		description: "Name the version with to if you may repeat the request: without it, a repeat goes back once more.",
 	}, func(ctx context.Context, c *call, in *rollbackInput) (api.Rollout, error) {
 		wait, err := waitOf(in.Wait, api.DefaultRolloutWait)
@@ -65,7 +67,7 @@ func (h *Handler) pluginRoutes() {
 		return c.rollout(h.admin.RollBackPlugin(ctx, api.RollbackRequest{Plugin: c.param("plugin"), To: in.To, Wait: wait}, nil))
 	})
 	add(g, "POST"+plugin+"/promote", route{
-		id: "promotePlugin", summary: "Make the canary or shadow the stable version", need: api.PermissionManage, scope: scopeNamespace, waits: true, also: incomplete,
+		id: "promotePlugin", summary: "Make the canary or shadow the stable version", need: api.PermissionDeploy, scope: scopePlugin, waits: true, also: incomplete,
 	}, func(ctx context.Context, c *call, in *promoteInput) (api.Rollout, error) {
 		wait, err := waitOf(in.Wait, api.DefaultRolloutWait)
 		if err != nil {
@@ -76,7 +78,9 @@ func (h *Handler) pluginRoutes() {
 }
 
 func (h *Handler) deploy(ctx context.Context, c *call, in *deployInput) (api.Rollout, error) {
-	req := api.DeployRequest{Plugin: c.param("plugin"), Module: c.body, Source: in.Source, Allow: in.Allow, Canary: in.Canary, Shadow: in.Shadow}
+	req := api.DeployRequest{
+		Plugin: c.param("plugin"), Module: c.body, Source: in.Source, Commit: in.Commit, Note: in.Note, Allow: in.Allow, Canary: in.Canary, Shadow: in.Shadow,
+	}
 	var err error
 	if req.Wait, err = waitOf(in.Wait, api.DefaultRolloutWait); err != nil {
 		return api.Rollout{}, err
@@ -89,8 +93,14 @@ func (h *Handler) deploy(ctx context.Context, c *call, in *deployInput) (api.Rol
 	return c.rollout(h.admin.DeployPlugin(ctx, req, nil))
 }
 
-// rollout answers 202 for a change that not every host has taken up.
+// rollout answers 409 for a change that a host rejects, and 202 for one that not every host has taken up yet.
 func (c *call) rollout(result api.Rollout, err error) (api.Rollout, error) {
+	if err == nil && len(result.Refusals) > 0 {
+		c.recordIfAdministrative() // the change is stored all the same
+		refused := newProblem(http.StatusConflict, "VersionRefused", result.Incomplete)
+		refused.Hosts = result.Refusals
+		return result, refused
+	}
 	if result.Incomplete != "" {
 		c.respondWith = http.StatusAccepted
 	}

@@ -28,7 +28,9 @@ type problem struct {
 	Detail string `json:"detail" doc:"What happened, for people"`
 	Code   string `json:"code" doc:"The reason, for programs, such as MessagingEntityNotFound"`
 	Number int    `json:"number,omitempty" doc:"Service Broker's error number, if there is one"`
-	Hint   string `json:"hint,omitempty" doc:"What an operator can do with the command line; only for unscoped tokens"`
+	Hint   string `json:"hint,omitempty" doc:"What an operator can do with the command line; only for unscoped and deploy tokens"`
+
+	Hosts []api.HostVersion `json:"plugin_hosts,omitempty" doc:"With the code VersionRefused: each host that rejects the version, and why"`
 }
 
 func newProblem(status int, code, detail string) *problem {
@@ -106,7 +108,12 @@ func (c *call) describe(err error) *problem {
 		c.h.options.Logger.Error("an API request failed", slog.String("operation", c.route.id), slog.Any("error", err))
 	}
 	if trusted := c.principal.Role != "" && c.principal.Unscoped(); !trusted {
-		switch hint = ""; {
+		// The use cases of the role deploy suggest only its own plugins.
+		isDeployersMistake := c.principal.Role == api.RoleDeploy && status < http.StatusInternalServerError && status != http.StatusTooManyRequests
+		if !isDeployersMistake {
+			hint = ""
+		}
+		switch {
 		case status == http.StatusInternalServerError:
 			detail = "the request failed; the host's log has the reason"
 		case errors.Is(err, broker.ErrUnreachable), errors.Is(err, broker.ErrRights):

@@ -18,7 +18,7 @@ var notRecorded = []string{
 }
 
 func (c *call) isAdministrative() bool {
-	return c.route.need == api.PermissionManage || c.route.need == api.PermissionOperate
+	return c.route.need == api.PermissionManage || c.route.need == api.PermissionOperate || c.route.need == api.PermissionDeploy
 }
 
 // recordIfAdministrative records who made a request that has succeeded. By default that is every such request, so a new route is covered.

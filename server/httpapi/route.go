@@ -22,6 +22,7 @@ const (
 	scopeDeadLetter scope = "dead-letter" // and where this forwards its dead letters
 	scopeDialog     scope = "dialog"      // it must cover the conversation in the path
 	scopeNamespace  scope = "namespace"   // the token must be unscoped
+	scopePlugin     scope = "plugin"      // the token must be unscoped, or have the role deploy for the plugin in the path
 	scopeHandler    scope = "request"     // the use case filters its result, or checks the entities that the request names
 	scopeToken      scope = "token"       // any valid token will do, whatever its role
 	scopeSignature  scope = "signature"   // no token: the handler verifies a signature

@@ -96,6 +96,9 @@ func TestEveryWriteAgreesForEveryRoleAndScope(t *testing.T) {
 
 	for _, role := range api.Roles() {
 		for i, scope := range []string{"", "shop*", "shop*,bank*", "bank*"} {
+			if role == api.RoleDeploy && scope != "" { // it takes no entities
+				continue
+			}
 			user := x.as(x.newToken(fmt.Sprint(role, i), role, strings.FieldsFunc(scope, func(r rune) bool { return r == ',' })...))
 			session := &consoleUser{handler: handler}
 			if role.Allows(api.PermissionRead) {

@@ -146,6 +146,7 @@ func examplesOfHosts(at time.Time) []any {
 		plugincmd.SigningKeysJSON{Keys: []string{"whsec_AA=="}},
 		hostcmd.DevJSON{Step: "attempt", Time: api.Time(at), Redis: "", Plugin: "p", SHA256: "00", Queue: "inventory", Number: 7, ID: "id-7", Delivery: 2, Outcome: "committed", Text: "", Staged: []string{"sent to billing"}, Logs: []string{"hello"}},
 		api.Deployed{Plugin: "p", SHA256: "01", Before: "00", Status: "deployed", Hosts: []api.HostVersion{{Host: "one:1", SHA256: "00", Refused: "01", Refusal: "it does not start"}}, Added: []string{"queue:a"}, Dropped: []string{}, Module: "p.wasm"},
+		api.Principal{Name: "ci", Role: api.RoleDeploy, Scopes: []string{}, Plugins: []string{"p"}},
 		api.NewPluginVersion(&broker.Deployment{Plugin: "p", Digest: "01"}, &broker.DeployedVersion{Digest: "01", Bytes: 8, From: "p.wasm", Before: "00", Time: at, Client: "anna@web1"}),
 		api.Plugin{Plugin: "p", SHA256: "01", Deployed: api.Time(at), Client: "anna@web1", Versions: 2, Hosts: []api.HostVersion{}, Trial: api.NewTrial(&broker.Deployment{
 			Plugin: "p", Digest: "01", Canary: broker.Canary{Digest: "02", Share: 0.1},

@@ -19,7 +19,13 @@ func TestTokenCommands(t *testing.T) {
 	}
 	s.refused(3, []string{"token", "create", "shop", "--role", "read"}, "revoke it first")
 	s.refused(2, []string{"token", "create", "x"}, "--role is missing")
-	s.refused(2, []string{"token", "create", "x", "--role", "admin"}, "send, listen, read, operate or manage")
+	s.refused(2, []string{"token", "create", "x", "--role", "admin"}, "send, listen, read, operate, deploy or manage")
+	s.refused(2, []string{"token", "create", "x", "--role", "deploy", "--entity", "q"}, "use --plugin")
+	s.refused(2, []string{"token", "create", "x", "--role", "manage", "--plugin", "shop"}, "only the role deploy")
+	s.refused(2, []string{"token", "create", "x", "--role", "deploy", "--plugin", ""}, "plugin name")
+	if ci := s.must("token", "create", "ci", "--role", "deploy", "--plugin", "shop").out; !strings.Contains(ci, `"plugins":["shop"]`) {
+		t.Errorf("created %s", ci)
+	}
 	s.refused(2, []string{"token", "create", "x y", "--role", "read"}, "letters, digits")
 	s.refused(2, []string{"token", "create", "x", "--role", "read", "--entity", ""}, "cannot match")
 	s.refused(2, []string{"token", "create", "x", "--role", "read", "--entity", "q/$DeadLetterQueue"}, `name "q"`)

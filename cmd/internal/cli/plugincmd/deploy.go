@@ -25,7 +25,7 @@ const deployHelp = `Deploy a new version of a plugin to all hosts, from a module
 
 The module is validated as in serve; an invalid one is rejected with exit code 2 before anything changes. Each host
 switches between attempts: running attempts finish on the old version, and delivery does not pause. A host that cannot
-run the new version keeps the previous one; the command then names that host and exits with 1. Deploying the running
+run the new version keeps the previous one; the command then gives each host's reason and exits with 1. Deploying the running
 version does nothing. The default --wait is extended while a host compiles a large module.
 
 Added and removed capabilities are printed, and added ones require --allow. If no host is up, the comparison is with the
@@ -37,7 +37,15 @@ that no host has had before.
 With --canary, the version gets a share of the work: whole conversations and sessions, or individual plain messages. Its
 failed attempts are retried at once on the running version, and it is aborted automatically if it fails more often. A
 workflow stays on the version that began it, also for its retries. With --shadow, the version repeats attempts and its
-effects are discarded. Check the results with plugin trial, then run plugin promote or plugin rollback.`
+effects are discarded. Check the results with plugin trial, then run plugin promote or plugin rollback.
+
+With --canary and --promote, the command waits for the result. It promotes the canary once --min-attempts of its first
+attempts have succeeded, and its failure rate is at most 2 percentage points above the running version's. If a host
+rejects the canary, it is aborted, --trial-timeout passes or the command is interrupted, the trial ends and the exit
+code is 1. So too little traffic fails.
+
+plugin history shows who deployed a version, its --note, and its git commit: that of a --dir or --file that git tracks,
+with -dirty if there are uncommitted changes, or else --git-commit.`
 
 // deployFlags are what plugin deploy was asked for.
 type deployFlags struct {
@@ -45,17 +53,22 @@ type deployFlags struct {
 	trial tryFlags
 	allow bool
 	wait  time.Duration
+
+	promotion    promotionFlags
+	commit, note string
 }
 
 // deploy stores a module that was checked, and has all hosts run it.
 func (g commands) deploy() *cobra.Command {
 	f := deployFlags{wait: api.DefaultRolloutWait}
 	cmd := &cobra.Command{
-		Use:     "deploy PLUGIN --file FILE.wasm | --dir DIR | --from oci://HOST/REPOSITORY:TAG [--allow] [--canary 10% | --shadow]",
-		Short:   "Deploy a new version of a plugin to all hosts",
-		Long:    deployHelp,
-		Args:    cmdutil.Exactly("PLUGIN"),
-		PreRunE: func(*cobra.Command, []string) error { return cmp.Or(f.trial.check(), f.from.check(g.Settings)) },
+		Use:   "deploy PLUGIN --file FILE.wasm | --dir DIR | --from oci://HOST/REPOSITORY:TAG [--allow] [--canary 10% [--promote] | --shadow] [--note TEXT]",
+		Short: "Deploy a new version of a plugin to all hosts",
+		Long:  deployHelp,
+		Args:  cmdutil.Exactly("PLUGIN"),
+		PreRunE: func(cmd *cobra.Command, _ []string) error {
+			return cmp.Or(f.trial.check(), f.promotion.check(cmd.Flags(), g.Settings, &f.trial), f.from.check(g.Settings))
+		},
 		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, args []string) error {
 			return g.runDeploy(cmd, c, &f, args[0])
 		}),
@@ -66,7 +79,10 @@ func (g commands) deploy() *cobra.Command {
 	g.Settings.RegistryFlags(cmd.Flags())
 	cmd.Flags().BoolVar(&f.allow, "allow", false, "allow capabilities that the running version does not have")
 	cmd.Flags().Var(cmdutil.DurationFlag{To: &f.wait}, "wait", "how long to wait for the hosts to run it")
+	cmd.Flags().StringVar(&f.note, "note", "", "a note for plugin history")
+	cmd.Flags().StringVar(&f.commit, "git-commit", "", "the commit that it was built from (default: HEAD, if git tracks --dir or --file)")
 	f.trial.add(cmd.Flags())
+	f.promotion.add(cmd.Flags())
 	return cmd
 }
 
@@ -75,13 +91,23 @@ func (g commands) runDeploy(cmd *cobra.Command, c *cmdutil.Connection, f *deploy
 	if err := c.Admin.CheckPluginName(ctx, name); err != nil {
 		return err
 	}
+	commit := f.commit
+	if commit == "" && f.from.ref == "" {
+		var err error
+		if commit, err = gitCommitOf(ctx, f.from.name()); err != nil { // before the build, which may write files
+			g.Out.Warn("the version gets no git commit; pass one with --git-commit", "error", err)
+		}
+	}
 	code, err := f.from.module(ctx, g.Out, g.Settings.Registries)
 	if err != nil {
 		return err
 	}
 	req := api.DeployRequest{
 		Plugin: name, Module: code, Source: f.from.name(), Signatures: f.from.signatures,
-		Allow: f.allow, Canary: f.trial.share, Shadow: f.trial.shadow, Wait: f.wait,
+		Allow: f.allow, Canary: f.trial.share, Shadow: f.trial.shadow, Wait: f.wait, Commit: commit, Note: f.note,
+	}
+	if f.promotion.enabled {
+		return runRollout(g, cmd, name, canaryRun{c.Admin, g.Out, f.promotion}.deployAndPromote, req)
 	}
 	return runRollout(g, cmd, name, c.Admin.DeployPlugin, req)
 }

@@ -48,9 +48,9 @@ func (g commands) history() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			p := g.Out.Rows(cmd, "VERSION", "STATUS", "DEPLOYED", "BY", "BYTES", "JOBS", "MODULE")
+			p := g.Out.Rows(cmd, "VERSION", "STATUS", "DEPLOYED", "BY", "BYTES", "JOBS", "MODULE", "COMMIT", "NOTE")
 			for _, v := range versions {
-				p.Row(v, broker.ShortDigest(v.SHA256), v.Status, v.Deployed.Time(), v.Client, v.Bytes, v.Jobs, v.Module)
+				p.Row(v, broker.ShortDigest(v.SHA256), v.Status, v.Deployed.Time(), v.Client, v.Bytes, v.Jobs, v.Module, v.ShortCommit(), v.Note)
 			}
 			return p.End("")
 		}),

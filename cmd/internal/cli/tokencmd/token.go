@@ -23,7 +23,7 @@ func Command(d cmdutil.Deps) *cobra.Command {
 func (g commands) create() *cobra.Command {
 	var req api.CreateTokenRequest
 	cmd := &cobra.Command{
-		Use:   "create NAME --role ROLE [--entity PATTERN]… [--ttl DURATION]",
+		Use:   "create NAME --role ROLE [--entity PATTERN | --plugin PLUGIN]… [--ttl DURATION]",
 		Short: "Create a bearer token and print it, once",
 		Long: `Create a bearer token for the HTTP API and print it. Only its hash is stored, so it cannot be shown again.
 
@@ -31,12 +31,15 @@ The role send enqueues; listen receives, settles and peeks; read views everythin
 signals, retries, reruns and cancels jobs, and resubmits dead letters; manage does everything. Cancelling a failed job
 deletes its dead letter, so with keep_input: off, operate can destroy the only copy of an input.
 
---entity limits the token to some queues and topics, with their subscriptions and dead-letter queues. Apply,
-deploy and replay need a manage token without --entity.`,
+--entity limits the token to some queues and topics, with their subscriptions and dead-letter queues. Apply and
+replay need a manage token without --entity.
+
+The role deploy is for pipelines: it deploys, promotes and rolls back plugins, and sees their versions, but no messages
+or logs. --plugin limits it to some plugins. The code that it deploys gets the plugin's messages, grants and secrets.`,
 		Args: cmdutil.Exactly("NAME"),
 		PreRunE: func(*cobra.Command, []string) error {
 			if req.Role == "" {
-				return cmdutil.Usagef("--role is missing: choose send, listen, read, operate or manage")
+				return cmdutil.Usagef("--role is missing: choose send, listen, read, operate, deploy or manage")
 			}
 			return nil
 		},
@@ -46,12 +49,14 @@ deploy and replay need a manage token without --entity.`,
 			if err != nil {
 				return err
 			}
-			return g.Out.Object(cmd, t, "token", t.Secret, "name", t.Name, "role", string(t.Role), "entities", scopesText(t.Scopes), "expires", term.OrNever(t.ExpiresAt.Time()))
+			return g.Out.Object(cmd, t, "token", t.Secret, "name", t.Name, "role", string(t.Role), "entities", entitiesText(&t.Principal),
+				"plugins", pluginsText(&t.Principal), "expires", term.OrNever(t.ExpiresAt.Time()))
 		}),
 	}
 	f := cmd.Flags()
-	f.StringVar((*string)(&req.Role), "role", "", "send, listen, read, operate or manage")
+	f.StringVar((*string)(&req.Role), "role", "", "send, listen, read, operate, deploy or manage")
 	f.StringArrayVar(&req.Scopes, "entity", nil, "limit the token to this queue or topic; * matches any characters; may be repeated (default: all)")
+	f.StringArrayVar(&req.Plugins, "plugin", nil, "limit a deploy token to this plugin; * matches any characters; may be repeated (default: all)")
 	f.Var(cmdutil.DurationFlag{To: &req.TTL}, "ttl", "expire the token after this duration, such as 90d (default: never)")
 	return cmd
 }
@@ -66,9 +71,9 @@ func (g commands) list() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			p := g.Out.Rows(cmd, "NAME", "ROLE", "ENTITIES", "STATUS", "EXPIRES", "CREATED BY")
+			p := g.Out.Rows(cmd, "NAME", "ROLE", "ENTITIES", "STATUS", "EXPIRES", "CREATED BY", "PLUGINS")
 			for _, t := range tokens {
-				p.Row(t, t.Name, string(t.Role), scopesText(t.Scopes), t.Status, term.OrNever(t.ExpiresAt.Time()), t.CreatedBy)
+				p.Row(t, t.Name, string(t.Role), entitiesText(&t.Principal), t.Status, term.OrNever(t.ExpiresAt.Time()), t.CreatedBy, pluginsText(&t.Principal))
 			}
 			return p.End("no tokens in namespace " + c.Opt.Namespace)
 		}),
@@ -89,4 +94,16 @@ func (g commands) revoke() *cobra.Command {
 	}
 }
 
-func scopesText(scopes []string) string { return cmp.Or(strings.Join(scopes, ", "), "all") }
+func entitiesText(p *api.Principal) string {
+	if p.Unscoped() {
+		return "all"
+	}
+	return strings.Join(p.Scopes, ", ")
+}
+
+func pluginsText(p *api.Principal) string {
+	if p.Role != api.RoleDeploy {
+		return ""
+	}
+	return cmp.Or(strings.Join(p.Plugins, ", "), "all")
+}

@@ -1,0 +1,72 @@
+package admin
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"parley/api"
+	"parley/broker"
+)
+
+func (d *rollout) startTrial(ctx context.Context) (result api.Rollout, err error) {
+	plugin, digest := d.req.Plugin, d.version.Digest
+	current, err := d.broker.Deployment(ctx, plugin)
+	if err != nil {
+		return result, err
+	}
+	if current.Digest == digest || current.Revision == 0 && d.hosts.allRun(digest) {
+		if d.req.SkipTrialIfStable {
+			return d.awaitStable(ctx, digest)
+		}
+		return result, broker.ErrNoTrial.With("version %s of plugin %s runs already: there is nothing to try", broker.ShortDigest(digest), plugin)
+	}
+	if _, err = d.broker.StoreModule(ctx, d.req.Module); err != nil {
+		return result, err
+	}
+	_, err = d.changeDeployment(ctx, current, func(current broker.Deployment) (broker.Deployment, error) {
+		return current.Try(d.version, d.req.Canary), nil
+	})
+	if err != nil {
+		return result, err
+	}
+	return d.awaitTrial(ctx)
+}
+
+// awaitTrial waits until the hosts try the version, or its trial is over.
+func (d *rollout) awaitTrial(ctx context.Context) (result api.Rollout, err error) {
+	plugin, digest, isOver := d.req.Plugin, d.version.Digest, false
+	afterPoll := func(p api.RolloutProgress) {
+		if current, err := d.broker.Deployment(ctx, plugin); err == nil {
+			isOver = current.OnTrial() != digest
+		}
+		if d.progress != nil {
+			d.progress(p)
+		}
+	}
+	hosts, incomplete, err := d.awaitHosts(ctx, hostWait{plugin, d.req.Wait, afterPoll, func(h *pluginHost) (bool, string) {
+		if h.Refused == digest {
+			return true, fmt.Sprintf("host %s cannot try version %s, and keeps %s: %s", h.name, broker.ShortDigest(digest), broker.ShortDigest(h.Digest), h.Refusal)
+		}
+		return isOver || h.OnTrial == digest, ""
+	}})
+	if err != nil {
+		return result, err
+	}
+	trial, err := d.PluginTrial(ctx, plugin)
+	if errors.Is(err, broker.ErrNoTrial) || err == nil && trial.SHA256 != digest {
+		return result, broker.ErrDeployedMeanwhile.With("another command ended or replaced the trial of version %s of plugin %s", broker.ShortDigest(digest), plugin)
+	}
+	if trial.Status == api.TrialAborted && incomplete == "" {
+		incomplete = trial.Text()
+	}
+	if incomplete != "" {
+		result.Incomplete = "plugin " + plugin + ": " + incomplete
+	}
+	result.Refusals, result.Warnings = hosts.refusals(digest), d.nameWarnings(ctx)
+	if err == nil {
+		trial.Added, trial.Dropped = d.capabilities.added, d.capabilities.dropped
+		result.Trial = &trial
+	}
+	return result, err
+}

@@ -1,0 +1,194 @@
+package plugincmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/spf13/pflag"
+
+	"parley/api"
+	"parley/broker"
+	"parley/cmd/internal/cli/cmdutil"
+	"parley/cmd/internal/cli/term"
+	"parley/host/deploy"
+	"parley/host/rollout"
+)
+
+const (
+	defaultMinAttempts  = 100
+	defaultTrialTimeout = 10 * time.Minute
+	trialPollInterval   = time.Second // as often as hosts report their counts
+	endTrialTimeout     = 10 * time.Second
+)
+
+// promotionFlags say whether and when plugin deploy promotes its canary.
+type promotionFlags struct {
+	enabled     bool
+	minAttempts int64
+	timeout     time.Duration
+}
+
+func (f *promotionFlags) add(flags *pflag.FlagSet) {
+	f.timeout = defaultTrialTimeout
+	flags.BoolVar(&f.enabled, "promote", false, "wait for the canary's results, and promote it or else end its trial and fail")
+	flags.Int64Var(&f.minAttempts, "min-attempts", defaultMinAttempts, "with --promote, how many of the canary's attempts must succeed")
+	flags.Var(cmdutil.DurationFlag{To: &f.timeout}, "trial-timeout", "with --promote, how long to wait for those attempts")
+}
+
+func (f *promotionFlags) check(flags *pflag.FlagSet, s *cmdutil.Settings, trial *tryFlags) error {
+	for _, name := range []string{"min-attempts", "trial-timeout"} {
+		if !f.enabled && flags.Changed(name) && !s.FromEnv[name] {
+			return cmdutil.Usagef("--%s needs --promote", name)
+		}
+	}
+	switch {
+	case f.enabled && trial.share == 0:
+		return cmdutil.Usagef("--promote needs --canary, such as --canary 10%%")
+	case f.minAttempts < 1:
+		return cmdutil.Usagef("--min-attempts must be at least 1, got %d", f.minAttempts)
+	case f.timeout <= 0:
+		return cmdutil.Usagef("--trial-timeout must be positive")
+	}
+	return nil
+}
+
+// shortfall says why the counts do not justify a promotion, or is "" if they do. That hosts have not aborted the canary is not enough:
+// they do so only when they are nearly certain.
+func (f *promotionFlags) shortfall(t *api.Trial) string {
+	canary, stable := broker.Tally{Units: t.Units, Failed: t.Failed}, broker.Tally{Units: t.KeptUnits, Failed: t.KeptFailed}
+	tolerated := rollout.Margin
+	if stable.Units >= rollout.MinUnits { // a failure among a handful excuses nothing
+		tolerated += stable.FailureShare()
+	}
+	switch succeeded := t.Units - t.Failed; {
+	case canary.FailureShare() > tolerated:
+		return "it failed " + failuresText(t)
+	case succeeded >= f.minAttempts:
+		return ""
+	case t.Failed > 0:
+		return fmt.Sprintf("only %d of the required %d attempts succeeded, and it failed %s", succeeded, f.minAttempts, failuresText(t))
+	default:
+		return fmt.Sprintf("it got only %d of the required %d attempts (raise --canary or --trial-timeout, or lower --min-attempts)", succeeded, f.minAttempts)
+	}
+}
+
+func failuresText(t *api.Trial) string {
+	return fmt.Sprintf("%s, versus %s on the stable version", api.Failures(t.Units, t.Failed), api.Failures(t.KeptUnits, t.KeptFailed))
+}
+
+// trialAdmin has the use cases that a canaryRun calls.
+type trialAdmin interface {
+	DeployPlugin(context.Context, api.DeployRequest, func(api.RolloutProgress)) (api.Rollout, error)
+	PluginTrial(ctx context.Context, plugin string) (api.Trial, error)
+	PromotePlugin(context.Context, api.PromoteRequest, func(api.RolloutProgress)) (api.Rollout, error)
+	RollBackPlugin(context.Context, api.RollbackRequest, func(api.RolloutProgress)) (api.Rollout, error)
+}
+
+// canaryRun takes a canary from its start to its promotion or its end. Only this process promotes, so nothing is promoted if it dies.
+type canaryRun struct {
+	admin trialAdmin
+	out   *term.Console
+	promotionFlags
+}
+
+func (r canaryRun) deployAndPromote(ctx context.Context, req api.DeployRequest, progress func(api.RolloutProgress)) (api.Rollout, error) {
+	req.SkipTrialIfStable = true // a pipeline also runs for commits that leave the plugin as it is
+	started, err := r.admin.DeployPlugin(ctx, req, progress)
+	mayHaveStarted := started.Trial != nil || started.Incomplete != "" || ctx.Err() != nil || isTemporary(err)
+	if started.Deployed != nil || err != nil && !mayHaveStarted {
+		return started, err
+	}
+	digest := deploy.Digest(req.Module)
+	if started.Incomplete != "" {
+		err = errors.New(started.Incomplete)
+	}
+	var trial api.Trial
+	if err == nil {
+		trial, err = r.awaitEvidence(ctx, req.Plugin, digest)
+	}
+	if ctx.Err() != nil {
+		err = errors.New("the command was interrupted")
+	}
+	if err != nil {
+		outcome, warnings := r.endTrial(ctx, req.Plugin, digest)
+		return api.Rollout{Warnings: append(started.Warnings, warnings...)}, fmt.Errorf("canary %s is not promoted: %w; %s", broker.ShortDigest(digest), err, outcome)
+	}
+	seen := &api.PluginState{SHA256: trial.Kept, Trial: digest}
+	promoted, err := r.admin.PromotePlugin(ctx, api.PromoteRequest{Plugin: req.Plugin, Seen: seen, Wait: req.Wait}, progress)
+	if err != nil && promoted.Deployed == nil {
+		outcome, warnings := r.endTrial(ctx, req.Plugin, digest)
+		promoted.Warnings, err = warnings, fmt.Errorf("promoting canary %s: %w; %s", broker.ShortDigest(digest), err, outcome)
+	}
+	if d := promoted.Deployed; d != nil && started.Trial != nil {
+		d.Module, d.Added, d.Dropped = req.Source, append(d.Added, started.Trial.Added...), append(d.Dropped, started.Trial.Dropped...)
+	}
+	promoted.Warnings = append(started.Warnings, promoted.Warnings...)
+	return promoted, err
+}
+
+var errTrialTakenOver = errors.New("another command ended or replaced its trial")
+
+// awaitEvidence polls the trial until its counts justify a promotion. An error says why they do not.
+func (r canaryRun) awaitEvidence(ctx context.Context, plugin, digest string) (api.Trial, error) {
+	waiting := r.out.Progress("waiting for the canary of "+plugin, 0)
+	defer waiting.End()
+	deadline := time.NewTimer(r.timeout)
+	defer deadline.Stop()
+	poll := time.NewTicker(trialPollInterval)
+	defer poll.Stop()
+	for isLast := false; ; {
+		trial, err := r.admin.PluginTrial(ctx, plugin)
+		switch {
+		case isTemporary(err) && !isLast: // such as a host that restarts behind a proxy
+		case errors.Is(err, broker.ErrNoTrial):
+			return trial, errTrialTakenOver
+		case err != nil:
+			return trial, err
+		case trial.SHA256 != digest || trial.Status == api.TrialShadow:
+			return trial, errTrialTakenOver
+		case trial.Status == api.TrialAborted:
+			return trial, errors.New("it was aborted after it failed " + failuresText(&trial))
+		case trial.Status == api.RolloutRefused:
+			return trial, errors.New("every host rejects it (parley events --type plugin_refused shows why)")
+		case r.shortfall(&trial) == "":
+			return trial, nil
+		case isLast:
+			return trial, fmt.Errorf("in %v, %s", r.timeout, r.shortfall(&trial))
+		default:
+			waiting.Describe(fmt.Sprintf("canary of %s: %d of %d attempts succeeded, %d failed", plugin, trial.Units-trial.Failed, r.minAttempts, trial.Failed))
+		}
+		select {
+		case <-poll.C:
+		case <-deadline.C:
+			isLast = true
+		case <-ctx.Done():
+			return trial, ctx.Err()
+		}
+	}
+}
+
+func isTemporary(err error) bool {
+	return err != nil && (broker.KindOf(err) == broker.ErrorUnavailable || broker.KindOf(err) == broker.ErrorOutcomeUnknown)
+}
+
+// endTrial ends the trial of that version and no other, even after an interruption. It returns a clause that says what is left.
+func (r canaryRun) endTrial(ctx context.Context, plugin, digest string) (outcome string, warnings []string) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), endTrialTimeout)
+	defer cancel()
+	trial, err := r.admin.PluginTrial(ctx, plugin)
+	isOver := trial.SHA256 != digest || trial.Status == api.TrialAborted || trial.Status == api.TrialShadow
+	if errors.Is(err, broker.ErrNoTrial) || errors.Is(err, broker.ErrUnknownEntity) || err == nil && isOver {
+		return "it is not on trial", nil
+	}
+	var ended api.Rollout
+	if err == nil {
+		seen := &api.PluginState{SHA256: trial.Kept, Trial: digest}
+		ended, err = r.admin.RollBackPlugin(ctx, api.RollbackRequest{Plugin: plugin, Seen: seen}, nil)
+	}
+	if ended.Deployed == nil {
+		return fmt.Sprintf("it may still be on trial (%v), so check parley plugin trial %s", err, plugin), nil
+	}
+	return "its trial has ended", ended.Warnings
+}

@@ -1,0 +1,29 @@
+package plugincmd
+
+import (
+	"testing"
+
+	"parley/api"
+)
+
+func TestWhichCountsJustifyAPromotion(t *testing.T) {
+	f := promotionFlags{minAttempts: 100}
+	for name, c := range map[string]struct {
+		trial api.Trial
+		want  bool
+	}{
+		"no traffic":                       {api.Trial{}, false},
+		"one attempt too few":              {api.Trial{Units: 99, KeptUnits: 900}, false},
+		"enough":                           {api.Trial{Units: 100, KeptUnits: 900}, true},
+		"within the margin":                {api.Trial{Units: 200, Failed: 3, KeptUnits: 200}, true},
+		"worse, but not yet aborted":       {api.Trial{Units: 120, Failed: 10, KeptUnits: 120}, false},
+		"as bad as the stable version":     {api.Trial{Units: 120, Failed: 10, KeptUnits: 1200, KeptFailed: 100}, true},
+		"an outage fails both":             {api.Trial{Units: 500, Failed: 500, KeptUnits: 500, KeptFailed: 500}, false},
+		"the stable version has too few":   {api.Trial{Units: 200, Failed: 90, KeptUnits: 2, KeptFailed: 1}, false},
+		"it fixes a broken stable version": {api.Trial{Units: 100, KeptUnits: 900, KeptFailed: 900}, true},
+	} {
+		if shortfall := f.shortfall(&c.trial); (shortfall == "") != c.want {
+			t.Errorf("%s: got %q, want a promotion: %v", name, shortfall, c.want)
+		}
+	}
+}

@@ -111,12 +111,13 @@ func TestEveryWriteAgreesForEveryRoleAndScope(t *testing.T) {
 				allowed := inScope && (role == api.RoleManage || role == api.RoleOperate && operatorWrites.MatchString(w.api))
 				// The role send exists for these requests, and cannot use the console at all. It finds no job but its own to cancel or signal.
 				sends := inScope && role == api.RoleSend && (strings.HasSuffix(w.api, "/messages") || strings.HasSuffix(w.api, "/end"))
+				deploys := role == api.RoleDeploy && strings.Contains(w.api, "/v1/plugins/") // it cannot use the console either
 				got := user.do(x.fill(w.api), w.body).StatusCode
 				if role == api.RoleSend && (strings.HasSuffix(w.api, "{job}/cancel") || strings.Contains(w.api, "/signals/")) && got == 404 {
 					got = 403
 				}
-				if (got != 403) != (allowed || sends) || got == 401 || got == 422 || got >= 500 {
-					t.Errorf("%s as %s of %q: got %d, want allowed %v", w.api, role, scope, got, allowed || sends)
+				if (got != 403) != (allowed || sends || deploys) || got == 401 || got == 422 || got >= 500 {
+					t.Errorf("%s as %s of %q: got %d, want allowed %v", w.api, role, scope, got, allowed || sends || deploys)
 				}
 				got = session.do("POST " + x.fill(w.console) + "&id=" + url.QueryEscape(rand.Text())).StatusCode
 				if (got != 403 && got != 401) != allowed || got == 400 || got >= 500 {

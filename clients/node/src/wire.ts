@@ -31,6 +31,13 @@ export interface Holder {
   until: string | null;
 }
 
+export interface HostVersion {
+  host: string;
+  refusal: string;
+  refused_sha256: string;
+  sha256: string;
+}
+
 export interface Job {
   after_uid?: string;
   also_cancelled_uid?: string;
@@ -226,10 +233,12 @@ export interface Problem {
   code: string;
   /** What happened, for people */
   detail: string;
-  /** What an operator can do with the command line; only for unscoped tokens */
+  /** What an operator can do with the command line; only for unscoped and deploy tokens */
   hint?: string;
   /** Service Broker's error number, if there is one */
   number?: number;
+  /** With the code VersionRefused: each host that rejects the version, and why */
+  plugin_hosts?: Array<HostVersion> | null;
   status: number;
   title: string;
   /** urn:parley:error: followed by the code */
@@ -580,5 +589,6 @@ export type ErrorCode =
   | "UnknownWhetherStored"
   | "UnsupportedEncoding"
   | "UnsupportedMediaType"
+  | "VersionRefused"
   | "WebhookNotFound"
   | "WorkerStopped";

@@ -34,6 +34,13 @@ Holder = TypedDict("Holder", {
     "until": 'str | None',
 })
 
+HostVersion = TypedDict("HostVersion", {
+    "host": 'str',
+    "refusal": 'str',
+    "refused_sha256": 'str',
+    "sha256": 'str',
+})
+
 Job = TypedDict("Job", {
     "after_uid": NotRequired['str'],
     "also_cancelled_uid": NotRequired['str'],
@@ -225,6 +232,7 @@ Problem = TypedDict("Problem", {
     "detail": 'str',
     "hint": NotRequired['str'],
     "number": NotRequired['int'],
+    "plugin_hosts": NotRequired['list[HostVersion] | None'],
     "status": 'int',
     "title": 'str',
     "type": 'str',

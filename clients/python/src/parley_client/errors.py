@@ -456,6 +456,10 @@ class UnsupportedMediaType(ParleyError):
     "see the errors of the HTTP API"
 
 
+class VersionRefused(ParleyError):
+    "see the errors of the HTTP API"
+
+
 class WebhookNotFound(ParleyError):
     "see the errors of the HTTP API"
 

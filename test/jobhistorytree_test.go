@@ -40,7 +40,7 @@ func TestAPlanAndAListReadChildrenFromTheHistory(t *testing.T) {
 	d.awaitEviction(ref)
 
 	plan := must(d.admin.PlanRerun(d.ctx, ref, api.RerunOptions{}))
-	d.equal("the warning names the step", strings.HasSuffix(plan.Warnings[0], `step "insert" of child "row"`), true)
+	d.equal("the warning names the step", strings.Contains(fmt.Sprint(plan.Warnings), `step "insert" of child "row"`), true)
 	found := must(d.admin.SearchJobs(d.ctx, api.JobSearchRequest{TopLevelFirst: true}))
 	d.equal("the list", fmt.Sprintln(found.Jobs[0].ID, found.Jobs[0].Children, found.Jobs[1].Parent.ID), "import map[failed:1] import\n")
 

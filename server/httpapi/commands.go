@@ -67,6 +67,7 @@ func (c *call) conceal(err error) error {
 	if known, ok := errors.AsType[*broker.Error](err); ok {
 		shown = *known
 	}
-	shown.Text, shown.Hint = c.describe(err).Detail, ""
+	described := c.describe(err)
+	shown.Text, shown.Hint = described.Detail, described.Hint
 	return &shown
 }

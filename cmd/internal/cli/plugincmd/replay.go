@@ -124,6 +124,9 @@ func (r *replay) run(cmd *cobra.Command, link *cmdutil.Link, args []string) erro
 // runUnconfigured gives the module what its manifest asks for.
 func (r *replay) runUnconfigured(cmd *cobra.Command, link *cmdutil.Link, req api.ReplayRequest, plugin string) error {
 	if req.Plugin, req.SHA256 = plugin, r.to; r.file != "" {
+		if _, err := link.Admin.DeadLetter(cmd.Context(), req.Path, req.SequenceNumber); err != nil { // before a build or an upload
+			return err
+		}
 		found, err := deploy.Load(cmd.Context(), r.settings.Registries, r.file)
 		if err != nil {
 			return asUsage(err)

@@ -2,13 +2,14 @@ package admin
 
 import (
 	"context"
+	"fmt"
 
 	"parley/broker"
 	"parley/host/config"
 )
 
-// ParseDefinitions returns the entities of a YAML or JSON document that a remote caller sent, and warnings about it. The document has the keys
-// of a config file, except those that would make this process read a file or a variable. Pruning needs its name key.
+// ParseDefinitions returns the entities of a YAML or JSON document that a remote caller sent, and warnings about it. The document is a
+// config file, for which this process reads no file and no variable; see config.ParseEntities. Pruning needs its name key.
 func (a *Admin) ParseDefinitions(ctx context.Context, document []byte, prune bool) (defs broker.Definitions, warnings []string, err error) {
 	if err := mayManage(ctx, wholeNamespace); err != nil {
 		return broker.Definitions{}, nil, err
@@ -26,5 +27,17 @@ func (a *Admin) ParseDefinitions(ctx context.Context, document []byte, prune boo
 	}
 	defs, err = a.ResolveDefinitions(ctx, f)
 	defs.Origin.Prune = prune
-	return defs, f.Warnings(), err
+	return defs, append(f.Warnings(), a.unknownHistories(&defs)...), err
+}
+
+// unknownHistories warns of the queues whose history this process would not copy. It cannot know the databases of other hosts.
+func (a *Admin) unknownHistories(defs *broker.Definitions) (warnings []string) {
+	for i := range defs.Queues {
+		q := &defs.Queues[i]
+		if database := q.Jobs.History.Database; database != "" && a.historyStores()[database] == nil {
+			warnings = append(warnings, fmt.Sprintf("queue %q keeps its history in database %s, which this host lacks; "+
+				"no job is copied there until a host has it under databases in its own config file", q.Name, database))
+		}
+	}
+	return warnings
 }

@@ -2,6 +2,7 @@ package config
 
 import (
 	"cmp"
+	"fmt"
 	"reflect"
 
 	"go.yaml.in/yaml/v3"
@@ -15,8 +16,9 @@ const (
 	maxRemoteEntries = 25_000
 )
 
-// ParseEntities is Parse for a document from another machine. It accepts broker entities only, and rejects every key that would make this
-// process read a file or a variable, or fetch a URL. name prefixes errors, and identifies a document without a name key.
+// ParseEntities is Parse for a document from another machine. The result has broker entities only, and no key that would make this
+// process read a file or a variable, or fetch a URL: a host's own keys are checked, dropped and named in Warnings, and schemas are rejected.
+// name prefixes errors, and identifies a document without a name key.
 func ParseEntities(name string, data []byte) (*File, error) {
 	if len(data) > MaxFileBytes {
 		return nil, broker.ErrInvalid.With("%s is larger than %v", name, Size(MaxFileBytes))
@@ -33,11 +35,6 @@ func ParseEntities(name string, data []byte) (*File, error) {
 		return nil, err
 	}
 	c := &checker{f: f}
-	for key, stated := range map[string]bool{"host": !reflect.ValueOf(f.Host).IsZero(), "plugins": f.Plugins != nil, "webhooks": f.Webhooks != nil, "databases": f.Databases != nil} {
-		if stated {
-			c.bad(key+" belongs in a host's own config file; only broker entities can be applied remotely", key)
-		}
-	}
 	for i, t := range f.MessageTypes {
 		if len(t.Schemas) > 0 {
 			c.bad("schemas names files, which a remote apply never reads; apply this message type with parley apply", "message_types", i, "schemas")
@@ -46,7 +43,31 @@ func ParseEntities(name string, data []byte) (*File, error) {
 	if c.err != nil {
 		return nil, c.err
 	}
-	return f, f.check()
+	if err := f.check(); err != nil {
+		return nil, err
+	}
+	f.dropHostKeys()
+	return f, nil
+}
+
+// dropHostKeys removes what only a host's own config file can set. The warnings that depend on it are kept.
+func (f *File) dropHostKeys() {
+	warnings := f.Warnings()
+	for _, k := range []struct {
+		key      string
+		isStated bool
+		remedy   string
+	}{
+		{"host", !reflect.ValueOf(f.Host).IsZero(), "to change it, edit that file and restart the host"},
+		{"plugins", len(f.Plugins) > 0, "parley plugin deploy replaces a plugin's code; for its other settings, edit that file"},
+		{"webhooks", len(f.Webhooks) > 0, "to change them, edit that file"},
+		{"databases", len(f.Databases) > 0, "to change them, edit that file and restart the host"},
+	} {
+		if k.isStated {
+			warnings = append(warnings, fmt.Sprintf("%s:%d: the key %s is not applied, because a host reads it only from its own config file; %s", f.name, f.line(k.key), k.key, k.remedy))
+		}
+	}
+	f.Host, f.Plugins, f.Webhooks, f.Databases, f.remoteWarnings = Host{}, nil, nil, nil, warnings
 }
 
 // listEntries counts the entries of all lists, with aliases expanded. checkExtent has bounded that work.

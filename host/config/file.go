@@ -25,6 +25,8 @@ type File struct {
 	Document
 	dir    string // relative paths start here
 	remote bool   // it came from another machine; see ParseEntities
+
+	remoteWarnings []string // see dropHostKeys
 }
 
 // Host holds the settings of the process, as opposed to the namespace.

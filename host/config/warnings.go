@@ -15,6 +15,9 @@ import (
 
 // Warnings describes what the file says that is valid but probably a mistake. Each begins with the file and the line.
 func (f *File) Warnings() (warnings []string) {
+	if f.remoteWarnings != nil {
+		return slices.Clone(f.remoteWarnings)
+	}
 	fairness := func(key string, at ...any) {
 		if text := f.lintFairnessKey(key); text != "" {
 			warnings = append(warnings, fmt.Sprintf("%s:%d: %s", f.name, f.line(append(at, "fairness", "key")...), text))

@@ -30,7 +30,7 @@ func (h *Handler) definitionRoutes() {
 	document := map[string]*huma.Schema{
 		"application/json": {Type: huma.TypeObject, AdditionalProperties: true}, "application/yaml": {Type: huma.TypeString},
 	}
-	const entitiesOnly = "The body has the keys of a config file, except host, plugins, webhooks, databases and schemas."
+	const entitiesOnly = "The body is a config file without schemas. Its keys host, plugins, webhooks and databases are checked but not applied, and each gets a warning."
 	add(g, "POST /v1/plan", route{
 		id: "plan", summary: "Show what applying definitions would change", description: entitiesOnly, need: api.PermissionManage, scope: scopeNamespace, rawBody: document,
 		format: formatDocument,

@@ -226,14 +226,39 @@ func TestACallWaitsForTheReply(t *testing.T) {
 	x.equal("left for the caller", x.bodies("shop-web"), "")
 }
 
+func TestApplyTakesAProjectsOwnFile(t *testing.T) {
+	t.Parallel()
+	x := newRig(t, httpapi.Options{})
+	const project = `queues: [{name: orders, jobs: {history: {database: shop}}}]
+host: {redis_password_file: missing.txt, trusted_keys: [missing.pub], api: {tls_cert: missing.pem, tls_key: missing.key}}
+plugins: [{name: p, source: ./missing, queue: orders, capabilities: ["database:shop"], secrets: {KEY: "file:missing"}}]
+webhooks: [{name: w, provider: github, secret: "env:NOT_SET", queue: orders}]
+databases: [{name: shop, url: "env:NOT_SET"}]`
+	for _, route := range []string{"POST /v1/plan", "POST /v1/apply"} {
+		got := x.want(200, route, project)
+		x.equal(route, got.get("changes", 0, "action")+" "+got.get("changes", 0, "name"), "create orders")
+		for i, want := range []string{
+			"request:2: the key host is not", "request:3: the key plugins is not", "request:4: the key webhooks is not",
+			"request:5: the key databases is not", `queue "orders" keeps its history in database shop, which this host lacks`,
+		} {
+			if warning := got.get("warnings", i); !strings.HasPrefix(warning, want) {
+				t.Errorf("%s: warning %d is %q, want %q", route, i, warning, want)
+			}
+		}
+	}
+	x.equal("the history", x.want(200, "GET /v1/queues/orders", "").get("jobs", "history_database"), "shop")
+	x.want(404, "POST /hooks/w", "")
+	if warning := x.want(200, "POST /v1/plan", "<<: {host: {cache: cache}}\nqueues: []").get("warnings", 0); !strings.Contains(warning, "the key host") {
+		t.Errorf("a merged key got the warning %q", warning)
+	}
+}
+
 func TestApplyTakesOnlyEntities(t *testing.T) {
 	t.Parallel()
 	x := newRig(t, httpapi.Options{})
 	for document, words := range map[string]string{
-		"plugins: [{name: p, source: ./p, queue: shop}]":                             "plugins belongs",
-		"host: {redis_password_file: password.txt}":                                  "host belongs",
-		"<<: {host: {cache: cache}}\nqueues: []":                                     "host belongs",
-		"webhooks: [{name: w, provider: github, secret: 'env:X', queue: shop}]":      "webhooks belongs",
+		"plugins: [{name: p, source: ./p, queue: shop}]":                             "no entities",
+		"plugins: [{name: p, queue: shop}]\nqueues: []":                              "source is missing",
 		"message_types: [{name: t, validation: json_schema, schemas: [order.json]}]": "never reads",
 		"namespace: other\nqueues: []":                                               `namespace "other"`,
 		"queues: [{name: q, max_delivery: 1}]":                                       "request:1",

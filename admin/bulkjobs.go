@@ -156,16 +156,17 @@ func (r *bulkRun) actOnJob(ctx context.Context, job *api.Job) error {
 	return nil
 }
 
-// applyTo leaves a job alone that has left the filter's status since the search, or whose id has been used again.
+// applyTo leaves a job alone that has left the filter's status or version since the search, or whose id has been used again.
 func (r *bulkRun) applyTo(ctx context.Context, job *api.Job) error {
 	uid, action, status := job.UID, r.req.Jobs.Action, r.req.Jobs.Filter.Status
 	if action == api.JobsRerun {
 		uid = ""
 	}
 	current, err := r.broker.Job(ctx, job.Queue, job.ID, uid)
+	hasLeftVersion := r.req.Jobs.Filter.Version != "" && cmp.Or(current.Version, current.EndedBy) != cmp.Or(job.Version, job.EndedBy)
 	switch {
 	case err != nil:
-	case current.UID != job.UID, status != "" && current.Status != status:
+	case current.UID != job.UID, status != "" && current.Status != status, hasLeftVersion:
 		err = broker.ErrJobStatus
 	case action == api.JobsCancel:
 		_, err = r.broker.CancelJob(ctx, job.Queue, job.ID, job.UID)

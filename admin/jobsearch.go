@@ -115,7 +115,7 @@ func (a *Admin) jobQueues(ctx context.Context, only string) (names []string, err
 
 // compileJobFilter also returns where the search counts the jobs on which the condition fails.
 func compileJobFilter(f api.JobFilter) (broker.JobSearch, *api.Skipped, error) {
-	search := broker.JobSearch{Status: f.Status, IDPrefix: f.IDPrefix, Since: f.Since, Until: f.Until}
+	search := broker.JobSearch{Status: f.Status, IDPrefix: f.IDPrefix, Version: f.Version, Since: f.Since, Until: f.Until}
 	if !f.Until.IsZero() && !f.Until.After(f.Since) {
 		return search, nil, broker.ErrInvalid.With("until is not after since, so the time range is empty")
 	}
@@ -132,6 +132,9 @@ func compileJobFilter(f api.JobFilter) (broker.JobSearch, *api.Skipped, error) {
 func gapsIn(page *broker.JobPage, skipped *api.Skipped, gaps []string) string {
 	if page.NotKept > 0 {
 		gaps = append(gaps, "skipped "+english.Plural(page.NotKept, "job")+" whose type and properties were not kept")
+	}
+	if page.NoVersion > 0 {
+		gaps = append(gaps, "skipped "+english.Plural(page.NoVersion, "finished job")+" without a version, which workers and older hosts do not record")
 	}
 	if skipped.Count > 0 {
 		gaps = append(gaps, fmt.Sprintf("the condition failed on %s, first on %s", english.Plural(skipped.Count, "job"), skipped.First))

@@ -100,6 +100,8 @@ type DeadLetterFilter struct {
 	Since time.Time `json:"since,omitzero"`  // dead-lettered at or after this time
 	Until time.Time `json:"until,omitzero"`  // dead-lettered before this time
 
+	Version string `json:"version,omitempty"` // a prefix of the digest of the plugin that last handled it
+
 	// These equal the fields of a DeadLetterGroup. NoValue selects an empty one.
 	Reason string `json:"reason,omitempty"`
 	Type   string `json:"message_type,omitempty"`
@@ -116,7 +118,7 @@ const NoValue = "-"
 
 // Extended reports whether f uses a field that release 0.2 does not know.
 func (f DeadLetterFilter) Extended() bool {
-	return cmp.Or(f.Reason, f.Type, f.SHA256, f.Error, f.Text) != ""
+	return cmp.Or(f.Reason, f.Type, f.SHA256, f.Error, f.Text, f.Version) != ""
 }
 
 // IsZero reports whether f selects every dead letter.
@@ -129,6 +131,16 @@ var groupID = regexp.MustCompile(`^[0-9a-f]{10}$`)
 // IsGroupID reports whether text has the form of a dead-letter group's id.
 func IsGroupID(text string) bool { return groupID.MatchString(text) }
 
+var digestPrefix = regexp.MustCompile(`^[0-9a-f]{4,64}$`)
+
+// checkVersion accepts "" for any version.
+func checkVersion(prefix string) error {
+	if prefix != "" && !digestPrefix.MatchString(prefix) {
+		return invalid("version must be the first 4 to 64 digits of a module's SHA-256 in lower case, as parley plugin history shows it, got %.80q", prefix)
+	}
+	return nil
+}
+
 // Compile validates f and prepares it for matching.
 func (f DeadLetterFilter) Compile() (*Matcher, error) {
 	if f.Group != "" && !IsGroupID(f.Group) {
@@ -136,6 +148,9 @@ func (f DeadLetterFilter) Compile() (*Matcher, error) {
 	}
 	if !f.Until.IsZero() && !f.Until.After(f.Since) {
 		return nil, invalid("until is not after since, so the time range is empty")
+	}
+	if err := checkVersion(f.Version); err != nil {
+		return nil, err
 	}
 	matcher, err := f.Condition.Compile()
 	if err == nil && !f.IsZero() {
@@ -156,11 +171,11 @@ func (f *DeadLetterFilter) matchDeath(m *broker.Message) bool {
 	if !is(f.Reason, m.Dead.Reason) || !is(f.Type, m.Type) {
 		return false
 	}
-	if cmp.Or(f.Group, f.SHA256, f.Error) == "" {
+	if cmp.Or(f.Group, f.SHA256, f.Error, f.Version) == "" {
 		return true
 	}
 	g := broker.GroupOf(m)
-	return is(f.Group, g.ID) && is(f.SHA256, g.Digest) && is(f.Error, g.Error)
+	return is(f.Group, g.ID) && is(f.SHA256, g.Digest) && is(f.Error, g.Error) && strings.HasPrefix(g.Digest, f.Version)
 }
 
 // inHeader reports whether f.Text, which is in lower case, occurs in m outside its body.

@@ -65,6 +65,8 @@ type Job struct {
 	Parent   *JobRef   `json:"parent,omitempty"`    // the workflow that started it; without a uid
 	Steps    []JobStep `json:"steps,omitempty"`     // the timeline of a workflow, if it was asked for
 
+	EndedBy string `json:"ended_by_version,omitempty"` // the first 12 digits of the digest of the module that completed or failed it; not of a workflow
+
 	Children map[string]int `json:"child_counts,omitempty"` // with the timeline: a workflow's children by status, or as unfinished if that is not known
 
 	Warnings []string `json:"warnings,omitempty"` // those of a rerun's plan or of a retry; signals that it ignored; why the history's input cannot be read
@@ -95,7 +97,7 @@ func NewJob(queue string, j *broker.Job) Job {
 	job := Job{
 		JobRef: JobRef{queue, j.ID, j.UID}, Status: j.Status, Attempts: j.Attempt, AttemptHistory: newAttempts(j.Attempts),
 		SequenceNumber: j.SequenceNumber, Retryable: (!j.Cancelling || j.Version != "") && (j.DeadLettered || j.Status == broker.JobRetrying), Cancelling: j.Cancelling,
-		After: j.After, AlsoCancelled: j.AlsoCancelled, TraceID: j.TraceID, Version: j.Version, WaitsFor: j.WaitsFor, Stored: j,
+		After: j.After, AlsoCancelled: j.AlsoCancelled, TraceID: j.TraceID, Version: j.Version, EndedBy: j.EndedBy, WaitsFor: j.WaitsFor, Stored: j,
 		CreatedTime: Time(j.CreatedAt), ScheduledTime: Time(j.DueAt), StartedTime: Time(j.StartedAt), FinishedTime: Time(j.FinishedAt),
 	}
 	if j.ParentID != "" {

@@ -17,6 +17,9 @@ type JobFilter struct {
 	IDPrefix  string           `json:"id_prefix,omitempty"`
 	Since     time.Time        `json:"since,omitzero"` // created at or after this time
 	Until     time.Time        `json:"until,omitzero"` // created before this time
+
+	// Version is a prefix of a module's digest. It selects the workflows that are pinned to it, and the other jobs that it completed or failed.
+	Version string `json:"version,omitempty"`
 }
 
 // JobSearchRequest asks for one page of a search.
@@ -86,6 +89,9 @@ var deadLetterFields = []string{
 // Compile prepares f's condition for matching. It skips a job whose property has another type, so that order <> 7 never selects order '7'.
 // It rejects system properties that a search does not know of a job.
 func (f JobFilter) Compile() (*Matcher, error) {
+	if err := checkVersion(f.Version); err != nil {
+		return nil, err
+	}
 	matcher, err := f.Condition.Compile()
 	if err != nil || matcher.where == nil {
 		return matcher, err

@@ -111,6 +111,7 @@ type Job struct {
 	TraceID        string // of the send that started it, or a workflow's latest trace; "" if it was not traced
 
 	Version     string // the digest that a workflow is pinned to; "" for any other job
+	EndedBy     string // the ShortDigest of the version that completed or failed any other job; "" if that is not known
 	WaitsFor    string // what an unfinished workflow does or awaits, in words
 	ParentQueue string // of the workflow that started it as a child
 	ParentID    string
@@ -141,6 +142,7 @@ type JobPage struct {
 	Examined    int              // how many jobs a search examined
 	Since       time.Time        // a search has examined the jobs that were created from this time on; zero if there are none
 	NotKept     int              // how many of those had no stored properties to match
+	NoVersion   int              // how many completed or failed ones had no version to match
 	Unavailable map[string]error // the queues that a search could not read
 
 	MoreChildren int // the matching children that a search for top-level jobs has left out
@@ -151,6 +153,7 @@ type JobSearch struct {
 	Queues       []string
 	Status       JobStatus
 	IDPrefix     string
+	Version      string              // a prefix of the digest that Job.Version or Job.EndedBy names
 	Since, Until time.Time           // of their creation; Until is excluded
 	Match        func(*Message) bool // gets a job's Input, without the body
 	Cursor       string

@@ -115,7 +115,7 @@ type Settlement struct {
 	// Stack is the stack trace of a worker's failure, for the attempt's span. The broker does not store it.
 	Stack string
 
-	Ran *Ran // rollback and dead-letter: the handler that ran; nil: none, or it is not known
+	Ran *Ran // the handler that ran; nil: none, or it is not known. A reader's commit uses only its Digest
 }
 
 // Ran identifies the handler that ran an attempt, for the message's attempt history.

@@ -26,6 +26,16 @@ type attemptSlot struct {
 	inv  Invocation
 	told Attempt // passed to the observer
 	ran  Result  // the result passed to the observer
+
+	committer *broker.Ran // shared by the slot's commits, so it is replaced and never changed
+}
+
+// ranVersion returns the Ran of a commit. It allocates only when the version changes.
+func (s *attemptSlot) ranVersion() *broker.Ran {
+	if s.committer == nil || s.committer.Digest != s.inv.Digest {
+		s.committer = &broker.Ran{Digest: s.inv.Digest}
+	}
+	return s.committer
 }
 
 func newAttempts(m *monitor, reader string, slots int) *attempts {
@@ -73,7 +83,8 @@ func (a *attempts) attempt(ctx context.Context, slot int, u *broker.Unit, p *plu
 	m.count.running.Add(-1)
 	res.Settlement.Unit = u
 	m.throttle.ended(res, throttled)
-	m.applyPostponementRules(&res.Settlement, m.database == nil || tx != nil)
+	handlerRan := m.database == nil || tx != nil
+	m.applyPostponementRules(&res.Settlement, handlerRan)
 	if res.Fault != nil && errors.Is(res.Fault, ErrNotStarted) {
 		res.Settlement.Refund = true
 	}
@@ -89,6 +100,9 @@ func (a *attempts) attempt(ctx context.Context, slot int, u *broker.Unit, p *plu
 	}
 	if len(res.Settlement.Effects) > 0 {
 		passTraceContext(u, res.Settlement.Effects)
+	}
+	if handlerRan && res.Settlement.Verdict == broker.VerdictCommit {
+		res.Settlement.Ran = own.ranVersion()
 	}
 	if tx != nil {
 		a.endTransaction(ctx, p, tx, res, span)

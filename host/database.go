@@ -65,7 +65,7 @@ func (a *attempts) endTransaction(ctx context.Context, p *plugin, tx Transaction
 	if !committing || res.Settlement.Verdict == broker.VerdictCommit {
 		return
 	}
-	res.Settlement.MaxPostponement = a.m.maxPostponement
+	res.Settlement.MaxPostponement, res.Settlement.Ran = a.m.maxPostponement, nil // the Ran of a commit lacks the step
 	p.commitFailed(&res.Settlement)
 	if revised, ok := span.(Revised); ok {
 		revised.Revise(res)

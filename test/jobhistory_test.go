@@ -199,6 +199,18 @@ func TestJobHistory(t *testing.T) {
 		})
 	}
 
+	run("the history finds jobs by version", withHistory, func(d historyDesk) {
+		d.apply(strings.Replace(d.config, "compression: zstd", "max_delivery_count: 1", 1))
+		d.endByVersions()
+		must(d.client.Broker().Purge(d.ctx, api.DeadLetterPath("in")))
+		d.equal("copied", d.copyPage(func() {}), 9)
+		d.checkVersions("both")
+		d.configure(briefly)
+		d.serve()
+		d.awaitEviction(api.JobRef{Queue: "in", ID: "bad-1"}, api.JobRef{Queue: "in", ID: "bad-is-refused"})
+		d.checkVersions("history")
+	})
+
 	run("both stores give the same answers", withHistory, func(d historyDesk) {
 		refs := d.startSearchedJobs()
 		var shown []string

@@ -9,6 +9,7 @@ import (
 
 	"parley"
 	"parley/broker"
+	"parley/host/native"
 	"parley/host/postgres"
 	"parley/internal/testkit/pgtest"
 	"parley/internal/testkit/redistest"
@@ -58,6 +59,8 @@ func completeOneAndCancelOne(t *testing.T, c *parley.Client, await func(string, 
 	must(c.Broker().Send(t.Context(), "in", broker.Outgoing{MessageID: "fast"}, broker.Outgoing{MessageID: "slow"}))
 	if job := await("fast", ended); job.Status != broker.JobCompleted || string(job.Result) != "result of fast" || string(job.Progress) != "1000" {
 		t.Errorf("the fast job: %+v", job)
+	} else if job.EndedBy != broker.ShortDigest(native.Digest) {
+		t.Errorf("the fast job was ended by version %q", job.EndedBy)
 	}
 	if job := await("slow", func(job broker.Job) bool { return job.Progress != nil }); job.Status != broker.JobRunning {
 		t.Errorf("with progress, the slow job is %s", job.Status)

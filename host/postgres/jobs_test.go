@@ -113,10 +113,12 @@ func TestALostJobGetsItsResultBackUnderItsOldUID(t *testing.T) {
 	started := r.start("a", "one")
 	r.runJob().settle()
 	r.start("quiet", "")
-	r.receive(1).claim().end(broker.Settlement{Verdict: broker.VerdictCommit}).settle()
+	r.receive(1).claim().end(broker.Settlement{Verdict: broker.VerdictCommit, Ran: &broker.Ran{Digest: strings.Repeat("ab", 32)}}).settle()
 	r.recoverFrom(written, func() { r.start("takes the number", "two") })
 	r.wantJob("a", started.UID, "completed one")
-	r.wantJob("quiet", "", "completed")
+	if version := r.wantJob("quiet", "", "completed").EndedBy; version != "abababababab" {
+		t.Errorf("the restored job was ended by version %q", version)
+	}
 	r.runJob().settle()
 	r.wantJob("takes the number", "", "completed two")
 	r.wantNoMessage()

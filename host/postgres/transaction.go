@@ -170,7 +170,7 @@ func (tx *transaction) End(ctx context.Context, res *host.Result) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), endTimeout)
 	defer cancel()
 	receipt := &broker.DatabaseReceipt{Source: tx.source, Group: tx.unit.Group}
-	err := tx.inbox.db.fillReceipt(ctx, receipt, tx.queue, tx.unit, s.Effects)
+	err := tx.inbox.db.fillReceipt(ctx, receipt, tx.queue, withVersion(tx.unit, s.Ran), s.Effects)
 	switch {
 	case broker.Unanswered(err):
 		s.Verdict, s.Effects = broker.VerdictRelease, nil
@@ -187,6 +187,17 @@ func (tx *transaction) End(ctx context.Context, res *host.Result) {
 	case receipt.Effects != nil:
 		s.Effects = append(s.Effects, broker.Effect{Kind: broker.EffectReceipt, Receipt: receipt})
 	}
+}
+
+// withVersion adds the version that ran a job to the fields that its receipt restores. Older hosts ignore that field.
+func withVersion(unit *broker.Unit, ran *broker.Ran) *broker.Unit {
+	if m := &unit.Messages[0]; ran == nil || ran.Digest == "" || !m.IsJob() || m.Journal != nil {
+		return unit
+	}
+	described := *unit
+	described.Messages = slices.Clone(unit.Messages)
+	described.Messages[0].JobOrigin += "endedby:" + broker.ShortDigest(ran.Digest) + ","
+	return &described
 }
 
 // fates returns what the handler did with the messages that it did not consume, by key; nil if there are none.

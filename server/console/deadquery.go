@@ -25,8 +25,11 @@ var deadLetterParams = []string{"queue", "group", "reason", "type", "version", "
 func (v *visit) deadLetterQuery() (deadLetterQuery, error) {
 	q := deadLetterQuery{key: v.user.Name, queue: v.Param("queue"), filter: api.DeadLetterFilter{
 		Condition: api.Condition{Where: strings.TrimSpace(v.Param("where"))}, Group: v.Param("group"),
-		Reason: v.Param("reason"), Type: v.Param("type"), SHA256: v.Param("version"), Error: v.Param("error"), Text: strings.TrimSpace(v.Param("q")),
+		Reason: v.Param("reason"), Type: v.Param("type"), Version: strings.TrimSpace(v.Param("version")), Error: v.Param("error"), Text: strings.TrimSpace(v.Param("q")),
 	}}
+	if q.filter.Version == api.NoValue { // the group of those without a version
+		q.filter.Version, q.filter.SHA256 = "", api.NoValue
+	}
 	q.filter.InBodies = q.filter.Text != "" && v.Param("bodies") != ""
 	q.key += fmt.Sprintf("%q", v.user.Scopes)
 	for _, name := range deadLetterParams {
@@ -85,7 +88,7 @@ func (v *visit) scan(q deadLetterQuery) (api.DeadLetterSearch, searchState) {
 	})
 }
 
-// chip is a part of the filter that no input shows.
+// chip is a part of the filter that a link has set.
 type chip struct{ Param, Label, Value string }
 
 func (v *visit) chips() []chip {

@@ -102,6 +102,23 @@ func TestJobsAreListedByStatusAndPaged(t *testing.T) {
 	}
 }
 
+func TestJobsAndDeadLettersAreFoundByVersion(t *testing.T) {
+	t.Parallel()
+	s := withJobQueue(t)
+	store := s.admin.Client().Broker()
+	for id, digits := range map[string]string{"of-good": "600d", "of-bad": "bad0"} {
+		s.startJob(api.Outgoing{MessageID: id})
+		got, err := store.Receive(s.ctx, "reports", broker.ReceiveOptions{Max: 1, Top: 1})
+		s.ok(err)
+		_, err = store.Settle(s.ctx, "reports", got[0].Token, broker.Settlement{Verdict: broker.VerdictDeadLetter, Ran: &broker.Ran{Digest: strings.Repeat(digits, 16)}})
+		s.ok(err)
+	}
+	b := s.login(api.RoleOperate, "reports")
+	found := b.get(b.get(jobByID("of-bad")).target("bad0bad0bad0")).want(http.StatusOK, "of-bad").lacks("of-good")
+	b.get(found.target("Retry matches…")).want(http.StatusOK, "1 of 1 matching job").lacks("of-good")
+	b.get("deadletters/export?version=bad0").want(http.StatusOK, "of-bad").lacks("of-good")
+}
+
 func TestJobPageIsLiveUntilTheJobEndsAndStaysWithIt(t *testing.T) {
 	t.Parallel()
 	s := withJobQueue(t)

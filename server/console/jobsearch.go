@@ -30,7 +30,7 @@ func (v *visit) jobFilter() (f api.JobFilter, err error) {
 	}
 	_, where := v.searchBox()
 	f.Where, f.Status = cmp.Or(where, strings.TrimSpace(v.Param("where"))), broker.JobStatus(v.Param("status"))
-	f.Type, f.IDPrefix = strings.TrimSpace(v.Param("type")), strings.TrimSpace(v.Param("prefix"))
+	f.Type, f.IDPrefix, f.Version = strings.TrimSpace(v.Param("type")), strings.TrimSpace(v.Param("prefix")), strings.TrimSpace(v.Param("version"))
 	if f.Since, err = api.ParseTime("since", v.Param("since"), s.at.UTC()); err == nil {
 		f.Until, err = api.ParseTime("until", v.Param("until"), s.at.UTC())
 	}
@@ -62,7 +62,7 @@ func searchJobs(v *visit) error {
 		p.Problem = v.problem(err)
 		return v.renderStatus(p.Problem.Status, "jobsearch", "jobs", "Jobs", p)
 	}
-	isNarrowed := p.Words+filter.Where+filter.Type+filter.IDPrefix != "" || !filter.Since.IsZero() || !filter.Until.IsZero()
+	isNarrowed := p.Words+filter.Where+filter.Type+filter.IDPrefix+filter.Version != "" || !filter.Since.IsZero() || !filter.Until.IsZero()
 	if !isNarrowed { // the counts are of whole queues
 		p.StatusCounts, _ = v.countJobs(v.searchedQueues()...) // the search has named a queue that cannot be read
 	}

@@ -23,7 +23,7 @@ func TestSearchRerunAndBulkActionsOfJobs(t *testing.T) {
 	cursor := x.want(200, "GET /v1/jobs?limit=1", "").get("next_cursor")
 	for query, want := range map[string]string{
 		"where=customer+%3D+@c&param=c%3Dada": "a", "message_type=order": "a", "cursor=" + cursor: "a", "id_prefix=b": "b", "status=scheduled": "b",
-		"queue=mails": "", "since=2100-01-01T00:00:00Z": "", "until=1h": "",
+		"queue=mails": "", "since=2100-01-01T00:00:00Z": "", "until=1h": "", "version=abcd": "",
 	} {
 		x.equal(query, x.want(200, "GET /v1/jobs?"+query, "").column("id"), want)
 	}

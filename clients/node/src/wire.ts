@@ -39,6 +39,7 @@ export interface Job {
   child_counts?: Record<string, number>;
   created_time: string | null;
   duplicate?: boolean;
+  ended_by_version?: string;
   error: JobError | null;
   finished_time: string | null;
   id: string;

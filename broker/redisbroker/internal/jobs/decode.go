@@ -86,11 +86,22 @@ func (f fields) job() broker.Job {
 	case broker.JobWaiting:
 		job.DueAt = record.ParseFlow(f[layout.FieldFlow]).Wake
 	case broker.JobCompleted, broker.JobCancelled:
-		job.Error, job.Reason = "", ""
+		job.Error, job.Reason, job.EndedBy = "", "", f[layout.FieldEndedBy]
 	case broker.JobFailed:
+		if digest := lastVersion(job.Attempts); digest != "" && job.Version == "" {
+			job.EndedBy = broker.ShortDigest(digest)
+		}
 		job.Error = whyFailed(job.Reason, record.Unescape(f[layout.FieldDescription]), job.Error)
 	}
 	return job
+}
+
+// lastVersion is the digest by which a dead letter with these attempts is grouped, so that a job and its dead letter agree.
+func lastVersion(attempts []broker.Attempt) (digest string) {
+	for i := range attempts {
+		digest = cmp.Or(attempts[i].Digest, digest)
+	}
+	return digest
 }
 
 // whyFailed prefers the handler's last error to a description that only says that a limit was reached.

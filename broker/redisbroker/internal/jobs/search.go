@@ -33,7 +33,13 @@ type candidate struct {
 	created                time.Time
 	lacksWords, isGone     bool
 	isChild                bool
+	version                string      // as Job.Version or Job.EndedBy; of Redis only if the search needs it
+	hasEnded               bool        // it has completed or failed; known with version
 	archived               *broker.Job // its copy in the history
+}
+
+func (c *candidate) noteVersion(job *broker.Job) {
+	c.version, c.hasEnded = cmp.Or(job.Version, job.EndedBy), job.Status == broker.JobCompleted || job.Status == broker.JobFailed
 }
 
 // scan iterates over the jobs of one queue, newest first.
@@ -85,8 +91,8 @@ func (js *Jobs) fill(ctx context.Context, s *scan, search *Search) {
 			f := strings.SplitN(line, "|", 5)
 			s.unread = append(s.unread, candidate{queue: s.queue, uid: f[0], id: record.Unescape(f[1]), header: f[4], created: record.Time(f[2]), isChild: f[3] != ""})
 		}
-		if len(search.Words) > 0 {
-			if s.failure = js.markWithoutWords(ctx, s, search); s.failure != nil {
+		if len(search.Words) > 0 || search.Version != "" {
+			if s.failure = js.readCandidates(ctx, s, search); s.failure != nil {
 				s.unread, s.atEnd = nil, true
 				return
 			}
@@ -196,9 +202,18 @@ func matches(c *candidate, search *broker.JobSearch, page *broker.JobPage) bool 
 	if c.lacksWords || isTooLate || c.created.Before(search.Since) || !strings.HasPrefix(c.id, search.IDPrefix) {
 		return false
 	}
-	if search.Match == nil {
-		return true
+	return (search.Match == nil || matchesInput(c, search, page)) && (search.Version == "" || matchesVersion(c, search.Version, page))
+}
+
+// matchesVersion compares the digits that both have, because a plain job keeps only the start of a digest.
+func matchesVersion(c *candidate, prefix string, page *broker.JobPage) bool {
+	if c.version == "" && c.hasEnded {
+		page.NoVersion++
 	}
+	return c.version != "" && (strings.HasPrefix(c.version, prefix) || strings.HasPrefix(prefix, c.version))
+}
+
+func matchesInput(c *candidate, search *broker.JobSearch, page *broker.JobPage) bool {
 	input := record.DecodeJobInput(c.id, c.header, nil)
 	if input == nil {
 		page.NotKept++

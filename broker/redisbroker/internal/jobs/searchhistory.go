@@ -67,6 +67,7 @@ func (js *Jobs) fillFromHistory(ctx context.Context, s *scan, search *Search) er
 			queue: s.queue, uid: a.Job.UID, id: a.Job.ID, header: a.fields[layout.FieldHeader], created: a.Job.CreatedAt, archived: &a.Job,
 			isChild: a.Job.ParentID != "",
 		})
+		s.unread[len(s.unread)-1].noteVersion(&a.Job)
 	}
 	if s.atEnd = len(rows) < s.size; s.atEnd && err == nil {
 		s.oldest, err = s.store.Oldest(ctx, s.queue) // the database has examined the rows that it did not return
@@ -74,20 +75,25 @@ func (js *Jobs) fillFromHistory(ctx context.Context, s *scan, search *Search) er
 	return err
 }
 
-// markWithoutWords reads the inputs and errors of candidates in Redis, a few at a time because they may be large.
-func (js *Jobs) markWithoutWords(ctx context.Context, s *scan, search *Search) error {
+// readCandidates reads the words and versions of candidates in Redis, a few at a time because inputs and errors may be large.
+func (js *Jobs) readCandidates(ctx context.Context, s *scan, search *Search) error {
+	hasWords, input := len(search.Words) > 0, noInput
+	if hasWords {
+		input = jobhistory.MaxSearchedInput
+	}
 	for some := range slices.Chunk(s.unread, 64) {
 		uids := make([]string, len(some))
 		for i := range some {
 			uids[i] = some[i].uid
 		}
-		jobs, err := js.read(ctx, s.queue, jobhistory.MaxSearchedInput, uids...)
+		jobs, err := js.read(ctx, s.queue, input, uids...)
 		if err != nil {
 			return err
 		}
 		for i := range jobs {
 			some[i].isGone = jobs[i].UID == ""
-			some[i].lacksWords = !search.Words.Match(&jobs[i])
+			some[i].lacksWords = hasWords && !search.Words.Match(&jobs[i])
+			some[i].noteVersion(&jobs[i])
 		}
 	}
 	return nil

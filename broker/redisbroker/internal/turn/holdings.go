@@ -24,7 +24,7 @@ type holdings struct {
 // describe adds to q the settlements and the record of the units that stay held. It returns the slots that a held unit occupies
 // exclusively.
 func (h *holdings) describe(q *Request, now time.Time) (closed map[int]bool) {
-	eachUnit(q.settle, func(_, i int) {
+	eachUnit(q.settle, func(n, i int) {
 		s, has := &q.settle[i], h.held[q.settle[i].Unit.ID]
 		if has == nil {
 			has = &held{}
@@ -37,6 +37,7 @@ func (h *holdings) describe(q *Request, now time.Time) (closed map[int]bool) {
 			q.join(s.Unit, has)
 		default:
 			q.commit(s.Unit, has, has.streak.endIfDue(now))
+			q.noteVersion(n, s)
 		}
 	})
 	q.Held, closed = h.kept(q.settle)

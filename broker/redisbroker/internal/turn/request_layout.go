@@ -89,6 +89,7 @@ var (
 			{"attempt_fields", "fields to delete from att", func(q *Request) []any { return q.Att }},
 			{"unsequenced_handles", "the conversation of each committed timer, Error or resubmitted message", func(q *Request) []any { return q.Sys }},
 			{"hot_groups", "groups that the reader has kept long enough", func(q *Request) []any { return q.Hot }},
+			{"versions", "pairs of a unit's number and the digest of the plugin that ran the commits from that one on", func(q *Request) []any { return q.versions }},
 			listEffects,
 			{"uncommitted", "see lazy/turn_uncommitted.lua", func(q *Request) []any { return q.Others }},
 		},

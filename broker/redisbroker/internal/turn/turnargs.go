@@ -43,6 +43,9 @@ type Request struct {
 	Bytes                                              int
 	effect.List
 
+	versions    []any  // see TurnLayout
+	lastVersion string // the last digest in versions
+
 	OnlyOnServer string // see SettleManyOn
 }
 
@@ -116,6 +119,21 @@ func (q *Request) commit(u *broker.Unit, h *held, hot bool) {
 	}
 	for k := range u.Messages {
 		q.consume(&u.Messages[k], h.atts, grouped)
+	}
+}
+
+// noteVersion adds who ran the commit of unit number n, if the script may store that: in a job, a dead letter or a rejected attempt.
+func (q *Request) noteVersion(n int, s *broker.Settlement) {
+	isJob := len(s.Unit.Messages) > 0 && s.Unit.Messages[0].IsJob()
+	if len(s.Effects) == 0 && !isJob {
+		return
+	}
+	var digest string
+	if s.Ran != nil {
+		digest = s.Ran.Digest
+	}
+	if digest != q.lastVersion {
+		q.versions, q.lastVersion = append(q.versions, n, record.Escape(digest)), digest
 	}
 }
 

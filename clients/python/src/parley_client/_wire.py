@@ -42,6 +42,7 @@ Job = TypedDict("Job", {
     "child_counts": NotRequired['dict[str, int]'],
     "created_time": 'str | None',
     "duplicate": NotRequired['bool'],
+    "ended_by_version": NotRequired['str'],
     "error": 'JobError | None',
     "finished_time": 'str | None',
     "id": 'str',

@@ -9,7 +9,7 @@ import (
 	"parley/api"
 )
 
-// DeadLetterFlags is the flags that choose dead letters: by when they died, by their properties, and by their group.
+// DeadLetterFlags is the flags that choose dead letters: by when they died, by their properties, version and group.
 type DeadLetterFlags struct {
 	where               ConditionFlags
 	since, until, group string
@@ -22,6 +22,7 @@ func (s *DeadLetterFlags) Flags(cmd *cobra.Command) {
 	f := cmd.Flags()
 	f.StringVar(&s.since, "since", "", "only those dead-lettered since this time: a duration (15m), a time of day (02:30) or a timestamp (2026-01-31T02:00:00Z)")
 	f.StringVar(&s.until, "until", "", "only those dead-lettered before this time; same formats as --since")
+	VersionFlag(cmd, &s.Filter.Version, "only those that this version of the plugin handled last: a prefix of its digest")
 	s.where.Flag(cmd)
 }
 
@@ -51,5 +52,5 @@ func (s *DeadLetterFlags) Read() (err error) {
 
 // Given reports whether a flag chooses, read or not.
 func (s *DeadLetterFlags) Given() bool {
-	return cmp.Or(s.where.Where, s.group, s.since, s.until) != "" || len(s.where.Params) > 0
+	return cmp.Or(s.where.Where, s.group, s.since, s.until, s.Filter.Version) != "" || len(s.where.Params) > 0
 }

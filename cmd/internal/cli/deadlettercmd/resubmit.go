@@ -75,7 +75,7 @@ func (r *resubmission) read(cmd *cobra.Command, args []string) (err error) {
 	chosen := r.all || r.choice.Given()
 	switch {
 	case len(args) == 0 || len(args) == 1 && !chosen && r.resume == "":
-		return cmdutil.Usagef("name the path and at least one sequence number, or choose with --all, --group, --where, --since or --until: %s", cmd.UseLine())
+		return cmdutil.Usagef("name the path and at least one sequence number, or choose with --all, --group, --version, --where, --since or --until: %s", cmd.UseLine())
 	case r.resume != "" && (chosen || r.dryRun || len(args) > 1):
 		return cmdutil.Usagef("--resume continues with the original selection: remove the other arguments, or start a new resubmit without --resume")
 	case len(args) > 1 && (chosen || r.dryRun || r.rate.PerSecond > 0):

@@ -2,6 +2,7 @@
 package jobcmd
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -91,8 +92,8 @@ func (g commands) print(cmd *cobra.Command, job *api.Job) error {
 	if job.Parent != nil {
 		pairs = append(pairs, "parent", job.Parent.Queue+" "+job.Parent.ID)
 	}
-	if job.Version != native.Digest {
-		pairs = append(pairs, "version", broker.ShortDigest(job.Version))
+	if version := broker.ShortDigest(cmp.Or(job.Version, job.EndedBy)); version != broker.ShortDigest(native.Digest) {
+		pairs = append(pairs, "version", version)
 	}
 	due := ifSet(job.ScheduledTime)
 	if job.Status == broker.JobWaiting { // it may be only the next check on its children; the timeline has the deadlines

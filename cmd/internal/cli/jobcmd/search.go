@@ -33,6 +33,7 @@ func (s *searchFlags) add(cmd *cobra.Command) {
 	f.StringVar((*string)(&s.filter.Status), "status", "", "only jobs with this status: scheduled, queued, running, retrying, waiting, completed, failed or cancelled")
 	f.StringVar(&s.filter.Type, "type", "", "only jobs of this message type")
 	f.StringVar(&s.filter.IDPrefix, "id-prefix", "", "only jobs whose id begins with this")
+	cmdutil.VersionFlag(cmd, &s.filter.Version, "only jobs that this version of the plugin completed or failed, and workflows that are pinned to it: a prefix of its digest")
 	f.StringVar(&s.since, "since", "", "only jobs created since this time: a duration (15m), a time of day (02:30) or a timestamp (2026-01-31T02:00:00Z)")
 	f.StringVar(&s.until, "until", "", "only jobs created before this time; same formats as --since")
 	for _, name := range filterFlags {
@@ -142,7 +143,7 @@ func (g commands) list() *cobra.Command {
 			if err := p.End(s.nothingFound()); err != nil || p.JSON {
 				return err
 			}
-			if isSearch := words+s.filter.Where != ""; isSearch && !searchedSince.Time().IsZero() {
+			if isSearch := words+s.filter.Where+s.filter.Version != ""; isSearch && !searchedSince.Time().IsZero() {
 				if err := term.Printf(cmd.OutOrStdout(), "searched back to %s\n", searchedSince.Time().UTC().Format(time.RFC3339)); err != nil {
 					return err
 				}

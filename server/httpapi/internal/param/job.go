@@ -17,6 +17,7 @@ type JobFilter struct {
 	Status   string `query:"status" enum:"scheduled,queued,running,retrying,waiting,completed,failed,cancelled" doc:"Only jobs with this status"`
 	Type     string `query:"message_type" doc:"Only jobs of this message type"`
 	IDPrefix string `query:"id_prefix" doc:"Only jobs whose id begins with this"`
+	Version  string `query:"version" doc:"A prefix of a module's SHA-256: only workflows that are pinned to it, and other jobs that it completed or failed"`
 	Since    Time   `query:"since" doc:"Created at or after this time: a timestamp, or a duration before now such as 15m"`
 	Until    Time   `query:"until" doc:"Created before this time"`
 }
@@ -25,5 +26,6 @@ type JobFilter struct {
 func (f *JobFilter) API() api.JobFilter {
 	return api.JobFilter{
 		Condition: api.Condition(f.Condition), Status: broker.JobStatus(f.Status), Type: f.Type, IDPrefix: f.IDPrefix, Since: f.Since.Value, Until: f.Until.Value,
+		Version: f.Version,
 	}
 }

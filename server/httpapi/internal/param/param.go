@@ -78,6 +78,7 @@ type Filter struct {
 	Until    Time   `query:"until" doc:"Dead-lettered before this time"`
 	Reason   string `query:"reason" doc:"Only those with this reason"`
 	Type     string `query:"message_type" doc:"Only those of this message type"`
+	Version  string `query:"version" doc:"A prefix of a module's SHA-256: only those that it handled last"`
 	Text     string `query:"text" doc:"Only those with this text in an id, the type, the reason, an error or a property, ignoring case"`
 	InBodies bool   `query:"in_bodies" doc:"Search for text in bodies too"`
 }
@@ -86,6 +87,7 @@ type Filter struct {
 func (f *Filter) API() api.DeadLetterFilter {
 	return api.DeadLetterFilter{
 		Condition: api.Condition(f.Condition), Group: f.Group, Since: f.Since.Value, Until: f.Until.Value, Reason: f.Reason, Type: f.Type, Text: f.Text, InBodies: f.InBodies,
+		Version: f.Version,
 	}
 }
 

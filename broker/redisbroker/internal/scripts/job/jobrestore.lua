@@ -185,7 +185,7 @@ function job_for_receipt(c, id, kind, uid, origin, rest)
   commit.job, commit.is_alive = job, revive(c, job)
   restore_fields(job, commit.origin)
   if not commit.is_alive then write_job(job, FIELD.inbox, '1', FIELD.applied, '1') end -- a retry or a cancel must keep the commit's result
-  if kind == 'completes' and commit.is_alive then finish(c, job, 'completed') end
+  if kind == 'completes' and commit.is_alive then finish(c, job, 'completed', ended_by(commit.origin[FIELD.ended_by])) end
   return commit
 end
 

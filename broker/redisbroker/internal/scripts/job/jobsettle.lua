@@ -127,9 +127,16 @@ function keep_errors(c, job)
   if errors then update_job(c, job, FIELD.errors, errors, FIELD.size, grown_size(job, errors)) end
 end
 
+local VERSION_DIGITS = 12 -- of a digest, as ShortDigest in package broker
+
+-- ended_by returns the field and value that record the version which completes a job, or nothing if that is not known.
+function ended_by(digest)
+  if digest and digest ~= '' then return FIELD.ended_by, sub(digest, 1, VERSION_DIGITS) end
+end
+
 -- complete_job ends the job whose message ref commits as a unit, unless the commit makes a dead letter of it. A workflow is left
 -- in X.stepped, for continue_workflow after the unit's effects.
-function complete_job(c, X, unit, g, ref, reader)
+function complete_job(c, X, unit, g, ref, reader, version)
   local job = active_job(c, g)
   if not job or ref_of_job(job) ~= ref then return end
   if X.dead and X.dead[ref] then return job.inbox and has_inbox(reader) and update_job(c, job, FIELD.inbox, '') end
@@ -140,7 +147,7 @@ function complete_job(c, X, unit, g, ref, reader)
     return table.insert(X.stepped, {job = job, header = (read(c, ref)), attempts = attempts})
   end
   if job.attempts ~= '1' then keep_errors(c, job) end
-  end_job(c, job, 'completed')
+  end_job(c, job, 'completed', ended_by(version))
   X.completed = X.completed or {}
   X.completed[unit] = job
 end

@@ -59,6 +59,7 @@ local FIELD = {
   result = 'result',
   result_type = 'resulttype',
   size = 'size',
+  ended_by = 'endedby',
   header = 'header',
   input = 'input',
   large = 'large',

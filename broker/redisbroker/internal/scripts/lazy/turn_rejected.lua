@@ -1,7 +1,15 @@
 -- link: lazy
 -- turn_rejected: the commits of turn that need a look at each unit: those that are rejected, end a job, or dead-letter single messages.
 
--- committing_units returns the number, group and refs of each unit that is to commit. A plain unit's group is empty.
+local function add_versions(units)
+  local versions = request.versions
+  for at = versions.first, versions.last, 2 do
+    local next_change = at + 2 < versions.last and tonumber(ARGV[at + 2]) or #units + 1
+    for number = tonumber(ARGV[at]), next_change - 1 do units[number].version = ARGV[at + 1] end
+  end
+end
+
+-- committing_units returns the number, group, refs and version of each unit that is to commit. A plain unit's group is empty.
 function committing_units(settlement)
   if settlement.units then return settlement.units end
   local units, position, sizes = {}, request.group_refs.first, request.group_sizes
@@ -13,6 +21,7 @@ function committing_units(settlement)
     units[number] = {number = number, group = group, refs = copy_of(ARGV, position, size)}
     position = position + size
   end
+  add_versions(units)
   settlement.units = units
   return units
 end
@@ -20,7 +29,7 @@ end
 function complete_jobs(settlement)
   for _, unit in ipairs(committing_units(settlement)) do
     if unit.group ~= '' and not settlement.rejected[unit.number] then
-      complete_job(settlement.queue, settlement.effects, unit.number, unit.group, unit.refs[1], request.reader)
+      complete_job(settlement.queue, settlement.effects, unit.number, unit.group, unit.refs[1], request.reader, unit.version)
     end
   end
 end

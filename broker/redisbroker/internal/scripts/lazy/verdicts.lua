@@ -15,8 +15,10 @@ function read_details(unit)
   return unit
 end
 
--- committer is the caller as the history of a message's attempts names it.
-local function committer() return '|' .. (request.committer or (client_of(request.reader) or '') .. ',,') end
+-- committer is the caller as the history of a message's attempts names it. Only a reader's unit has a version.
+local function committer(unit)
+  return '|' .. (request.committer or (client_of(request.reader) or '') .. ',' .. (unit.version or '') .. ',')
+end
 
 -- backoff_for slows a host down at a dead letter, which has no delivery limit. One that a lock token abandons is available at once.
 local function backoff_for(settlement, refs, asked_ms)
@@ -48,8 +50,9 @@ function dead_letter_singles(settlement)
   local now = settlement.now
   for _, message in ipairs(settlement.effects.dead) do
     if not settlement.rejected[message.unit] then
+      local unit = settlement.units and settlement.units[message.unit]
       bury(settlement.queue, now, message.ref, message.h, message.b, message.reason, message.desc, message.d, message.p,
-        buried(message.last, now, committer(), message.reason), message.g)
+        buried(message.last, now, committer(unit), message.reason), message.g)
       follow_dead_letter(settlement, message.g, message.ref, message.h)
     end
   end
@@ -94,7 +97,7 @@ function roll_back_commit(settlement, unit, code)
   local queue, on_trial = settlement.queue, settlement.effects.trial
   local waits_for_lock = code == 'GroupLocked' and (queue.kind == 'q' or settlement.by_token)
   if waits_for_lock or code == 'cancelled' then return back(queue, unit.group, unit.refs) end
-  fail(queue, settlement.now, unit.group, unit.refs, 'HandlerError: ' .. code .. ': an effect was refused at commit' .. committer(),
+  fail(queue, settlement.now, unit.group, unit.refs, 'HandlerError: ' .. code .. ': an effect was refused at commit' .. committer(unit),
     backoff_for(settlement, unit.refs, -1), 0, on_trial and on_trial[unit.number] or true)
 end
 

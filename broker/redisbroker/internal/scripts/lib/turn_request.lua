@@ -1,6 +1,6 @@
 -- turn_request: the arguments of turn. The items of a list are ARGV[first] to ARGV[last].
 -- Generated from package turn by: go test ./broker/redisbroker/internal/turn -run GeneratedLua -update
-local last_argument = 30
+local last_argument = 31
 local function next_list(length)
   length = tonumber(length)
   last_argument = last_argument + length
@@ -36,6 +36,7 @@ local request = {
   attempt_fields = next_list(ARGV[26]), -- fields to delete from att
   unsequenced_handles = next_list(ARGV[27]), -- the conversation of each committed timer, Error or resubmitted message
   hot_groups = next_list(ARGV[28]), -- groups that the reader has kept long enough
-  effects = next_list(ARGV[29]), -- see lazy/effects.lua
-  uncommitted = next_list(ARGV[30]), -- see lazy/turn_uncommitted.lua
+  versions = next_list(ARGV[29]), -- pairs of a unit's number and the digest of the plugin that ran the commits from that one on
+  effects = next_list(ARGV[30]), -- see lazy/effects.lua
+  uncommitted = next_list(ARGV[31]), -- see lazy/turn_uncommitted.lua
 }

@@ -85,7 +85,6 @@ var dependencies = []dependency{
 	{"github.com/terminalstatic/go-xsd-validate", []string{"broker/validate"}, nil, "one package validates bodies; in builds with libxml2 only"},
 	{"github.com/danielgtaylor/huma/v2", []string{"server/httpapi"}, nil, "it derives the OpenAPI document, and validates requests by it"},
 	{"github.com/spf13/", []string{"cmd/internal/cli"}, nil, "flags are the binary's"},
-	{"github.com/joho/godotenv", []string{"cmd/internal/cli/hostcmd"}, nil, "only parley dev reads .env"},
 	{"github.com/rivo/uniseg", []string{"cmd/internal/cli"}, nil, "how wide text is matters to who prints it"},
 	{"go.yaml.in/yaml/", []string{"host/config", "host/cases"}, []string{"cmd/internal/cli"}, "only these packages read YAML files"},
 	{"github.com/google/uuid", []string{"broker/redisbroker", "cmd/internal/cli"}, nil, "ids are made where they are stored"},

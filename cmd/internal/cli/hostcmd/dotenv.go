@@ -6,11 +6,10 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"path/filepath"
 	"regexp"
 	"strings"
 	"unicode/utf8"
-
-	"github.com/joho/godotenv"
 
 	"parley/host/config"
 )
@@ -34,7 +33,18 @@ func (e dotenv) getenv(name string) string {
 	return cmp.Or(e.process(name), e.values[name])
 }
 
+// unreadDotenvs warns of the files beside path that Vite, Next.js and Rails read in development, so that users expect dev to.
+func unreadDotenvs(path string) (warnings []string) {
+	for _, name := range []string{".env.local", ".env.development", ".env.development.local"} {
+		if other := filepath.Join(filepath.Dir(path), name); fileExists(other) {
+			warnings = append(warnings, other+" is ignored: put its variables in "+dotenvFile)
+		}
+	}
+	return warnings
+}
+
 // readDotenv skips what it cannot read, because other tools share the file and a plugin may need none of it. No warning quotes the file.
+// Libraries drop an unknown $NAME or a backslash, which would change a password. The Node and Python projects have ports of this reader.
 func readDotenv(path string, process func(string) string) (env dotenv, warnings []string) {
 	env = dotenv{process, map[string]string{}}
 	info, err := os.Stat(path)
@@ -48,82 +58,67 @@ func readDotenv(path string, process func(string) string) (env dotenv, warnings 
 	if err != nil {
 		return env, []string{fmt.Sprintf("%s is ignored: %v", path, err)}
 	}
-	lines := lineBreak.Split(string(text), -1)
-	for at := 0; at < len(lines); {
-		used, err := env.assign(lines[at:])
+	rest := lineBreak.ReplaceAllString(string(text), "\n")
+	for line := 1; rest != ""; {
+		statement, err := env.assign(rest)
 		if err != nil {
-			warnings = append(warnings, fmt.Sprintf("%s:%d is ignored: %v", path, at+1, err))
+			warnings = append(warnings, fmt.Sprintf("%s:%d is ignored: %v", path, line, err))
 		}
-		if errors.Is(err, errDotenvUTF16) { // every later line has the same fault
+		if strings.Contains(statement, "\x00") { // UTF-16, so every later line has the same fault
 			break
 		}
-		at += used
+		line += strings.Count(statement, "\n") + 1
+		rest = strings.TrimPrefix(rest[len(statement):], "\n")
 	}
 	return env, warnings
 }
 
 var (
-	lineBreak       = regexp.MustCompile(`\r\n?|\n`)
-	assignmentStart = regexp.MustCompile(`^[\s\p{Zs}]*(?:export[ \t]+)?([\w.]+)[ \t]*(?:=|: )([\s\p{Zs}]*)(.?)`)
-	trailingComment = regexp.MustCompile(`[\s\p{Zs}]+#.*`)
+	lineBreak       = regexp.MustCompile(`\r\n?`)
+	assignmentStart = regexp.MustCompile(`^[\s\p{Zs}]*(?:export[ \t]+)?([\w.]+)[ \t]*(?:=|: )([\s\p{Zs}]*)`)
+	quotedValue     = regexp.MustCompile(`^(?s:'([^']*)'|"((?:\\.|[^"\\])*)")[\t\f\p{Zs}]*(?:#.*)?(?m:$)`)
+	trailingComment = regexp.MustCompile(`[\s\p{Zs}]#.*`)
 	escapeOrDollar  = regexp.MustCompile(`\\.|\$\{\w*\}?|\$\w+`)
-
-	errDotenvUTF16 = errors.New("from here on the file is not UTF-8; save it as UTF-8")
-
-	// godotenv drops each unknown $NAME and most backslashes, which would change a password. So it never sees these characters.
-	mask   = strings.NewReplacer(`\\`, "\x01", `\"`, "\x02", `\`, "\x03", "$", "\x04")
-	unmask = strings.NewReplacer("\x01", `\\`, "\x02", `\"`, "\x03", `\`, "\x04", "$")
 )
 
-// assign reads the comment or the assignment that lines start with, and returns how many lines that takes.
-func (e dotenv) assign(lines []string) (used int, err error) {
-	if strings.Contains(lines[0], "\x00") {
-		return 1, errDotenvUTF16
+// assign reads the comment or the assignment that text starts with, and returns it without its last line break.
+func (e dotenv) assign(text string) (statement string, err error) {
+	statement, _, _ = strings.Cut(text, "\n")
+	if strings.Contains(statement, "\x00") {
+		return statement, errors.New("from here on the file is not UTF-8; save it as UTF-8")
 	}
-	if first := strings.TrimSpace(lines[0]); first == "" || first[0] == '#' {
-		return 1, nil
+	if trimmed := strings.TrimSpace(statement); trimmed == "" || trimmed[0] == '#' {
+		return statement, nil
 	}
-	start := assignmentStart.FindStringSubmatch(lines[0])
+	start := assignmentStart.FindStringSubmatch(statement)
 	if start == nil {
-		return 1, errors.New("expected NAME=VALUE; put a value of several lines in quotes")
+		return statement, errors.New("expected NAME=VALUE; put a value of several lines in quotes")
 	}
-	name, space, first := start[1], start[2], start[3]
-	used = 1
-	if first == `"` || first == "'" {
-		used = quotedLines(lines, len(start[0]), first)
+	name, space, bare := start[1], start[2], statement[len(start[0]):]
+	first, _ := utf8.DecodeRuneInString(bare)
+	quoted := quotedValue.FindStringSubmatch(text[len(start[0]):])
+	if quoted != nil {
+		statement = start[0] + quoted[0]
 	}
-	statement := name + "=" + strings.Join(lines[:used], "\n")[len(start[0])-len(first):]
-	parsed, err := godotenv.Unmarshal(mask.Replace(statement) + "\n")
-	value := unmask.Replace(parsed[name])
+	var value string
 	switch {
-	case strings.ContainsAny(statement, "\x00\x01\x02\x03\x04"+string(utf8.RuneError)):
+	case strings.ContainsAny(statement, "\x00"+string(utf8.RuneError)):
 		err = errors.New("the value is not UTF-8 text; save the file as UTF-8")
-	case err != nil || len(parsed) != 1: // the library's error quotes the file
-		used, err = 1, errors.New("a quote is not closed, or text follows it; put the value in the other kind of quotes")
-	case strings.ContainsAny(first, "`“”„‘’"):
+	case quoted == nil && strings.ContainsRune(`'"`, first):
+		err = errors.New("a quote is not closed, or text follows it; put the value in the other kind of quotes")
+	case strings.ContainsRune("`“”„‘’", first):
 		err = errors.New(`the value starts with a backtick or a curly quote; put it in ' or " quotes`)
-	case first == "'":
-	case first == `"`:
-		value, err = e.expand(value, map[string]string{`\$`: "$", `\n`: "\n", `\r`: "\r", `\t`: "\t", `\"`: `"`, `\\`: `\`})
+	case first == '\'':
+		value = quoted[1]
+	case first == '"':
+		value, err = e.expand(quoted[2], map[string]string{`\$`: "$", `\n`: "\n", `\r`: "\r", `\t`: "\t", `\"`: `"`, `\\`: `\`})
 	default:
-		value = strings.TrimPrefix(trailingComment.ReplaceAllString(space+value, ""), space)
-		value, err = e.expand(value, map[string]string{`\$`: "$"})
+		value, err = e.expand(strings.TrimSpace(trailingComment.ReplaceAllString(space+bare, "")), map[string]string{`\$`: "$"})
 	}
 	if e.values[name] = value; err != nil {
 		delete(e.values, name) // an earlier line's value is not what was meant either
 	}
-	return used, err
-}
-
-// quotedLines counts the lines up to the closing quote, which is sought from offset in the first line. It returns 1 if there is none.
-func quotedLines(lines []string, offset int, quote string) int {
-	for i, line := range lines {
-		if strings.Contains(mask.Replace(line[offset:]), quote) {
-			return i + 1
-		}
-		offset = 0
-	}
-	return 1
+	return statement, err
 }
 
 // expand replaces escapes and ${NAME}. Any other $ is text, unless it could be a reference, on which tools disagree.

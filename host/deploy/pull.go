@@ -12,6 +12,7 @@ import (
 	"github.com/moby/sys/atomicwriter"
 
 	"parley/broker"
+	"parley/host/pluginbuild"
 	"parley/host/registry"
 )
 
@@ -19,7 +20,7 @@ import (
 // one, the error has exit code 1, so that a service manager starts the host again.
 func (mgr *Manager) source(ctx context.Context, i int) (Module, error) {
 	source := mgr.File.Path(mgr.File.Plugins[i].Source)
-	got, err := Load(ctx, mgr.Registries, source)
+	got, err := Load(pluginbuild.WithWarnings(ctx, mgr.Log.Warn), mgr.Registries, source)
 	if ctx.Err() != nil {
 		return got, ctx.Err()
 	}

@@ -60,7 +60,7 @@ func compileWithManifest(ctx context.Context, dir string, report *Report) ([]byt
 		return code, invalid(ctx, err)
 	}
 	var code []byte
-	archive, files, err := archiveFiles(dir, m)
+	archive, files, warning, err := archiveFiles(dir, m)
 	switch {
 	case err != nil:
 	case m.Module != "":
@@ -71,6 +71,7 @@ func compileWithManifest(ctx context.Context, dir string, report *Report) ([]byt
 	if report != nil {
 		report.Inputs = append(report.Inputs, files...)
 	}
+	addWarning(ctx, report, warning)
 	if err == nil {
 		code, err = embed(code, m, archive)
 	}

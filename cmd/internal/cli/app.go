@@ -13,6 +13,7 @@ import (
 	"parley/broker"
 	"parley/cmd/internal/cli/cmdutil"
 	"parley/cmd/internal/cli/term"
+	"parley/host/pluginbuild"
 )
 
 // app is one run of the binary: what the system gave it. Tests give something else.
@@ -46,7 +47,7 @@ func (a *app) run(ctx context.Context, args []string) int {
 	root.SetErr(a.stderr)
 	root.SetIn(a.stdin)
 	addCompletion(d, root, args)
-	cmd, err := root.ExecuteContextC(ctx)
+	cmd, err := root.ExecuteContextC(pluginbuild.WithWarnings(ctx, d.Out.Warn))
 	if err == nil {
 		return broker.ExitDone
 	}

@@ -83,6 +83,37 @@ func (c *collector) addMatches(pattern string) error {
 // isHidden reports whether a part of the path starts with a dot. As in a shell, * does not match that, so it packs no .env by accident.
 func isHidden(name string) bool { return strings.Contains("/"+name, "/.") }
 
+// UnlistedHidden returns the hidden files and folders that are in entries only because a folder above them is listed. Empty files,
+// such as .gitkeep, reveal nothing and are left out.
+func UnlistedHidden(entries []Entry, patterns []string) (names []string) {
+	for _, e := range entries {
+		if len(e.Content) == 0 {
+			continue
+		}
+		parts := strings.Split(e.Path, "/")
+		for i, part := range parts {
+			isListed := func(pattern string) bool { return namesHidden(pattern, parts, i) }
+			if strings.HasPrefix(part, ".") && !slices.ContainsFunc(patterns, isListed) {
+				names = append(names, path.Join(parts[:i+1]...))
+				break
+			}
+		}
+	}
+	return slices.Compact(names) // entries are sorted
+}
+
+// namesHidden reports whether pattern packs the path with these parts, and spells out the dot of part i.
+func namesHidden(pattern string, parts []string, i int) bool {
+	pattern = path.Clean(pattern)
+	wanted := strings.Split(pattern, "/")
+	if len(wanted) <= i || len(wanted) > len(parts) || !strings.HasPrefix(wanted[i], ".") {
+		return false
+	}
+	name := path.Join(parts[:len(wanted)]...)
+	matches, _ := path.Match(pattern, name) // an invalid pattern can still be a file's name
+	return matches || pattern == name
+}
+
 // add adds a file, or a folder with its contents. enclosing are the real paths of the folders that are being added.
 func (c *collector) add(name string, enclosing []string) error {
 	if err := checkPath(name); err != nil {

@@ -1,6 +1,7 @@
 package plugintemplate
 
 import (
+	"bytes"
 	"context"
 	"embed"
 	"errors"
@@ -12,6 +13,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"text/template"
 
 	"parley/broker"
 )
@@ -23,13 +25,22 @@ var projects embed.FS
 type projectKind struct {
 	isPlugin bool
 	ignored  []string // lines of .gitignore
+	commands readmeCommands
 }
 
+// readmeCommands fill in the README.
+type readmeCommands struct {
+	Install, CleanInstall, Test string
+	Worker                      string // "" for a plugin
+}
+
+const pipInstall = "python3 -m venv .venv && .venv/bin/pip install -r requirements.txt"
+
 var projectKinds = map[string]projectKind{
-	"typescript": {true, []string{"*.wasm", "/node_modules"}},
-	"go":         {true, []string{"*.wasm"}},
-	"node":       {false, []string{"/node_modules"}},
-	"python":     {false, []string{"/.venv", "__pycache__/"}},
+	"typescript": {true, []string{"*.wasm", "/node_modules"}, readmeCommands{"npm install", "npm ci", "npm run check && npm test", ""}},
+	"go":         {true, []string{"*.wasm"}, readmeCommands{Test: "go test ./..."}},
+	"node":       {false, []string{"/node_modules"}, readmeCommands{"npm install", "npm ci", "npm test", "node worker.mjs"}},
+	"python":     {false, []string{"/.venv", "__pycache__/"}, readmeCommands{pipInstall, pipInstall, ".venv/bin/python -m pytest", ".venv/bin/python worker.py"}},
 }
 
 func kindOf(lang string) (projectKind, error) {
@@ -41,7 +52,7 @@ func kindOf(lang string) (projectKind, error) {
 }
 
 // NewProject writes a project in typescript, go, node or python into dir, which may have other files. It overwrites none, but adds lines
-// to .gitignore and .env. It returns the paths of the new files as New does. Errors are broker.ErrInvalid.
+// to .gitignore, .env and .env.example. It returns the paths of the new files as New does. Errors are broker.ErrInvalid.
 func NewProject(dir, lang string) ([]string, error) {
 	kind, err := kindOf(lang)
 	if err != nil {
@@ -51,7 +62,7 @@ func NewProject(dir, lang string) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	for _, anyWillDo := range []string{"package.json", "tsconfig.json", "requirements.txt"} {
+	for _, anyWillDo := range []string{"package.json", "tsconfig.json", "requirements.txt", "README.md"} {
 		if exists(dir, anyWillDo) {
 			delete(own, anyWillDo)
 		}
@@ -71,14 +82,19 @@ func NewProject(dir, lang string) ([]string, error) {
 	if !kind.isPlugin {
 		variables = append(variables, "SHIPPING_URL=https://api.example.com")
 	}
-	for name, lines := range map[string][]string{".gitignore": append(kind.ignored, ".env"), ".env": variables} {
+	additions := map[string][]string{".gitignore": append(kind.ignored, ".env", "!.env.example"), ".env": variables, ".env.example": variables}
+	if lang != "go" {
+		additions[packageIgnoreFile] = packageExceptions
+	}
+	for name, lines := range additions {
 		if !exists(dir, name) {
 			own[name] = nil
 		}
-		if err := addLines(filepath.Join(dir, name), lines); err != nil {
+		if _, err := addLines(filepath.Join(dir, name), lines); err != nil {
 			return nil, broker.ErrInvalid.With("the project is written, but %s lacks the lines %q: %v", name, lines, err)
 		}
 	}
+	delete(own, packageIgnoreFile) // like the rest of its folder
 	return slices.Sorted(maps.Keys(own)), nil
 }
 
@@ -101,14 +117,17 @@ func projectFiles(lang string, kind projectKind) (map[string][]byte, error) {
 		plugin, pluginErr = files(templates, lang, "shop")
 		own[name] = plugin[path.Base(name)]
 	}
-	return own, errors.Join(baseErr, codeErr, pluginErr)
+	var readme bytes.Buffer
+	readmeErr := template.Must(template.ParseFS(projects, "project/README.md.template")).Execute(&readme, kind.commands)
+	own["README.md"] = readme.Bytes()
+	return own, errors.Join(baseErr, codeErr, pluginErr, readmeErr)
 }
 
 // addLines appends the lines that a file lacks. A line NAME=VALUE counts as present if the file sets that name.
-func addLines(file string, lines []string) error {
+func addLines(file string, lines []string) (isChanged bool, err error) {
 	old, err := os.ReadFile(file)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return err
+		return false, err
 	}
 	text := string(old)
 	for _, line := range lines {
@@ -121,11 +140,14 @@ func addLines(file string, lines []string) error {
 		}
 		text += line + "\n"
 	}
+	if text == string(old) {
+		return false, nil
+	}
 	mode := fs.FileMode(0o644)
 	if filepath.Base(file) == ".env" {
 		mode = 0o600
 	}
-	return os.WriteFile(file, []byte(text), mode)
+	return true, os.WriteFile(file, []byte(text), mode)
 }
 
 func exists(dir, name string) bool {

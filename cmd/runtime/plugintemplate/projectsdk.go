@@ -21,6 +21,11 @@ import (
 // packageFolder has the packages that the command supplies. It is not called vendor, which the go command would take for its own.
 const packageFolder = "parley-sdk"
 
+// packageIgnoreFile overrides the project's and the user's own rules, which often make git ignore packages and compiled JavaScript.
+const packageIgnoreFile = packageFolder + "/.gitignore"
+
+var packageExceptions = []string{"!*.tgz", "!*.whl", "!*.js", "!*.ts"}
+
 // suppliedPatterns match what any version has supplied to a project, by language.
 var suppliedPatterns = map[string][]string{
 	"typescript": {packageFolder + "/parley/package.json", "parley.d.ts", "*/parley.d.ts"},
@@ -141,12 +146,19 @@ func updateLanguage(ctx context.Context, dir, lang string) (changed []string, er
 			all[name] = withCurrentClients(text)
 		}
 	}
+	if !kind.isPlugin {
+		relock(dir, lang, all)
+	}
 	for name, text := range all {
 		to := filepath.Join(dir, filepath.FromSlash(name))
 		if old, failed := os.ReadFile(to); failed != nil || !bytes.Equal(old, text) {
 			err = errors.Join(err, os.MkdirAll(filepath.Dir(to), 0o755), build.Replace(to, text))
 			changed = append(changed, name)
 		}
+	}
+	isAdded, ignoreErr := addLines(filepath.Join(dir, filepath.FromSlash(packageIgnoreFile)), packageExceptions)
+	if err = errors.Join(err, ignoreErr); isAdded {
+		changed = append(changed, packageIgnoreFile)
 	}
 	for _, name := range outdated {
 		if err == nil {

@@ -24,8 +24,8 @@ func (g commands) initProject() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "init [DIR] [--lang LANGUAGE]",
 		Short: "Create a project with a config file, workflows and their tests",
-		Long: `Create a project in DIR (default: the current directory): parley.yaml, workflows, their tests, and a .env that git ignores.
-No file is overwritten.
+		Long: `Create a project in DIR (default: the current directory): parley.yaml, workflows, their tests, a README with the commands
+of a pipeline, and a .env that git ignores, with its .env.example. No file is overwritten.
 
 With typescript or go, the code is a WebAssembly plugin. With node or python it is an ordinary program, and the project
 gets this version's client. Only node downloads something: npm fetches the compiler that builds the client.`,
@@ -40,7 +40,7 @@ gets this version's client. Only node downloads something: npm fetches the compi
 				return term.WriteJSON(cmd.OutOrStdout(), InitJSON{lang, dir, files})
 			}
 			text := "Created:\n  " + strings.Join(files, "\n  ") + "\n"
-			for _, name := range []string{".env", ".gitignore"} {
+			for _, name := range []string{".env", ".env.example", ".gitignore"} {
 				if !slices.Contains(files, name) {
 					text += "Added the lines that " + name + " lacked.\n"
 				}
@@ -65,7 +65,7 @@ func nextSteps(lang string, created []string) string {
 		}
 	}
 	if !slices.Contains(created, "requirements.txt") {
-		pip = plugintemplate.InstallCommand(lang) + " python-dotenv pytest"
+		pip = plugintemplate.InstallCommand(lang) + " pytest"
 	}
 	test := map[string]string{"typescript": npm, "node": npm, "go": "go test ./...", "python": "python3 -m venv .venv && . .venv/bin/activate\n  " + pip + " && pytest"}
 	worker := map[string]string{"node": "  node worker.mjs &\n", "python": "  .venv/bin/python worker.py &\n"}
@@ -87,7 +87,7 @@ func (g commands) sdk() *cobra.Command {
 		Short: "Add this version's client or SDK to a project, or update it",
 		Long: `Update the clients and SDKs of the project in DIR (default: the current directory) to this version of parley, or add one
 with --lang. Packages for npm and pip go into the folder parley-sdk; commit it. Their file names in package.json,
-requirements.txt and pyproject.toml are updated too, and the command that installs them is printed.`,
+requirements.txt and pyproject.toml are updated too, as is package-lock.json, and the command that installs them is printed.`,
 		Args: cmdutil.Between(0, "DIR"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			dir := append(args, ".")[0]

@@ -72,7 +72,7 @@ func TestProjects(t *testing.T) {
 			t.Parallel()
 			shell := p.create(t)
 			shell(p.test)
-			shell("git init -q; git check-ignore .env")
+			shell(`git init -q; git check-ignore .env; echo '*.tgz' >> .git/info/exclude; test -z "$(git ls-files -oi --exclude-standard parley-sdk)"`)
 			dev, worker := `parley dev --mock "https://api.example.com=$MOCK"`, ""
 			if p.worker != "" {
 				dev, worker = "parley dev", p.worker+" > worker.log 2>&1 & started=\"$! $started\""
@@ -85,9 +85,22 @@ func TestProjects(t *testing.T) {
 				eval "$(grep export dev.log)"
 				`+worker+`
 				parley job start shop --redis "${PARLEY_REDIS:?}" --type ship --body '{"email": "a", "cents": 1}' --wait 5m | grep 'parcel for Bearer from-dotenv'
+				grep -- '--api.*host.api.listen' dev.log
+				eval "$(grep '^  curl' dev.log) -sS --fail-with-body -H 'Parley-Message-Id: pasted'"
+				test ! -d worker || parley job wait shop pasted | grep 'charged .25.00'
 				test ! -s dev.err`, "MOCK="+shipping.URL)
 		})
 	}
+}
+
+func TestNpmInstallsTheClientOfAnotherBuild(t *testing.T) {
+	t.Parallel()
+	project{lang: "node"}.create(t)(`
+		tarball=$(echo parley-sdk/*.tgz)
+		tar xzf $tarball; touch package/old; tar czf $tarball package
+		npm install --no-audit --offline; test -e node_modules/parley-client/old
+		parley sdk
+		npm ci --no-audit --offline; test ! -e node_modules/parley-client/old`)
 }
 
 // BenchmarkYearOfSleeps measures a whole test command. Its first run, which builds the plugin, is left out.

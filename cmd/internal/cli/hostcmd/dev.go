@@ -28,7 +28,8 @@ func (g commands) dev() *cobra.Command {
 Builds the plugin in DIR (default: the current directory) and creates a queue of the same name. With -f, or if DIR has a
 parley.yaml and is no plugin itself, runs all plugins and definitions of that config file. Paste the printed export line
 into another terminal to use any parley command with this broker. The HTTP API listens on loopback, and the printed curl
-line has a token for it. The printed link logs you in to the web console once.
+line has a token for it. The example message is from the plugin's test cases, if it has any. The printed link logs you in
+to the web console once.
 
 Without -f, the plugin gets what its plugin.yaml asks for. The queues and topics in its capabilities are created, each
 topic with a subscription named dev. Each secret is read from the environment variable of its name, and config values
@@ -41,7 +42,7 @@ new code. A change to the config file, or to a secret file that it names, is app
 version keeps running. A warning names each key that has no effect in dev, except host.api.listen and storage_format.
 
 Secrets from environment variables can also be in .env, beside the config file or in DIR. The real environment wins,
-and an edit is applied.
+and an edit is applied. Files such as .env.local are not read.
 
 Parley's schema is created or upgraded in each database of the config file, as by parley database migrate.
 

@@ -34,6 +34,7 @@ func (d *developer) loadConfig() (*config.File, error) {
 	case d.client != nil && d.namespaceOf(f) != d.client.Namespace():
 		return nil, cmdutil.Usagef("%s changes the namespace, which needs a restart of parley dev", d.configPath)
 	}
+	d.fileListen = f.Host.API.Listen
 	d.warnOnce(slices.Concat(f.Warnings(), dropUnusedKeys(f, d.dataDir == ""), d.loadDotenv()))
 	d.configFiles.Set(append(configFiles(f), d.dotenvPath()), time.Time{})
 	return f, nil
@@ -55,7 +56,7 @@ func (d *developer) dotenvPath() string {
 // loadDotenv sets the variables of the next server.
 func (d *developer) loadDotenv() (warnings []string) {
 	d.env, warnings = readDotenv(d.dotenvPath(), d.Settings.Getenv)
-	return warnings
+	return append(warnings, unreadDotenvs(d.dotenvPath())...)
 }
 
 // warnOnce prints the warnings that the previous config did not have.

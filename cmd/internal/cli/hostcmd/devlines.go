@@ -3,8 +3,6 @@ package hostcmd
 import (
 	"fmt"
 	"io"
-	"net/url"
-	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -15,7 +13,6 @@ import (
 	"parley/cmd/internal/cli/term"
 	"parley/host"
 	"parley/host/config"
-	"parley/internal/english"
 	"parley/tracing"
 )
 
@@ -70,35 +67,31 @@ func (p *devPrinter) line(j *DevJSON, text string) {
 	}
 }
 
-// ready says how another terminal gets at the broker.
-func (p *devPrinter) ready(opt cmdutil.ConnectOptions, f *config.File, apiURL, token, consoleURL string) {
-	for _, plugin := range f.Plugins {
-		p.line(&DevJSON{Step: "ready", Time: api.Time(p.now()), Redis: opt.URL, API: apiURL, Token: token, Console: consoleURL, Plugin: plugin.Name, Queue: plugin.Queue}, plugin.Name+" gets the messages of queue "+plugin.Queue)
+// ready says how another terminal gets at the broker. listen is host.api.listen of the config file.
+func (p *devPrinter) ready(opt cmdutil.ConnectOptions, f *config.File, listen, apiURL, token, consoleURL string) {
+	ready := DevJSON{Step: "ready", Time: api.Time(p.now()), Redis: opt.URL, API: apiURL, Token: token, Console: consoleURL}
+	if listen != "" && apiURL != "" && apiURL != "http://"+listen {
+		ready.Text = fmt.Sprintf("dev listens on %s: it takes the address from --api, not from host.api.listen (%s)", apiURL, listen)
 	}
-	var queue string
-	if len(f.Plugins) > 0 {
-		queue = broker.ParsePath(f.Plugins[0].Queue).Entity
-	} else {
-		queue = f.Queues[0].Name
-		ready := DevJSON{Step: "ready", Time: api.Time(p.now()), Redis: opt.URL, API: apiURL, Token: token, Console: consoleURL}
+	for _, plugin := range f.Plugins {
+		ready.Plugin, ready.Queue = plugin.Name, plugin.Queue
+		p.line(&ready, plugin.Name+" gets the messages of queue "+plugin.Queue)
+	}
+	if len(f.Plugins) == 0 {
 		p.line(&ready, "there are no plugins, so the queues wait for your workers")
 	}
 	if p.out.Settings.JSON() {
 		return
 	}
-	command := "send " + queue + " --body hello"
-	if slices.ContainsFunc(f.Queues, func(q config.Queue) bool { return q.Name == queue && q.Jobs != nil }) {
-		command = "job start " + queue + " --type TYPE --body '{}'"
+	if ready.Text != "" {
+		p.line(&ready, ready.Text)
 	}
+	command, curl := devExample(f, apiURL)
 	_ = term.Printf(p.w, "\nIn another terminal:\n  export PARLEY_REDIS=%s PARLEY_NAMESPACE=%s\n  parley %s\n\n", opt.URL, opt.Namespace, command)
 	if apiURL == "" {
 		return
 	}
-	path := "/v1/queues/" + url.PathEscape(queue)
-	if topic, _, ok := broker.SplitSubscription(queue); ok {
-		path = "/v1/topics/" + url.PathEscape(topic)
-	}
-	_ = term.Printf(p.w, "Or over HTTP:\n  curl -H 'Authorization: Bearer %s' -d hello %s\n\n", token, english.ShellWord(apiURL+path+"/messages"))
+	_ = term.Printf(p.w, "Or over HTTP:\n  curl -H 'Authorization: Bearer %s' %s\n\n", token, curl)
 	if len(f.Plugins) == 0 {
 		_ = term.Printf(p.w, "For a Node or Python program:\n  export PARLEY_URL=%s PARLEY_TOKEN=%s\n\n", apiURL, token)
 	}

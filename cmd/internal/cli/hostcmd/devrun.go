@@ -32,6 +32,7 @@ type developer struct {
 	folder     string            // DIR, if it is a plugin
 	dataDir    string            // --data
 	apiAddress string            // --api, and from the first server on with its port
+	fileListen string            // host.api.listen, which --api replaces
 	clocked    bool              // --clock
 	values     map[string]string // --config
 
@@ -93,7 +94,7 @@ func (d *developer) run(ctx context.Context, f *config.File) (err error) {
 		return err
 	}
 	if d.apiToken = token; !d.fixture {
-		d.tell.ready(opt, f, d.server.APIURL(), token, d.loginURL())
+		d.tell.ready(opt, f, d.fileListen, d.server.APIURL(), token, d.loginURL())
 	}
 	if err = d.serve(ctx); !errors.Is(err, host.ErrAbandoned) { // closing its plugin would wait for the attempt
 		d.closeSources()

@@ -45,6 +45,7 @@ var sameEverywhere = strings.Split(`0 apply -f DIR/more.yaml --dry-run
 0 job start reports --id a --body x --signal go --signal-body 1 -o json
 0 job signal reports a go --body 2
 0 job show reports a -o json
+0 job list reports --version abcd
 0 job list reports --where customer='ada'
 8 job wait reports a --wait 1ms
 0 job output reports a
@@ -88,7 +89,8 @@ var sameEverywhere = strings.Split(`0 apply -f DIR/more.yaml --dry-run
 4 bulk show absent00
 4 bulk cancel absent00
 4 bulk resume absent00
-0 plugin deploy shop --file DIR/two.wasm
+0 plugin deploy shop --file DIR/two.wasm --note why --git-commit abcdef12
+1 plugin deploy shop --file DIR/three.wasm --canary 10% --promote --trial-timeout 1ms
 1 plugin deploy shop --file DIR/trap.wasm --canary 10%
 0 plugin deploy shop --file DIR/three.wasm --canary 10%
 0 plugin trial shop

@@ -144,7 +144,7 @@ func (r canaryRun) awaitEvidence(ctx context.Context, plugin, digest string) (ap
 		case trial.Status == api.TrialAborted:
 			return trial, errors.New("it was aborted after it failed " + failuresText(&trial))
 		case trial.Status == api.RolloutRefused:
-			return trial, errors.New("every host rejects it (parley events --type plugin_refused shows why)")
+			return trial, errors.New("every host rejects it (parley plugin list shows why)")
 		case r.shortfall(&trial) == "":
 			return trial, nil
 		case isLast:

@@ -26,6 +26,13 @@ var eligibleFor = map[string]func(*api.Job) bool{
 	api.JobsRerun:  func(j *api.Job) bool { return hasEnded(j) && j.RerunAs == "" && j.Parent == nil },
 }
 
+// isEligible leaves out a job of which the filter's version only failed an attempt, since another version has done its work.
+func isEligible(jobs *api.BulkJobsRequest, job *api.Job) bool {
+	wanted, version := jobs.Filter.Version, cmp.Or(job.Stored.Version, job.Stored.EndedBy)
+	hasVersion := strings.HasPrefix(version, wanted) || version != "" && strings.HasPrefix(wanted, version)
+	return hasVersion && eligibleFor[jobs.Action](job)
+}
+
 func hasEnded(j *api.Job) bool { return j.Status.Done() && !j.Stored.DeadLettered }
 
 // PreviewBulkJobs counts the jobs that a bulk action would cancel, retry or rerun, on one queue or on all. It changes nothing.
@@ -40,7 +47,7 @@ func (a *Admin) PreviewBulkJobs(ctx context.Context, queue string, jobs api.Bulk
 		preview.Matched += int64(len(page.Jobs))
 		preview.Incomplete = cmp.Or(preview.Incomplete, page.Incomplete)
 		for i := range page.Jobs {
-			if !eligibleFor[jobs.Action](&page.Jobs[i]) {
+			if !isEligible(&jobs, &page.Jobs[i]) {
 				continue
 			}
 			if job := page.Jobs[i].Stored; jobs.Action == api.JobsCancel && job.DeadLettered {
@@ -118,7 +125,7 @@ func (r *bulkRun) actOnJobs(ctx context.Context, queue string) error {
 	for req.Cursor != "" {
 		page, err := r.searchJobs(ctx, req, false)
 		for i := 0; err == nil && i < len(page.Jobs); i++ {
-			if job := &page.Jobs[i]; eligibleFor[r.req.Jobs.Action](job) {
+			if job := &page.Jobs[i]; isEligible(r.req.Jobs, job) {
 				err = r.actOnJob(ctx, job)
 			}
 		}

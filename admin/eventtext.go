@@ -183,9 +183,12 @@ func (f eventFields) text(name string) string {
 	return fmt.Sprint(f.Fields[name])
 }
 
-// number is a field as a number, 0 when it is none.
+// number is a field as a number, 0 when it is none. Some events have their numbers as text.
 func (f eventFields) number(name string) int64 {
-	n, _ := f.Fields[name].(int64)
+	n, isNumber := f.Fields[name].(int64)
+	if !isNumber {
+		n, _ = strconv.ParseInt(f.text(name), 10, 64)
+	}
 	return n
 }
 

@@ -100,3 +100,11 @@ func TestEventsAreSentences(t *testing.T) {
 		}
 	}
 }
+
+func TestAnEventShowsNumbersThatItHasAsText(t *testing.T) {
+	f := eventFields{new(broker.Event)}
+	f.Fields = map[string]any{"failed": "20", "units": "21", "kept_failed": "1", "kept_units": "182"}
+	if text := eventTexts["canary_given_up"](f); !strings.Contains(text, "20 of 21 failed, and 1 of 182") {
+		t.Errorf("got %q", text)
+	}
+}

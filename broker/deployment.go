@@ -222,8 +222,13 @@ func (d Deployment) RollBack(to string) (Deployment, error) {
 	case 0:
 		return d, ErrUnknownModule.With("of plugin %s no version %s is kept", d.Plugin, ShortDigest(to)).WithHint(": parley plugin history %s lists those that are", d.Plugin)
 	case 1:
+		target := found[0]
+		if wasOnlyTried := target.Before == "" && !slices.Contains(d.WayBack(), target.Digest); wasOnlyTried {
+			d.History = slices.Clone(d.History)
+			d.History[slices.IndexFunc(d.History, func(v DeployedVersion) bool { return v.Digest == target.Digest })].Before = d.Digest
+		}
 		d = d.endTrial()
-		d.Digest = found[0].Digest
+		d.Digest = target.Digest
 		return d, nil
 	}
 	return d, ErrInvalid.With("%d versions of plugin %s begin with %s: give more of the digest", len(found), d.Plugin, to)

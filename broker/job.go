@@ -153,7 +153,7 @@ type JobSearch struct {
 	Queues       []string
 	Status       JobStatus
 	IDPrefix     string
-	Version      string              // a prefix of the digest that Job.Version or Job.EndedBy names
+	Version      string              // a prefix of the digest that Job.Version, Job.EndedBy or a failed attempt names
 	Since, Until time.Time           // of their creation; Until is excluded
 	Match        func(*Message) bool // gets a job's Input, without the body
 	Cursor       string

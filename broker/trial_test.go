@@ -62,3 +62,10 @@ func TestACanaryBeforeAnyDeployment(t *testing.T) {
 		t.Errorf("its promotion: %s, %v", trying(p), err)
 	}
 }
+
+func TestARollbackLeadsOnFromAVersionThatWasOnlyTried(t *testing.T) {
+	d, _ := running("a").Try(DeployedVersion{Digest: "b"}, 0.1).GiveUp(&Trial{}).RollBack("b")
+	if back, err := d.RollBack(""); d.Digest != "b" || back.Digest != "a" || err != nil {
+		t.Errorf("from %s to %s, %v", d.Digest, back.Digest, err)
+	}
+}

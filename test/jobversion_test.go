@@ -83,3 +83,19 @@ func TestJobsAndDeadLettersAreFoundByVersion(t *testing.T) {
 	}
 	d.equal("the version of a job that is retried", must(d.admin.Job(d.ctx, api.JobRef{Queue: "in", ID: "good-rejects"})).EndedBy, "")
 }
+
+func TestAJobIsFoundByTheVersionThatFailedAnAttempt(t *testing.T) {
+	d := newJobDesk(t, "[{name: in, jobs: {}, retry: {initial: 0s}}]")
+	d.start(parley.Outgoing{MessageID: "tried"})
+	reader := must(d.client.Broker().OpenReader(d.ctx, "in", broker.ReaderOptions{Slots: 1, Limit: 1}))
+	defer func() { check(reader.Close(d.ctx)) }()
+	canary := broker.Settlement{Verdict: broker.VerdictRollback, FailReason: broker.ReasonHandlerError, Trial: true, Ran: &broker.Ran{Digest: badVersion}}
+	for _, s := range []broker.Settlement{canary, {Ran: &broker.Ran{Digest: goodVersion}}} {
+		s.Unit = must(reader.Turn(d.ctx, broker.TurnRequest{Free: []int{0}, Empty: 1, Top: 1})).Units[0]
+		must(reader.Turn(d.ctx, broker.TurnRequest{Top: 1, Settle: []broker.Settlement{s}}))
+		ids, _ := d.search(d.ctx, api.JobFilter{Version: "bad0"})
+		d.equal("found", ids, "[tried]")
+	}
+	preview := must(d.admin.PreviewBulkJobs(d.ctx, "in", api.BulkJobsRequest{Action: api.JobsRerun, Filter: api.JobFilter{Version: "bad0"}}))
+	d.equal("matched and eligible", []int64{preview.Matched, preview.Eligible}, "[1 0]")
+}

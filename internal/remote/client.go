@@ -87,24 +87,27 @@ func (c *connection) call(caller context.Context, o *Operation, arguments []refl
 	defer cancel(nil)
 	silence := time.AfterFunc(silenceTimeout, func() { cancel(errSilence) })
 	defer silence.Stop()
-	var hasConnected atomic.Bool
+	var hasConnected, hasSentAll atomic.Bool
 	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{GotConn: func(httptrace.GotConnInfo) { hasConnected.Store(true) }})
 	broken := func(err error) error {
 		switch {
-		case caller.Err() != nil && o.Changes && hasConnected.Load():
+		case caller.Err() != nil && o.Changes && hasSentAll.Load():
 			return fmt.Errorf("%w; the host may have done some or all of it", api.ErrInterrupted)
 		case caller.Err() != nil:
 			return caller.Err()
 		case errors.Is(context.Cause(ctx), errSilence):
 			err = errSilence
 		}
-		if !hasConnected.Load() {
+		switch {
+		case !hasConnected.Load():
 			return c.unreachable(err)
+		case !hasSentAll.Load():
+			return c.cutShort(err)
 		}
 		return c.lost(o, err)
 	}
 
-	response, err := c.post(ctx, o, f.encode(), silence)
+	response, err := c.post(ctx, o, f.encode(), silence, &hasSentAll)
 	if err != nil {
 		return nil, broken(err)
 	}
@@ -129,11 +132,13 @@ func (c *connection) call(caller context.Context, o *Operation, arguments []refl
 	}
 }
 
-func (c *connection) post(ctx context.Context, o *Operation, body []byte, silence *time.Timer) (*http.Response, error) {
+func (c *connection) post(ctx context.Context, o *Operation, body []byte, silence *time.Timer, hasSentAll *atomic.Bool) (*http.Response, error) {
 	sent := 0
 	upload := watchedReader{bytes.NewReader(body), func(n int) {
 		silence.Reset(silenceTimeout)
-		if sent += n; c.Uploaded != nil && n > 0 {
+		sent += n
+		hasSentAll.Store(sent == len(body))
+		if c.Uploaded != nil && n > 0 {
 			c.Uploaded(sent, len(body))
 		}
 	}}

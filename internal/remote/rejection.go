@@ -38,6 +38,14 @@ func (c *connection) unreachable(err error) error {
 	return disconnected{broker.ErrUnreachable.With("%s cannot be reached: %v; %s", c.URL, err, remedy)}
 }
 
+// cutShort is for a request whose end was never sent. A host acts only on a whole one.
+func (c *connection) cutShort(err error) error {
+	if request, ok := errors.AsType[*url.Error](err); ok {
+		err = request.Err
+	}
+	return disconnected{broker.ErrUnreachable.With("the upload to %s broke off, so nothing was changed: %v; try again, or check the size limit of any proxy", c.URL, err)}
+}
+
 // lost is for a request that may have arrived.
 func (c *connection) lost(o *Operation, err error) error {
 	if request, ok := errors.AsType[*url.Error](err); ok {

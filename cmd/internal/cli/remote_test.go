@@ -160,6 +160,9 @@ func TestABrokenConnectionRepeatsAndHalvesNothing(t *testing.T) {
 		case "SendCopies":
 			host.ServeHTTP(httptest.NewRecorder(), r)
 		case "DeployPlugin":
+			if r.ContentLength > 1<<25 { // more than the sockets hold
+				break
+			}
 			r.Body = io.NopCloser(io.LimitReader(r.Body, r.ContentLength-1))
 			host.ServeHTTP(httptest.NewRecorder(), r)
 		default:
@@ -173,6 +176,7 @@ func TestABrokenConnectionRepeatsAndHalvesNothing(t *testing.T) {
 	broken.fails(1, "send plain --body x", "UnknownWhetherStored", "check before you repeat")
 	h.wantCount("plain", "total", 1)
 	broken.fails(1, "plugin deploy shop --file "+h.module("two", variant(moody(t), "2")), "was lost")
+	broken.fails(5, "plugin deploy shop --file "+h.module("large", variant(moody(t), strings.Repeat("x", 1<<25))), "nothing was changed")
 	if versions := h.run("plugin", "history", "shop").out; strings.Contains(versions, sha256Of(variant(moody(t), "2"))) {
 		t.Errorf("half an upload was stored: %s", versions)
 	}

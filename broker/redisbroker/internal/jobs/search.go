@@ -33,13 +33,15 @@ type candidate struct {
 	created                time.Time
 	lacksWords, isGone     bool
 	isChild                bool
-	version                string      // as Job.Version or Job.EndedBy; of Redis only if the search needs it
-	hasEnded               bool        // it has completed or failed; known with version
-	archived               *broker.Job // its copy in the history
+	version                string           // as Job.Version or Job.EndedBy; of Redis only if the search needs it
+	attempts               []broker.Attempt // those that failed; known with version
+	hasEnded               bool             // it has completed or failed; known with version
+	archived               *broker.Job      // its copy in the history
 }
 
 func (c *candidate) noteVersion(job *broker.Job) {
 	c.version, c.hasEnded = cmp.Or(job.Version, job.EndedBy), job.Status == broker.JobCompleted || job.Status == broker.JobFailed
+	c.attempts = job.Attempts
 }
 
 // scan iterates over the jobs of one queue, newest first.
@@ -205,12 +207,18 @@ func matches(c *candidate, search *broker.JobSearch, page *broker.JobPage) bool 
 	return (search.Match == nil || matchesInput(c, search, page)) && (search.Version == "" || matchesVersion(c, search.Version, page))
 }
 
-// matchesVersion compares the digits that both have, because a plain job keeps only the start of a digest.
+// matchesVersion looks at failed attempts too, because the stable version retries what a canary has failed.
 func matchesVersion(c *candidate, prefix string, page *broker.JobPage) bool {
+	agrees := func(digest string) bool { // a plain job keeps only the start of a digest
+		return digest != "" && (strings.HasPrefix(digest, prefix) || strings.HasPrefix(prefix, digest))
+	}
+	if slices.ContainsFunc(c.attempts, func(a broker.Attempt) bool { return agrees(a.Digest) }) {
+		return true
+	}
 	if c.version == "" && c.hasEnded {
 		page.NoVersion++
 	}
-	return c.version != "" && (strings.HasPrefix(c.version, prefix) || strings.HasPrefix(prefix, c.version))
+	return agrees(c.version)
 }
 
 func matchesInput(c *candidate, search *broker.JobSearch, page *broker.JobPage) bool {

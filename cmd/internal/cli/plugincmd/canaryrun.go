@@ -14,6 +14,7 @@ import (
 	"parley/cmd/internal/cli/term"
 	"parley/host/deploy"
 	"parley/host/rollout"
+	"parley/internal/english"
 	"parley/internal/remote"
 )
 
@@ -106,6 +107,9 @@ func (r canaryRun) deployAndPromote(ctx context.Context, req api.DeployRequest, 
 	}
 	if err != nil {
 		outcome, warnings := r.endTrial(ctx, req.Plugin, digest)
+		if trial.SHA256 == digest && trial.Failed > 0 {
+			outcome += "; with the role read, parley plugin logs " + english.ShellWord(req.Plugin) + " shows its errors"
+		}
 		return api.Rollout{Warnings: append(started.Warnings, warnings...)}, fmt.Errorf("canary %s is not promoted: %w; %s", broker.ShortDigest(digest), err, outcome)
 	}
 	seen := &api.PluginState{SHA256: trial.Kept, Trial: digest}
@@ -125,7 +129,7 @@ var errTrialTakenOver = errors.New("another command ended or replaced its trial"
 
 // awaitEvidence polls the trial until its counts justify a promotion. An error says why they do not.
 func (r canaryRun) awaitEvidence(ctx context.Context, plugin, digest string) (api.Trial, error) {
-	waiting := r.out.Progress("waiting for the canary of "+plugin, 0)
+	waiting := r.out.LoggedProgress("waiting for the canary of " + plugin)
 	defer waiting.End()
 	deadline := time.NewTimer(r.timeout)
 	defer deadline.Stop()

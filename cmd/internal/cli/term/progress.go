@@ -36,6 +36,19 @@ func (c *Console) Progress(what string, all int) *Progress {
 	return NewProgress(what, all, func(line string) { _ = WriteText(c.Stderr, "\r\x1b[K"+line) })
 }
 
+// LoggedProgress is Progress for a wait of minutes. Without a terminal it prints every thirtieth line, since a pipeline may end a silent job.
+func (c *Console) LoggedProgress(what string) *Progress {
+	if c.SupportsEscapes(c.Stderr) || c.Settings.JSON() {
+		return c.Progress(what, 0)
+	}
+	lines := 0
+	return NewProgress(what, 0, func(line string) {
+		if lines++; lines%30 == 0 && line != "" {
+			_ = WriteText(c.Stderr, line+"\n") // it is only advice
+		}
+	})
+}
+
 // NewProgress starts the timer that says the first line.
 func NewProgress(what string, all int, say func(string)) *Progress {
 	p := &Progress{say: say, what: Visible(what), all: all, took: ProgressAfter}

@@ -142,7 +142,7 @@ func (c Conversation) TimerCron(spec, zone string) error {
 	return c.do(func(h host) int32 { return h.timerCron(c.handle, spec, zone) })
 }
 
-// CancelTimer cancels the conversation's timer, if it has one.
+// CancelTimer cancels the conversation's timer, if it has one, and withdraws a firing that still waits.
 func (c Conversation) CancelTimer() error {
 	return c.do(func(h host) int32 { return h.timerCancel(c.handle) })
 }

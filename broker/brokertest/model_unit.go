@@ -257,6 +257,10 @@ func (u *modelUnit) effect(e broker.Effect) {
 		s.timer = m.now.Add(e.After)
 	case broker.EffectCancelTimer:
 		s.timer = zeroTime
+		if firing := s.pendingTimer(); firing != nil {
+			m.seen["firing withdrawn"]++
+			firing.fate = dropped
+		}
 	case broker.EffectPutState, broker.EffectDeleteState:
 		u.reader.queue.put(u.unit.Group, e.Key, string(e.Value))
 	}

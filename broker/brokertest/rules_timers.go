@@ -41,6 +41,8 @@ var timerRules = []test{
 	{"a failed unit leaves the timer as it was (TM-5)", timerRolledBack},
 	{"END takes the timer with it (TM-11)", endedTimer},
 	{"a time of 0 cancels the timer (TM-9)", cancelTimer},
+	{"a cancel withdraws a firing that came during its attempt, and setting the timer does not (TM-9)", timerFiresDuringAttempt},
+	{"a cancel withdraws a firing that waits for its retry (TM-9)", failedFiringIsWithdrawn},
 	{"a timer never fires early (TM-10)", neverEarly},
 	{"a timer is armed before anything was sent (TM-7)", func(e *env) {
 		c := e.dialog.begin()
@@ -255,8 +257,52 @@ func cancelTimer(e *env) {
 	e.equal("received", e.drainAll(homeQueue), "[]")
 	e.dialog.timer(c, time.Second)
 	e.advance(time.Second)
-	e.dialog.timer(c, 0) // it has already fired, and its message stays
-	e.equal("received", e.drainAll(homeQueue), "[Timer]")
+	e.dialog.timer(c, 0)
+	e.equal("a firing is withdrawn", e.drainAll(homeQueue), "[]")
+	e.audit()
+}
+
+func timerFiresDuringAttempt(e *env) {
+	c, h := e.dialog.timerScene()
+	cancel := broker.Effect{Kind: broker.EffectCancelTimer, Conversation: h}
+	for _, scene := range []struct {
+		name            string
+		effects         []broker.Effect
+		atOnce, anHourOn string
+	}{
+		{"cancelled", []broker.Effect{cancel}, "[next]", "[]"},
+		{"set again", []broker.Effect{arm(h, time.Hour)}, "[Timer next]", "[Timer]"},
+		{"cancelled and set", []broker.Effect{cancel, arm(h, time.Hour)}, "[next]", "[Timer]"},
+	} {
+		e.dialog.timer(h, time.Second)
+		e.dialog.say(c, "m")
+		w := e.open(workQueue, 1)
+		u := w.one("m")
+		e.dialog.say(c, "next")
+		e.h.Advance(time.Second)
+		e.keep()
+		w.commit(u, scene.effects...)
+		e.equal(scene.name, w.drain(), scene.atOnce)
+		w.close()
+		e.audit()
+		e.advance(time.Hour)
+		e.equal(scene.name+", an hour later", e.drainAll(workQueue), scene.anHourOn)
+	}
+}
+
+func failedFiringIsWithdrawn(e *env) {
+	_, h := e.dialog.timerScene()
+	e.advance(time.Second)
+	w := e.open(workQueue, 1)
+	w.want(broker.RolledBack, pause(w.one("Timer"), time.Hour))
+	w.close()
+	e.dialog.timer(h, 0)
+	e.audit()
+	e.dialog.timer(h, time.Second)
+	e.advance(time.Second)
+	e.equal("the next firing does not wait for the backoff", e.drainAll(workQueue), "[Timer]")
+	e.advance(time.Hour)
+	e.equal("later", e.drainAll(workQueue), "[]")
 }
 
 func neverEarly(e *env) {

@@ -89,7 +89,7 @@ func (c Conversation) TimerCron(spec, zone string) error {
 	return c.stage(&broker.Effect{Kind: broker.EffectTimer, Cron: spec, Zone: zone})
 }
 
-// CancelTimer cancels the conversation's timer, if it has one.
+// CancelTimer cancels the conversation's timer, if it has one, and withdraws a firing that still waits.
 func (c Conversation) CancelTimer() error {
 	return c.stage(&broker.Effect{Kind: broker.EffectCancelTimer})
 }

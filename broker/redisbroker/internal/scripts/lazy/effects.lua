@@ -15,6 +15,7 @@
 -- A the effects that follow are a database receipt (see receipts): source, number, deadline, numbers that must be applied first, group
 -- J the result of a job: its uid, or '' for the unit's own; the result
 -- W a commit of a workflow, as record.JournalArgs writes it: the job, its field flow, a page of its journal, the mail that was read, the result
+-- lib: lists
 local ARITY = {W = 5, J = 2, A = 5, R = 4, S = 5, Q = 6, q = 3, B = 7, E = 5, T = 4, X = 1, M = 2, P = 3, Z = 2, D = 3, F = 1, C = 6, N = 0, L = 1}
 
 -- Checking works on shadows: the state each handle would have after the effects before.
@@ -354,7 +355,23 @@ function apply.T(c, X, h, due, cron, context)
   setdue(c, at)
   c.dirty = true
 end
+
+-- withdraw_firing removes the timer message of a conversation, unless somebody has it. At most one waits (SM-11).
+local function withdraw_firing(c, handle)
+  local conv = conv_get(c, handle)
+  local ref = conv and conv.tp > 0 and call('LINDEX', line(c, conv.g, handle) .. 't', '0')
+  if not ref then return end
+  local header, body = read(c, ref)
+  if not header then return end -- a reader accounts for a lost entry
+  local counter = holder_of(c, lane_of(c, ref)) == 'retry' and 'retrying' or 'ready'
+  unfile(c, conv.g, handle, ref)
+  drop(c, ref, header, body)
+  gone(c, handle, '', ref)
+  c[counter] = c[counter] - 1
+end
+
 function apply.X(c, X, h)
+  withdraw_firing(c, h)
   call('ZREM', c.P .. 'tm', h)
   call('HDEL', c.P .. 'tmc', h, '+' .. h)
   call('HDEL', c.P .. 'tmn', h)

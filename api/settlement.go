@@ -29,8 +29,10 @@ type Settlement struct {
 	ResultType  string // the content type of Result; text/plain makes it a string
 	Cause       string // for ActionAbandon and ActionDeadLetter of a job: the error as JSON, for its parent; see broker.BoundCause
 
-	// The remaining fields are for ActionAbandon. ActionPostpone takes Delay too, where nil or zero means 1 s, doubling to 5 min.
-	Delay            *time.Duration // nil uses the queue's retry backoff
+	// Delay is for ActionAbandon, where nil uses the queue's retry backoff, and for ActionPostpone, where nil or zero means 1 s, doubling to 5 min.
+	Delay *time.Duration
+
+	// The remaining fields are for ActionAbandon and ActionDeadLetter.
 	Properties       map[string]string
 	PropertyTypes    map[string]broker.PropertyType // of the Properties that are not text
 	RemoveProperties []string
@@ -55,8 +57,10 @@ func (s Settlement) Broker(path string) (broker.Settlement, error) {
 		return broker.Settlement{}, invalid("a cause is only valid with abandon and dead-letter")
 	case s.Cause != "" && broker.BoundCause(s.Cause) == "":
 		return broker.Settlement{}, invalid("a cause must be a JSON object with the strings name, message and code, and the objects details and cause")
-	case s.Action != ActionAbandon && (changesProperties || s.Delay != nil && s.Action != ActionPostpone):
-		return broker.Settlement{}, invalid("a delay and property changes are only valid with abandon, and a delay also with postpone")
+	case changesProperties && s.Action != ActionAbandon && s.Action != ActionDeadLetter:
+		return broker.Settlement{}, invalid("property changes are only valid with abandon and dead-letter")
+	case s.Delay != nil && s.Action != ActionAbandon && s.Action != ActionPostpone:
+		return broker.Settlement{}, invalid("a delay is only valid with abandon and postpone")
 	case s.Delay != nil && *s.Delay < 0:
 		return broker.Settlement{}, invalid("the delay must not be negative, got %v", *s.Delay)
 	case dead && s.Action == ActionDeadLetter:
@@ -66,6 +70,11 @@ func (s Settlement) Broker(path string) (broker.Settlement, error) {
 	case dead && changesProperties:
 		return broker.Settlement{}, invalid("messages in %s cannot be modified: abandon without property changes", path)
 	}
+	for _, name := range s.RemoveProperties {
+		if _, set := s.Properties[name]; set || name == "" {
+			return broker.Settlement{}, invalid("a property to remove needs a name, and must not also be set; got %q", name)
+		}
+	}
 	switch s.Action {
 	case ActionComplete:
 		commit := broker.Settlement{Verdict: broker.VerdictCommit}
@@ -74,9 +83,12 @@ func (s Settlement) Broker(path string) (broker.Settlement, error) {
 		}
 		return commit, nil
 	case ActionAbandon:
-		return s.abandon()
+		return s.abandon(), nil
 	case ActionDeadLetter:
-		return broker.Settlement{Verdict: broker.VerdictDeadLetter, Reason: s.Reason, Description: s.Description, Cause: broker.BoundCause(s.Cause)}, nil
+		return broker.Settlement{
+			Verdict: broker.VerdictDeadLetter, Reason: s.Reason, Description: s.Description, Cause: broker.BoundCause(s.Cause),
+			Properties: s.Properties, PropertyTypes: s.PropertyTypes, Removed: s.RemoveProperties,
+		}, nil
 	case ActionPostpone:
 		postpone := broker.Settlement{Verdict: broker.VerdictPostpone, FailReason: broker.ReasonRemoteUnavailable, FailText: cmp.Or(s.Description, "postponed by its receiver")}
 		if s.Delay != nil {
@@ -91,12 +103,7 @@ func (s Settlement) Broker(path string) (broker.Settlement, error) {
 	return broker.Settlement{}, invalid("unknown settle action %q: use complete, abandon, postpone, defer or dead-letter", s.Action)
 }
 
-func (s Settlement) abandon() (broker.Settlement, error) {
-	for _, name := range s.RemoveProperties {
-		if _, set := s.Properties[name]; set || name == "" {
-			return broker.Settlement{}, invalid("a property to remove needs a name, and must not also be set; got %q", name)
-		}
-	}
+func (s Settlement) abandon() broker.Settlement {
 	pause := time.Duration(-1)
 	if s.Delay != nil {
 		pause = *s.Delay
@@ -104,5 +111,5 @@ func (s Settlement) abandon() (broker.Settlement, error) {
 	return broker.Settlement{
 		Verdict: broker.VerdictRollback, FailReason: broker.ReasonHandlerError, FailText: cmp.Or(s.Description, "abandoned by its receiver"),
 		Pause: pause, Properties: s.Properties, PropertyTypes: s.PropertyTypes, Removed: s.RemoveProperties, Cause: broker.BoundCause(s.Cause),
-	}, nil
+	}
 }

@@ -94,8 +94,8 @@ type Settlement struct {
 	// database has no commit of the message.
 	JobCancelled bool
 
-	// Properties are added to the message, or overwritten, by a rollback with a lock token; PropertyTypes as in Outgoing. They stay until it is consumed, even if
-	// it is dead-lettered.
+	// Properties are added to the message, or overwritten, by a rollback or VerdictDeadLetter with a lock token; PropertyTypes as in Outgoing.
+	// They stay until it is consumed, even if it is dead-lettered.
 	Properties    map[string]string
 	PropertyTypes map[string]PropertyType
 	Removed       []string // names of properties to remove, unless they are also in Properties

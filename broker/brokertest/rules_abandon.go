@@ -12,6 +12,7 @@ var abandonRules = []test{
 	{"properties that an abandon changes are those of the next deliveries (ST-2)", changedProperties},
 	{"a dead letter has the properties that receivers changed, and so has what is resubmitted (ST-2)", changedDies},
 	{"an abandon removes properties, also from the dead letter (ST-2)", removedProperties},
+	{"dead-lettering changes properties, over those of an abandon (ST-2)", deadLetterChanges},
 	{"what an abandon may not change is refused, and the lock stays (ST-5)", changesRefused},
 	{"an abandon says how long its message rests, and holds up no other (BT-6)", func(e *env) {
 		e.send(plainQueue, "m", "other")
@@ -152,6 +153,26 @@ func removedProperties(e *env) {
 	st.Removed = []string{"a"}
 	_, err = e.h.Broker.Settle(e.ctx, deadPath, e.token.take(deadPath, 1, "m")[0].Token, st)
 	e.wantErr("of a dead letter", err, broker.ErrInvalid)
+}
+
+func deadLetterChanges(e *env) {
+	e.propertied(plainQueue, "m")
+	e.token.settle(plainQueue, e.token.take(plainQueue, 1, "m")[0].Token, abandoning("7", "kept", "k", "gone", "g"), broker.RolledBack)
+	token := e.token.take(plainQueue, 1, "m")[0].Token
+	dead := func(number string, props ...string) broker.Settlement {
+		st := abandoning(number, props...)
+		st.Verdict, st.Reason, st.Removed = broker.VerdictDeadLetter, "Bad", []string{"a", "gone"}
+		return st
+	}
+	_, err := e.h.Broker.Settle(e.ctx, plainQueue, token, dead("8", "parley.x", "y"))
+	e.wantErr("of the system", err, broker.ErrReservedProperty)
+	half := strings.Repeat("y", 32<<10-15)
+	_, err = e.h.Broker.Settle(e.ctx, plainQueue, token, dead("8", "x", half, "y", half))
+	e.wantErr("too large together", err, broker.ErrHeaderSize)
+	e.token.settle(plainQueue, token, dead("8", "why", "|&"), broker.DeadLettered)
+	e.equal("properties", e.dead(plainQueue)[0].Properties, "map[b&:=|,% kept:k n:8 why:|&]")
+	e.equal("type", e.dead(plainQueue)[0].PropertyTypes["n"], broker.PropertyInteger)
+	e.audit()
 }
 
 func changesRefused(e *env) {

@@ -266,8 +266,8 @@ func timerFiresDuringAttempt(e *env) {
 	c, h := e.dialog.timerScene()
 	cancel := broker.Effect{Kind: broker.EffectCancelTimer, Conversation: h}
 	for _, scene := range []struct {
-		name            string
-		effects         []broker.Effect
+		name             string
+		effects          []broker.Effect
 		atOnce, anHourOn string
 	}{
 		{"cancelled", []broker.Effect{cancel}, "[next]", "[]"},

@@ -234,7 +234,7 @@ func (p *play) effects(more []string) (v []any, n int) {
 func (p *play) tokens(more []string) (v []any) {
 	for _, m := range more {
 		if w := p.words(m); w[0] == "token" {
-			one := []any{"", "C", "-1", "0", "HandlerError: no", "", ""}
+			one := []any{"", "C", "-1", "0", "HandlerError: no", "", "", ""}
 			copy(one, anys(w[1:]))
 			v = append(v, one...)
 		}
@@ -315,7 +315,7 @@ func (p *play) others(more []string) (v []any) {
 		r := list(w[3])
 		v = append(v, w[1], w[2], len(r))
 		v = append(v, r...)
-		v = append(v, anys(w[4:])...)
+		v = append(append(v, anys(w[4:])...), "") // no properties change
 	}
 	return v
 }

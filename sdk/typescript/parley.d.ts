@@ -199,6 +199,7 @@ declare module "parley" {
     setTimer(after: number): void;
     /** Sets a repeating timer. The zone is an IANA name, and UTC if omitted. */
     setCronTimer(cron: string, zone?: string): void;
+    /** Also withdraws a firing that still waits. */
     cancelTimer(): void;
     moveTo(group: string): void;
     /** The retained messages, oldest first. They can be read until the next call of this or of peekQueue. */

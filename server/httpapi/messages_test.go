@@ -117,6 +117,11 @@ func TestReceiveAndSettle(t *testing.T) {
 	receive("&sequence_number=1", "2")
 	settle("complete", "", "completed")
 	x.equal("left", x.bodies("shop"), "")
+
+	x.want(201, "POST /v1/queues/shop/messages", "bad")
+	receive("", "1")
+	settle("dead-letter", `{"properties":{"line":7}}`, "dead_lettered")
+	x.equal("the dead letter's properties", x.want(200, "GET /v1/queues/shop/deadletters", "").column("properties"), `{"line":7}`)
 }
 
 func TestListsPageByCursor(t *testing.T) {

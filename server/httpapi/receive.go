@@ -41,8 +41,10 @@ type abandonRequest struct {
 }
 
 type deadLetterRequest struct {
-	Reason      string `json:"reason,omitempty"`
-	Description string `json:"description,omitempty"`
+	Reason           string                     `json:"reason,omitempty"`
+	Description      string                     `json:"description,omitempty"`
+	Properties       map[string]json.RawMessage `json:"properties,omitempty" doc:"Properties to set"`
+	RemoveProperties []string                   `json:"remove_properties,omitempty"`
 }
 
 func (h *Handler) receiveRoutes() {
@@ -74,7 +76,12 @@ func (h *Handler) receiveRoutes() {
 	})
 	add(g, lock+"dead-letter", route{id: "deadLetter", summary: "Dead-letter a received message", need: api.PermissionListen, scope: scopeDeadLetter},
 		func(ctx context.Context, c *call, in *optionalBody[deadLetterRequest]) (api.Settled, error) {
-			return h.settle(ctx, c, api.Settlement{Action: api.ActionDeadLetter, Reason: in.value().Reason, Description: in.value().Description})
+			req := in.value()
+			s := api.Settlement{Action: api.ActionDeadLetter, Reason: req.Reason, Description: req.Description, RemoveProperties: req.RemoveProperties}
+			if err := changeProperties(&s, req.Properties); err != nil {
+				return api.Settled{}, err
+			}
+			return h.settle(ctx, c, s)
 		})
 	add(g, lock+"renew", route{id: "renew", summary: "Extend a lock by the queue's lock_duration", need: api.PermissionListen, scope: scopeEntity},
 		func(ctx context.Context, c *call, _ *none) (api.Settled, error) {
@@ -136,18 +143,21 @@ func (h *Handler) release(ctx context.Context, messages []api.Message) {
 
 func (h *Handler) abandon(ctx context.Context, c *call, in *optionalBody[abandonRequest]) (api.Settled, error) {
 	req := in.value()
-	var changed api.Outgoing
-	if err := addProperties(&changed, req.Properties); err != nil {
+	s := api.Settlement{Action: api.ActionAbandon, Description: req.Description, RemoveProperties: req.RemoveProperties}
+	if err := changeProperties(&s, req.Properties); err != nil {
 		return api.Settled{}, err
-	}
-	s := api.Settlement{
-		Action: api.ActionAbandon, Description: req.Description,
-		Properties: changed.Properties, PropertyTypes: changed.PropertyTypes, RemoveProperties: req.RemoveProperties,
 	}
 	if req.Delay.Set {
 		s.Delay = &req.Delay.Value
 	}
 	return h.settle(ctx, c, s)
+}
+
+func changeProperties(s *api.Settlement, properties map[string]json.RawMessage) error {
+	var changed api.Outgoing
+	err := addProperties(&changed, properties)
+	s.Properties, s.PropertyTypes = changed.Properties, changed.PropertyTypes
+	return err
 }
 
 func (h *Handler) settle(ctx context.Context, c *call, s api.Settlement) (api.Settled, error) {

@@ -2,6 +2,7 @@ package httpapi
 
 import (
 	"context"
+	"encoding/json"
 	"net/http"
 	"slices"
 	"sync"
@@ -29,6 +30,8 @@ type settlementInput struct {
 	Result      *string `json:"result,omitempty" doc:"With complete: the job's result"`
 	Cause       string  `json:"cause,omitempty" doc:"With abandon and dead-letter: the error as JSON, for the job's parent workflow"`
 	Progress    *string `json:"progress,omitempty" doc:"With renew: the job's progress"`
+
+	Properties map[string]json.RawMessage `json:"properties,omitempty" doc:"With abandon and dead-letter: properties to set"`
 }
 
 type settledBatch struct {
@@ -113,8 +116,8 @@ func (s *settlementInput) check() error {
 		return invalid("renew takes no cause")
 	case s.Progress != nil && s.Action != actionRenew:
 		return invalid("progress is only valid with renew")
-	case s.Action == actionRenew && (s.Reason != "" || s.Delay != nil || s.Result != nil):
-		return invalid("renew takes no reason, delay or result")
+	case s.Action == actionRenew && (s.Reason != "" || s.Delay != nil || s.Result != nil || len(s.Properties) > 0):
+		return invalid("renew takes no reason, delay, result or properties")
 	}
 	return nil
 }
@@ -134,5 +137,6 @@ func (s *settlementInput) settlement() (api.Settlement, error) {
 	if s.Result != nil {
 		settlement.Result = append([]byte{}, *s.Result...)
 	}
-	return settlement, nil
+	err := changeProperties(&settlement, s.Properties)
+	return settlement, err
 }

@@ -1,3 +1,5 @@
+import { stringify } from "./json.js";
+import type { Properties } from "./outgoing.js";
 import { messageText } from "./shared/causes.js";
 import { duration } from "./time.js";
 import type * as wire from "./wire.js";
@@ -57,13 +59,17 @@ function settleAs(error: Error, settlement: Settlement, failure: wire.TaskFailur
 export class DeadLetter extends Error {
   override readonly name = "DeadLetter";
 
-  constructor(reason: string, description = "") {
+  /** `properties` are set on the dead letter. That of a workflow takes none, and its description says so. */
+  constructor(reason: string, description = "", options: { properties?: Properties | undefined } = {}) {
     super(description ? `${reason}: ${description}` : reason);
-    settleAs(
-      this,
-      { action: "dead-letter", reason: clip(String(reason)), description: clip(String(description)) },
-      { kind: "dead-letter" },
-    );
+    const settlement: Settlement = { action: "dead-letter", reason: clip(String(reason)), description: clip(String(description)) };
+    const failure: wire.TaskFailure = { kind: "dead-letter" };
+    if (options?.properties) {
+      stringify(options.properties); // so that a bad value fails the handler, and not its batch of settlements
+      settlement.properties = { ...options.properties };
+      failure.message = `${settlement.description} (a workflow's dead letter takes no properties)`;
+    }
+    settleAs(this, settlement, failure);
   }
 }
 

@@ -1,6 +1,6 @@
 import { utf8 } from "./bytes.js";
 import { isDenied, isTransient, ParleyError, problemError, type Settlement } from "./errors.js";
-import { jsonOnly } from "./json.js";
+import { jsonOnly, stringify } from "./json.js";
 import { backoff, Changes, nextTurn, now, sleep } from "./time.js";
 import type { Transport } from "./transport.js";
 import { Watchdog } from "./watchdog.js";
@@ -194,7 +194,7 @@ export class Locks {
         method: "POST",
         path: this.path,
         headers: this.headers(),
-        body: JSON.stringify({ items: batch.map(([, item]) => item) }),
+        body: batchBody(batch.map(([, item]) => item)),
         signal: this.#closed.signal,
         timeout: Math.min(this.transport.attemptTimeout, Math.max(this.#shortestLock(locks) / 3, 1000)),
       });
@@ -292,4 +292,9 @@ export class Locks {
     this.#held.delete(lock);
     this.#due.delete(lock);
   }
+}
+
+/** Only properties can have a bigint, and stringify is the slower one. */
+function batchBody(items: wire.SettlementInput[]): string {
+  return items.some((item) => item.properties) ? stringify({ items }) : JSON.stringify({ items });
 }

@@ -327,6 +327,8 @@ export interface SettlementInput {
   lock_token: string;
   /** With renew: the job's progress */
   progress?: string;
+  /** With abandon and dead-letter: properties to set */
+  properties?: Record<string, unknown>;
   /** With dead-letter */
   reason?: string;
   /** With complete: the job's result */

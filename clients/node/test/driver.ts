@@ -50,7 +50,7 @@ async function handle({ queue, ms: defaultMs = 0 }: Order, message: Message): Pr
       case "decline":
         throw Object.assign(new Error("no funds", { cause: new Error("below zero") }), { name: "CardError", code: "declined", left: 2 });
       case "dead-letter":
-        throw new DeadLetter("Hopeless", "it will never work");
+        throw new DeadLetter("Hopeless", "it will never work", { properties: { line: 7n, field: "größe" } });
       case "postpone":
         if (Number(properties["parley.postponements"] ?? 0) < 2) throw new Postpone(ms, "busy");
         return body;

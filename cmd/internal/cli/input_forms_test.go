@@ -95,3 +95,14 @@ func TestBothSpellingsRemoveAProperty(t *testing.T) {
 		t.Errorf("the message still has a property:\n%s", out)
 	}
 }
+
+func TestDeadLetteringSetsProperties(t *testing.T) {
+	t.Parallel()
+	s := newCLI(t)
+	s.apply("queues: [{name: q}]")
+	s.must(words("send q --body kept --prop a=1")...)
+	s.must(words("receive q --settle dead-letter --prop line:=7 --prop-remove a")...)
+	if out := s.text("peek", "q/$DeadLetterQueue", "--where", "a IS NULL AND line = 7"); !strings.Contains(out, "kept") {
+		t.Errorf("the dead letter has other properties:\n%s", out)
+	}
+}

@@ -237,6 +237,7 @@ func settlements(s *session) {
 	for _, want := range []string{"throw MaxDeliveryCountExceeded", "Error: no luck: größe", "dead-letter Hopeless it will never work", "malformed MalformedBody"} {
 		s.contains("dead letters", dead, want)
 	}
+	s.contains("the properties of a dead letter", s.stored("deadletters", "properties"), `"field":"größe","line":7`)
 	s.equal("reported errors", len(s.events("error")), 3)
 }
 

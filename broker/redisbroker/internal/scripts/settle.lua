@@ -5,7 +5,7 @@
 --   details (lazy/verdicts.lua). There are two more verdicts here: C commit, F defer.
 -- RETURNS a line for each token: empty if it committed, else its result code as in turn. LOST: the token holds nothing. After DeferOfDialog
 --   and HeaderSizeExceeded it still holds its message. A repeat of the call within a minute gets the same reply. NOENT.
-local ITEMS_PER_TOKEN = 7
+local ITEMS_PER_TOKEN = 8
 local MAX_HEADER_SIZE = 65536 -- as in package broker
 local now = clock(request.now)
 local queue = open(sub(KEYS[1], 1, -5))
@@ -43,9 +43,9 @@ local function check_effects()
   end
 end
 
--- outgrows_header reports whether a rollback would give its message larger properties than a sender may. Removed names count.
+-- outgrows_header reports whether a rollback or a dead letter would give its message larger properties than a sender may. Removed names count.
 local function outgrows_header(unit)
-  local changes = (unit.verdict == 'R' or unit.verdict == 'T') and read_details(unit).reason or ''
+  local changes = unit.verdict ~= 'C' and read_details(unit).changes or ''
   local header = changes ~= '' and read(queue, unit.refs[1])
   if not header then return false end
   local _, _, _, earlier_changes = att_parse(call('HGET', queue.P .. 'att', unit.refs[1]), queue.epoch)

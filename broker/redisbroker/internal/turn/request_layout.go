@@ -138,7 +138,7 @@ var (
 			{"committer", textValue, "who settles, for the history of attempts", func(q *Request) any { return record.AttemptBy(q.Client, nil) }},
 			{"only_on_server", textValue, "any other settles nothing; empty for any. See lib/history.lua", func(q *Request) any { return &q.OnlyOnServer }},
 		},
-		[]list{listEffects, {"verdicts", "seven items for each token; see settle.lua", func(q *Request) []any { return q.Others }}},
+		[]list{listEffects, {"verdicts", "eight items for each token; see settle.lua", func(q *Request) []any { return q.Others }}},
 	}
 )
 

@@ -71,7 +71,7 @@ func (rc *Receiver) SettleManyOn(ctx context.Context, serverName, path string, m
 
 // checkSettlement rejects a settlement that is not allowed for a message of path, before anything is settled.
 func checkSettlement(path string, s *broker.Settlement) error {
-	changes := s.Verdict == broker.VerdictRollback && len(s.Properties)+len(s.Removed) > 0
+	changes := changesProperties(s)
 	switch dead := broker.ParsePath(path).Sub != broker.SubNone; {
 	case s.Unit == nil && slices.ContainsFunc(s.Effects, isOfWorkflow):
 		return broker.ErrInvalid.With("the effects of a workflow need Settlement.Unit; set it to the delivery's unit")

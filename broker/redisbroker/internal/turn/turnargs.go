@@ -238,7 +238,7 @@ type verdict struct {
 	random                 string // 0…1, for the jitter of a pause
 	last, reason, describe string // the last error; of a dead letter, its reason and description
 	by                     string // who made the attempt, when it is kept; see record.AttemptBy
-	changes                string // property changes for later deliveries, passed in the reason's position
+	changes                string // property changes, for later deliveries or the dead letter
 }
 
 // verdictOf converts client's settlement s to a verdict.
@@ -274,12 +274,19 @@ func verdictOf(s *broker.Settlement, client string) verdict {
 		if s.Pause >= 0 {
 			v.pause = s.Pause.Milliseconds()
 		}
-		v.reason, v.changes = "", record.Changes(&broker.Outgoing{Properties: s.Properties, PropertyTypes: s.PropertyTypes}, s.Removed)
+		v.reason = ""
+	}
+	if changesProperties(s) {
+		v.changes = record.Changes(&broker.Outgoing{Properties: s.Properties, PropertyTypes: s.PropertyTypes}, s.Removed)
 	}
 	if v.by != "" && s.Cause != "" {
 		v.by += "&=" + record.Escape(s.Cause) // see record.CauseIn
 	}
 	return v
+}
+
+func changesProperties(s *broker.Settlement) bool {
+	return (s.Verdict == broker.VerdictRollback || s.Verdict == broker.VerdictDeadLetter) && len(s.Properties)+len(s.Removed) > 0
 }
 
 // uncountedFlags returns the flags that are passed in the description's position for a postponed or released unit.
@@ -306,5 +313,5 @@ func postponementLimit(s *broker.Settlement) int64 {
 
 // append adds all but the kind.
 func (v *verdict) append(args []any) []any {
-	return append(args, v.pause, v.random, record.EscapeReason(v.last)+v.by, record.EscapeReason(v.reason)+v.changes, record.EscapeReason(v.describe))
+	return append(args, v.pause, v.random, record.EscapeReason(v.last)+v.by, record.EscapeReason(v.reason), record.EscapeReason(v.describe), v.changes)
 }

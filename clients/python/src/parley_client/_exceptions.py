@@ -1,3 +1,7 @@
+import json
+from collections.abc import Mapping
+
+from ._json import to_json
 from ._time import Duration, duration_text
 
 
@@ -16,12 +20,19 @@ class ParleyError(Exception):
 
 
 class DeadLetter(Exception):
-    """Raise it in a handler to move the message to the dead-letter queue, without a retry."""
+    """Raise it in a handler to move the message to the dead-letter queue, without a retry.
 
-    def __init__(self, reason: str, description: str = "") -> None:
+    properties are set on the dead letter. That of a workflow takes none, and its description says so.
+    """
+
+    _properties: dict[str, object] | None = None
+
+    def __init__(self, reason: str, description: str = "", *, properties: Mapping[str, object] | None = None) -> None:
         super().__init__(reason, description)
         self.reason = reason
         self.description = description
+        if properties:
+            self._properties = json.loads(to_json(dict(properties)))
 
 
 class Postpone(Exception):

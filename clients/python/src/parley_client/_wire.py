@@ -306,6 +306,7 @@ SettlementInput = TypedDict("SettlementInput", {
     "description": NotRequired['str'],
     "lock_token": 'str',
     "progress": NotRequired['str'],
+    "properties": NotRequired['dict[str, Any]'],
     "reason": NotRequired['str'],
     "result": NotRequired['str'],
 })

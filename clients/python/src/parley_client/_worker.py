@@ -61,7 +61,10 @@ class Attempt:
 
     def _settlement_for(self, error: BaseException) -> _wire.SettlementInput:
         if isinstance(error, DeadLetter):
-            return self.lock.dead_letter(error.reason, error.description)
+            settlement = self.lock.dead_letter(error.reason, error.description)
+            if error._properties:
+                settlement["properties"] = error._properties
+            return settlement
         if isinstance(error, Postpone):
             return {"lock_token": self.lock.token, "action": "postpone", "delay": error._delay_text, "description": clip(error.description)}
         return self.lock.abandon(error_text(error))

@@ -73,8 +73,8 @@ func (s *settling) flags(cmd *cobra.Command) {
 	f.StringVar(&s.description, "description", "", "dead-letter description, or the error of an abandon")
 	s.delay = -1
 	f.Var(cmdutil.DurationFlag{To: &s.delay}, "delay", "with abandon or postpone, the delay before redelivery (default: their backoff)")
-	f.StringArrayVar(&s.props, "prop", nil, "with abandon, a property to set or replace; same format as for send")
-	f.StringArrayVar(&s.removed, "prop-remove", nil, "with abandon, the name of a property to remove")
+	f.StringArrayVar(&s.props, "prop", nil, "with abandon or dead-letter, a property to set or replace; same format as for send")
+	f.StringArrayVar(&s.removed, "prop-remove", nil, "with abandon or dead-letter, the name of a property to remove")
 	cmdutil.AliasFlag(f, "remove-prop", "prop-remove")
 }
 
@@ -87,8 +87,10 @@ func (s *settling) settlement(path string) (api.Settlement, error) {
 	switch {
 	case s.reason != "" && s.verb != settleDeadLetter:
 		return result, cmdutil.Usagef("--reason is only valid with dead-letter")
-	case s.verb != settleAbandon && (s.changes() || s.delay >= 0 && result.Action != api.ActionPostpone):
-		return result, cmdutil.Usagef("--delay, --prop and --prop-remove are only valid with abandon, and --delay also with postpone")
+	case s.changes() && s.verb != settleAbandon && s.verb != settleDeadLetter:
+		return result, cmdutil.Usagef("--prop and --prop-remove are only valid with abandon and dead-letter")
+	case s.delay >= 0 && s.verb != settleAbandon && result.Action != api.ActionPostpone:
+		return result, cmdutil.Usagef("--delay is only valid with abandon and postpone")
 	case s.changes() && api.IsDeadLetterPath(path):
 		return result, cmdutil.Usagef("messages in %s cannot be modified: remove --prop and --prop-remove", path)
 	}

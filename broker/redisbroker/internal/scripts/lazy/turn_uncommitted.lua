@@ -14,7 +14,7 @@ function uncommitted_units()
       refs = copy_of(ARGV, position + 3, size),
       details = tail,
     }
-    position = tail + 5
+    position = tail + 6
   end
   return units
 end

@@ -10,8 +10,9 @@ function read_details(unit)
   unit.pause_ms = tonumber(ARGV[at]) -- -1 for the usual backoff
   unit.jitter = tonumber(ARGV[at + 1]) -- from 0 to 1
   unit.last_error = ARGV[at + 2] -- followed by a | and who made the attempt
-  unit.reason = ARGV[at + 3] -- of P: max_postponement in ms, 0 for none. Of a rollback: changed properties
+  unit.reason = ARGV[at + 3] -- of P: max_postponement in ms, 0 for none
   unit.description = ARGV[at + 4] -- of P and G: refund, to return rate-limit tokens. Of a P whose call got no response: max_unanswered
+  unit.changes = ARGV[at + 5] -- changed properties, of a rollback or a dead letter
   return unit
 end
 
@@ -77,7 +78,7 @@ local function dead_letter_unit(settlement, unit)
         if queue.jobs then job_lost(queue, unit.group, ref) end
       else
         local deliveries, rollbacks, _, changes = att_parse(attempts[i], queue.epoch)
-        bury(queue, now, ref, with_changes(header, changes), body, unit.reason, unit.description, deliveries, rollbacks,
+        bury(queue, now, ref, with_changes(header, put_over(changes, unit.changes)), body, unit.reason, unit.description, deliveries, rollbacks,
           buried(errors[i], now, unit.last_error, unit.reason), unit.group)
       end
       local owner = owner_of(header)
@@ -114,7 +115,7 @@ function apply_verdict(settlement, unit, holder)
   end
   if ROLLBACK_COUNTS[verdict] ~= nil then
     local pause_ms = backoff_for(settlement, refs, unit.pause_ms)
-    return fail(queue, now, group, refs, unit.last_error, pause_ms, unit.jitter, ROLLBACK_COUNTS[verdict], false, unit.reason)
+    return fail(queue, now, group, refs, unit.last_error, pause_ms, unit.jitter, ROLLBACK_COUNTS[verdict], false, unit.changes)
   end
   if verdict == 'D' or verdict == 'M' then
     dead_letter_unit(settlement, unit)

@@ -16,5 +16,5 @@ local request = {
   committer = ARGV[6], -- who settles, for the history of attempts
   only_on_server = ARGV[7], -- any other settles nothing; empty for any. See lib/history.lua
   effects = next_list(ARGV[8]), -- see lazy/effects.lua
-  verdicts = next_list(ARGV[9]), -- seven items for each token; see settle.lua
+  verdicts = next_list(ARGV[9]), -- eight items for each token; see settle.lua
 }

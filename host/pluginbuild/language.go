@@ -10,7 +10,6 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
-
 )
 
 // language describes a supported plugin language.

@@ -178,7 +178,7 @@ func (b *traceBuilder) attributes(all []attribute.KeyValue) (kept map[string]str
 		if kept == nil {
 			kept = map[string]string{}
 		}
-		name, value := head(string(a.Key), maxNameBytes), head(a.Value.Emit(), maxNameBytes)
+		name, value := head(string(a.Key), maxNameBytes), head(a.Value.String(), maxNameBytes)
 		kept[name], b.attributeBytes = value, b.attributeBytes+attributeOverhead+len(name)+len(value)
 	}
 	return kept

@@ -460,7 +460,7 @@ PARLEY_CHECKED int32_t parley_timer_cron(parley_bytes conversation, parley_bytes
 	return parley_v1_timer_cron(conversation.at, conversation.len, spec.at, spec.len, zone.at, zone.len);
 }
 
-// Cancels the timer. It is not an error when there is none.
+// Cancels the timer, and withdraws a firing that still waits. It is not an error when there is none.
 // conversation: the handle; empty is that of the first message
 PARLEY_CHECKED int32_t parley_timer_cancel(parley_bytes conversation) {
 	return parley_v1_timer_cancel(conversation.at, conversation.len);

@@ -491,7 +491,7 @@ pub fn timerCron(conversation: []const u8, spec: []const u8, zone: []const u8) E
     _ = try check(host.timer_cron(at(conversation), conversation.len, at(spec), spec.len, at(zone), zone.len));
 }
 
-/// Cancels the timer. It is not an error when there is none.
+/// Cancels the timer, and withdraws a firing that still waits. It is not an error when there is none.
 /// conversation: the handle; empty is that of the first message
 pub fn timerCancel(conversation: []const u8) Error!void {
     _ = try check(host.timer_cancel(at(conversation), conversation.len));

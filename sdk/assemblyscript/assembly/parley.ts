@@ -693,7 +693,7 @@ export function timerCron(conversation: string, spec: string, zone: string): voi
 }
 
 /**
- * Cancels the timer. It is not an error when there is none.
+ * Cancels the timer, and withdraws a firing that still waits. It is not an error when there is none.
  * conversation: the handle; empty is that of the first message
  */
 export function timerCancel(conversation: string): void {

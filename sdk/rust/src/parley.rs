@@ -521,7 +521,7 @@ pub fn timer_cron(conversation: &str, spec: &str, zone: &str) -> Result<()> {
     check(unsafe { host::timer_cron(conversation.as_ptr(), conversation.len(), spec.as_ptr(), spec.len(), zone.as_ptr(), zone.len()) }).map(drop)
 }
 
-/// Cancels the timer. It is not an error when there is none.
+/// Cancels the timer, and withdraws a firing that still waits. It is not an error when there is none.
 /// conversation: the handle; empty is that of the first message
 pub fn timer_cancel(conversation: &str) -> Result<()> {
     check(unsafe { host::timer_cancel(conversation.as_ptr(), conversation.len()) }).map(drop)

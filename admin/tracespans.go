@@ -103,7 +103,10 @@ func (a *Admin) withSpans(ctx context.Context, rows []api.TraceStep) (all []api.
 // spanRows completes the row of an attempt, and returns those of its spans.
 func spanRows(row *api.TraceStep, attempt *api.RecentAttempt) (rows []api.TraceStep) {
 	start := attempt.Time.Time().Add(-fromSeconds(attempt.Duration))
-	if row.Attributes = attempt.Attributes; attempt.Duration > 0 {
+	if len(attempt.Attributes) > 0 {
+		row.Attributes = &attempt.Attributes
+	}
+	if attempt.Duration > 0 {
 		row.Duration = max(row.Duration, row.Time.Time().Sub(start))
 	}
 	below := func(depth int, kind, summary string) api.TraceStep {

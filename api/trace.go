@@ -30,7 +30,8 @@ type TraceStep struct {
 	Failure *PluginFailure `json:"failure,omitempty"` // of a failed attempt whose output is still kept
 	Span    *AttemptSpan   `json:"span,omitempty"`    // of a row below an attempt
 
-	Attributes map[string]string `json:"attributes,omitempty"` // that the handler set on an attempt
+	// Attributes are those that the handler set on an attempt. Behind a pointer, they leave TraceStep comparable.
+	Attributes *map[string]string `json:"attributes,omitempty"`
 
 	Summary  string        `json:"-"` // such as "sent to orders"
 	Duration time.Duration `json:"-"` // how long before Time it began; 0 if unknown

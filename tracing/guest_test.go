@@ -33,8 +33,8 @@ func TestAGuestsSpansAreATree(t *testing.T) {
 		b.deliver([]broker.Message{message("m1", 0, nil)}, host.Result{
 			Attributes: []attribute.KeyValue{attribute.String("customer", "c-1"), attr.Outcome.String("forged")},
 			Spans: []host.GuestSpan{
-				{Name: "outer", ID: [8]byte{7}, OK: true, Events: []host.GuestEvent{{Name: "retry"}, {Link: producer}}},
-				{Name: "inner", Parent: 1, Kind: 3, Scope: "shop", Failed: true, Error: "declined", Attributes: []attribute.KeyValue{attribute.Int("amount", 5)}},
+				{Name: "outer", ID: [8]byte{7}, OK: true, Details: &host.SpanDetails{Events: []host.GuestEvent{{Name: "retry"}, {Link: producer}}}},
+				{Name: "inner", Parent: 1, Kind: 3, Scope: "shop", Failed: true, Error: "declined", Details: &host.SpanDetails{Attributes: []attribute.KeyValue{attribute.Int("amount", 5)}}},
 			},
 			Calls:      []host.HTTPCall{{Method: "POST", Span: 2, SpanID: [8]byte{1}}},
 			Statements: []host.SQLCall{{Database: "shop", Text: "select 1", Span: 1}},
@@ -165,7 +165,7 @@ func BenchmarkAMillionAttributeValues(b *testing.B) {
 			customer := attribute.String("customer", fmt.Sprint("c-", i))
 			at := t.Attempt(&host.Attempt{Queue: "orders", Plugin: "stock", Number: 1, Start: epoch, Unit: &broker.Unit{Messages: []broker.Message{message("m1", 0, nil)}}})
 			at.Ran(&host.Result{
-				Attributes: []attribute.KeyValue{customer}, Spans: []host.GuestSpan{{Name: "charge", Attributes: []attribute.KeyValue{customer}}},
+				Attributes: []attribute.KeyValue{customer}, Spans: []host.GuestSpan{{Name: "charge", Details: &host.SpanDetails{Attributes: []attribute.KeyValue{customer}}}},
 				Telemetry: &host.GuestTelemetry{Metrics: []host.GuestSeries{measured("counter", "orders", 1, customer)}},
 			})
 			at.Settled(host.Settled{Consequence: broker.Committed})

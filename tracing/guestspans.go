@@ -22,7 +22,7 @@ func (at *attempt) addReported(s *span) {
 		}
 	}
 	if reported := at.result.Telemetry; reported != nil {
-		s.addGuestEvents(reported.Attempt.Events)
+		s.addGuestEvents(reported.Attempt.Events())
 		if reported.Dropped > 0 {
 			s.attributes = append(s.attributes, attr.TelemetryDropped.Int(reported.Dropped))
 		}
@@ -41,9 +41,9 @@ func (s *span) ownSpan(own *host.GuestSpan) *span {
 		live = s.t.startLiveIn(library, s.context, own.Name, kind, own.Start)
 		id = live.SpanContext().SpanID()
 	}
-	child := s.child(live, own.Name, kind, id, own.Start, own.End, slices.Clone(own.Attributes)...) // spanLimits edit them
+	child := s.child(live, own.Name, kind, id, own.Start, own.End, slices.Clone(own.Attributes())...) // spanLimits edit them
 	child.library = library
-	child.addGuestEvents(own.Events)
+	child.addGuestEvents(own.Events())
 	child.takeStatus(own)
 	return child
 }
@@ -112,8 +112,8 @@ func (t *Telemetry) holdGuestSpans(of ended) {
 		at.waitingBytes = size
 		return
 	}
-	dropped := len(at.result.Spans) + len(reported.Attempt.Events)
-	at.result.Spans, reported.Attempt.Events, reported.Dropped = nil, nil, reported.Dropped+dropped
+	dropped := len(at.result.Spans) + len(reported.Attempt.Events())
+	at.result.Spans, reported.Attempt.Details, reported.Dropped = nil, nil, reported.Dropped+dropped
 	t.dropOfPlugin(at.plugin, dropped, "its spans exceed the limit of those that wait for the collector")
 }
 
@@ -124,9 +124,9 @@ func (t *Telemetry) releaseGuestSpans(of ended) {
 }
 
 func guestSpanBytes(s *host.GuestSpan) int {
-	size := itemOverhead + len(s.Name) + len(s.Error) + attributeBytes(s.Attributes)
-	for i := range s.Events {
-		size += itemOverhead + len(s.Events[i].Name) + attributeBytes(s.Events[i].Attributes)
+	size := itemOverhead + len(s.Name) + len(s.Error) + attributeBytes(s.Attributes())
+	for _, e := range s.Events() {
+		size += itemOverhead + len(e.Name) + attributeBytes(e.Attributes)
 	}
 	return size
 }

@@ -125,7 +125,7 @@ func spanAttribute(in *instance, mem api.Memory, stack []uint64) int64 {
 	if s == nil {
 		return 0
 	}
-	set := in.spanAttributes(&s.Attributes)
+	set := in.spanAttributes(&detailsOf(s).Attributes)
 	if number == 0 {
 		set.bytes, set.byteLimit, set.ofAttempt = &in.telemetry.attemptBytes, maxAttemptBytes, true
 	}
@@ -322,7 +322,7 @@ func spanLink(in *instance, mem api.Memory, stack []uint64) int64 {
 func (in *instance) addEvent(s *host.GuestSpan, e host.GuestEvent, attributes []byte) {
 	t, size := in.telemetry, 2*itemBytes+len(e.Name)+len(e.Link)
 	switch {
-	case len(s.Events) >= maxSpanEvents:
+	case len(s.Events()) >= maxSpanEvents:
 		in.drop("a span has more than %d events and links", maxSpanEvents)
 	case t.spanBytes+size > maxSpanBytes:
 		in.drop("an event or link exceeds the attempt's limit of %d KiB", maxSpanBytes>>10)
@@ -330,6 +330,13 @@ func (in *instance) addEvent(s *host.GuestSpan, e host.GuestEvent, attributes []
 		t.spanBytes += size
 		set := in.spanAttributes(&e.Attributes)
 		in.setAttributes(&set, attributes)
-		s.Events = append(s.Events, e)
+		detailsOf(s).Events = append(s.Events(), e)
 	}
+}
+
+func detailsOf(s *host.GuestSpan) *host.SpanDetails {
+	if s.Details == nil {
+		s.Details = new(host.SpanDetails)
+	}
+	return s.Details
 }

@@ -127,10 +127,10 @@ func (in *instance) collectTelemetry(res *host.Result) {
 			in.drop("the span %q ends with this attempt of its workflow, and gets no later children or attributes: open and end it inside a step", s.Name)
 		}
 	}
-	res.Spans, res.Attributes = t.spans, t.own.Attributes
-	if len(t.own.Events) > 0 || t.own.Failed || t.own.OK || len(t.metrics) > 0 || t.dropped > 0 {
+	res.Spans, res.Attributes = t.spans, t.own.Attributes()
+	if len(t.own.Events()) > 0 || t.own.Failed || t.own.OK || len(t.metrics) > 0 || t.dropped > 0 {
 		res.Telemetry = &host.GuestTelemetry{Attempt: t.own, Metrics: t.metrics, Digest: in.plugin.Digest(), Dropped: t.dropped}
-		res.Telemetry.Attempt.Attributes = nil
+		res.Telemetry.Attempt.Details = &host.SpanDetails{Events: t.own.Events()}
 	}
 }
 

@@ -122,7 +122,7 @@ func TestASpansContextNamesItInLogsAndAsAParent(t *testing.T) {
 	}
 	spans := p.collect().Spans
 	wantEqual(t, parents(spans), []string{"first<0", "next<1", "next<0", "next<0"})
-	if !strings.Contains(log.String(), fmt.Sprintf("span_id=%x", spans[0].ID)) || len(spans[2].Events) != 0 || spans[3].Events[0].Link != foreign {
+	if !strings.Contains(log.String(), fmt.Sprintf("span_id=%x", spans[0].ID)) || len(spans[2].Events()) != 0 || spans[3].Events()[0].Link != foreign {
 		t.Errorf("%s\n%+v", &log, spans)
 	}
 }
@@ -194,8 +194,8 @@ func TestTelemetryBeyondItsLimitsIsCountedAndFailsNothing(t *testing.T) {
 		p.with("metric_record", abi.MetricCounter, "orders", "1", string(abi.AppendProperty(nil, "id", fmt.Sprint(i))), "")
 	}
 	res := p.collect()
-	bare := len(slices.DeleteFunc(slices.Clone(res.Spans), func(s host.GuestSpan) bool { return len(s.Attributes) > 0 }))
-	wantEqual(t, []int{len(res.Spans), len(res.Spans[0].Attributes), len(res.Spans[0].Events), len(res.Attributes), len(res.Telemetry.Metrics), res.Telemetry.Dropped},
+	bare := len(slices.DeleteFunc(slices.Clone(res.Spans), func(s host.GuestSpan) bool { return len(s.Attributes()) > 0 }))
+	wantEqual(t, []int{len(res.Spans), len(res.Spans[0].Attributes()), len(res.Spans[0].Events()), len(res.Attributes), len(res.Telemetry.Metrics), res.Telemetry.Dropped},
 		[]int{maxSpans, maxSpanAttributes, maxSpanEvents, 1, maxSeries, 4*extra + 1 + bare})
 	if bare < maxSpans-maxSpanBytes/maxAttributeText || strings.Count(log.String(), "telemetry is dropped") != 5 {
 		t.Errorf("%d spans lack their attribute, and the log has not one line for each limit:\n%s", bare, &log)

@@ -86,8 +86,13 @@ func TestProjects(t *testing.T) {
 				`+worker+`
 				parley job start shop --redis "${PARLEY_REDIS:?}" --type ship --body '{"email": "a", "cents": 1}' --wait 5m | grep 'parcel for Bearer from-dotenv'
 				grep -- '--api.*host.api.listen' dev.log
-				eval "$(grep '^  curl' dev.log) -sS --fail-with-body -H 'Parley-Message-Id: pasted'"
-				test ! -d worker || parley job wait shop pasted | grep 'charged .25.00'
+				curl="$(grep '^  curl' dev.log) -sS --fail-with-body"
+				if test -d worker; then
+					eval "$curl -H 'Parley-Message-Id: pasted'"
+					parley job wait shop pasted | grep 'charged .25.00'
+				else
+					eval "$curl" | grep '"completed"'
+				fi
 				test ! -s dev.err`, "MOCK="+shipping.URL)
 		})
 	}

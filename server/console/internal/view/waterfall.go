@@ -25,10 +25,13 @@ type waterfallRow struct {
 
 // AllAttributes are those of the row's attempt or span.
 func (r waterfallRow) AllAttributes() map[string]string {
-	if r.Span != nil {
+	switch {
+	case r.Span != nil:
 		return r.Span.Attributes
+	case r.Attributes != nil:
+		return *r.Attributes
 	}
-	return r.Attributes
+	return nil
 }
 
 // minBarWidth keeps an instant visible, in percent.

@@ -163,7 +163,7 @@ func TestAttributesAreTypedAndHaveNoSecrets(t *testing.T) {
 		attribute.IntSlice("ints", []int{1, 2}), attribute.String("pin", "***"), attribute.String("***", "\uFFFD"),
 		attribute.String("cut", strings.Repeat("x", maxAttributeText-9)+"***…"), attribute.String("ratio", "NaN"),
 	})
-	if all := fmt.Sprintf("%+v %+v", res.Spans, res.Telemetry); strings.Contains(all, "sk_live") || strings.Count(all, "***") != 7 || res.Telemetry.Dropped != 4 {
+	if all := fmt.Sprintf("%+v %+v %+v", res.Spans, res.Spans[0].Details, res.Telemetry); strings.Contains(all, "sk_live") || strings.Count(all, "***") != 7 || res.Telemetry.Dropped != 4 {
 		t.Error(all)
 	}
 }

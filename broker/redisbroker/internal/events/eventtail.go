@@ -19,6 +19,7 @@ type Tail struct {
 	from, to uint64        // ms; 0: nothing was read yet
 	list     []broker.Event
 	news     uint64 // hub.NewsSoFar at the last read
+	readAt   time.Time
 }
 
 const (
@@ -27,6 +28,8 @@ const (
 	// monopolize the server.
 	tailRest  = 10
 	tailRetry = time.Second
+	// A Cluster can drop a notification between its nodes, so followers there read this often without one.
+	clusterPoll = 10 * time.Second
 
 	clocksApart = 100 * time.Millisecond // clock skew between Cluster masters that is tolerated without delaying events
 )
@@ -44,7 +47,8 @@ func (t *Tail) read(ctx context.Context, b *Events) (list []broker.Event, from, 
 		return nil, 0, 0, false, ctx.Err()
 	}
 	news := b.hub.NewsSoFar()
-	if t.to > 0 && t.news == news {
+	mayLackNews := b.conn.Clustered() && time.Since(t.readAt) >= clusterPoll
+	if t.to > 0 && t.news == news && !mayLackNews {
 		return t.list, t.from, t.to, false, nil
 	}
 	now, last, err := b.settledTime(ctx)
@@ -61,7 +65,7 @@ func (t *Tail) read(ctx context.Context, b *Events) (list []broker.Event, from, 
 		t.to = 0
 		return nil, 0, 0, false, err
 	}
-	t.to = now
+	t.to, t.readAt = now, time.Now()
 	if late = now <= last; !late {
 		t.news = news
 	}
@@ -135,8 +139,13 @@ func (es *Events) follow(ctx context.Context, q broker.EventQuery, after place, 
 			said, rest = true, tailRetry
 		default:
 			q.Last, said = 0, false
+			var poll <-chan time.Time
+			if es.conn.Clustered() {
+				poll = time.After(clusterPoll)
+			}
 			select {
 			case <-news:
+			case <-poll:
 			case <-ctx.Done():
 				return nil
 			}

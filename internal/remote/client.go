@@ -98,6 +98,9 @@ func (c *connection) call(caller context.Context, o *Operation, arguments []refl
 		case errors.Is(context.Cause(ctx), errSilence):
 			err = errSilence
 		}
+		if request, ok := errors.AsType[*url.Error](err); ok { // the explanations name the URL themselves
+			err = request.Err
+		}
 		switch {
 		case !hasConnected.Load():
 			return c.unreachable(err)

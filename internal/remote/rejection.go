@@ -11,7 +11,6 @@ import (
 	"io"
 	"mime"
 	"net/http"
-	"net/url"
 	"time"
 
 	"parley/broker"
@@ -25,9 +24,6 @@ type disconnected struct{ error }
 func (d disconnected) Unwrap() error { return d.error }
 
 func (c *connection) unreachable(err error) error {
-	if request, ok := errors.AsType[*url.Error](err); ok {
-		err = request.Err
-	}
 	remedy := "check the URL, and that the host has host.api.listen"
 	_, isPlain := errors.AsType[tls.RecordHeaderError](err)
 	if _, isUnknownCA := errors.AsType[x509.UnknownAuthorityError](err); isUnknownCA {
@@ -40,17 +36,11 @@ func (c *connection) unreachable(err error) error {
 
 // cutShort is for a request whose end was never sent. A host acts only on a whole one.
 func (c *connection) cutShort(err error) error {
-	if request, ok := errors.AsType[*url.Error](err); ok {
-		err = request.Err
-	}
 	return disconnected{broker.ErrUnreachable.With("the upload to %s broke off, so nothing was changed: %v; try again, or check the size limit of any proxy", c.URL, err)}
 }
 
 // lost is for a request that may have arrived.
 func (c *connection) lost(o *Operation, err error) error {
-	if request, ok := errors.AsType[*url.Error](err); ok {
-		err = request.Err
-	}
 	if !o.Changes {
 		return disconnected{broker.ErrUnreachable.With("the answer of %s was lost: %v; try again", c.URL, err)}
 	}

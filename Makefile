@@ -137,9 +137,10 @@ test-sdks: tools sdk/typescript/$(NPM) ## plugins in every language do the same;
 	@.ci/tools clang wasm-ld wasi-libc rust-wasm zig asc npm postgresql
 	@.ci/select sdks $(GOTEST)
 
-bench-sdks: ## what a handler costs in each language: the table of bench/README.md
+bench-sdks: sdk/typescript/$(NPM) ## what a handler costs in each language: the table of bench/README.md
 	@.ci/tools clang wasm-ld rust-wasm zig asc
 	go test -tags sdks -run '^$$' -bench '^BenchmarkCost$$' -benchtime 1x ./internal/testkit/sdks
+	go test -tags sdks -run '^$$' -bench '^BenchmarkEngineMetering$$' -benchtime 21x ./internal/testkit/sdks
 
 test-oci: ## oras and cosign push, pull, sign and check what parley does, and the reverse; builds them first, which takes long
 	@.ci/tools registry oras cosign

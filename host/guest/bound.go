@@ -227,7 +227,7 @@ func (c *clock) resumeAfterYield(now int64) {
 // its caches, which costs a third of a slice. A handler within its shortRun does not yield. Otherwise the attempts of all slots would interleave, each
 // on its own instance and each taking several times as long.
 //
-// A guest runs for minYieldInterval between yields, however short its slices are. An interpreter pays for its whole dispatch loop at every instruction
+// A guest runs for minYieldInterval between yields, however short its slices are. A small loop in a large Go function pays for the whole function
 // and uses up a slice in a microsecond, so on a busy host it would do little else but yield.
 //
 // A start runs for longer after a long wait, up to processorShare. A yield puts it behind every runnable goroutine, so beside a hundred busy readers

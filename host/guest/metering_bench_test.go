@@ -35,8 +35,8 @@ var works = []work{
 	{"go", "Go tight loop", "hot", 1_000_000, 2.6},
 	{"go", "Go sum of 10.8 KB", "sum", 0, 0},
 	{"go", "Go call tree", "tree", 16, 0},
-	{"go", "Go JSON struct", "jsonStruct", 0, 1.5},
-	{"go", "Go JSON map", "jsonMap", 0, 0},
+	{"go", "Go JSON struct", "jsonStruct", 0, 1.2},
+	{"go", "Go JSON map", "jsonMap", 0, 1.2},
 	{"go", "Go no-op", "noop", 0, 0},
 }
 

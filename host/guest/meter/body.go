@@ -7,13 +7,12 @@ type block struct {
 	label   int32 // number of values that a branch to it carries
 	results int32 // number of values that its end carries
 	sets    int32 // number of local sets before it
-}
+	pos     int   // of its first instruction
+	inLoop  bool  // it is a loop, or within one
 
-// stretch is a region of code that one check pays for. Execution passes the check before entering it, and runs each
-// instruction at most once before passing the check again.
-type stretch struct {
-	pos  int // where the check is: before the instruction at this position
-	cost int64
+	// See paths.go. The costs are those of the stretch that continues after it.
+	toStart, toEnd int64
+	left           bool // its last instruction so far cannot be reached
 }
 
 // body is what is known about one function after reading it. It is reused from function to function.
@@ -23,6 +22,8 @@ type body struct {
 	code       int // position of the first instruction, after the locals
 	blocks     []block
 	stretches  []stretch // in the order of their positions; the first is the function entry
+	jumps      jumpTable
+	shortcuts  []shortcut // in the order of their positions
 	calls      bool
 	loops      int
 	sets       int32 // number of local sets so far
@@ -43,7 +44,7 @@ func (d *decoder) readCode() {
 	var b body
 	for f := d.importedFuncs; f < len(d.funcs) && d.err == nil; f++ {
 		d.readBody(f, &b)
-		if !b.calls && b.loops == 0 && len(b.stretches) == 1 && b.stretches[0].cost <= maxLeaf {
+		if !b.calls && b.loops == 0 && len(b.stretches) == 1 && b.stretches[0].total <= maxLeaf {
 			costs[f] = int32(b.stretches[0].cost)
 		}
 		d.inserts += 8 + 34*len(b.stretches) // upper bound in bytes for the checks and for longer size fields
@@ -70,7 +71,7 @@ func (d *decoder) readBody(f int, b *body) {
 		return
 	}
 	end := d.end
-	*b = body{start: d.pos, end: d.pos + size, blocks: b.blocks[:0], stretches: b.stretches[:0]}
+	*b = body{start: d.pos, end: d.pos + size, blocks: b.blocks[:0], stretches: b.stretches[:0], shortcuts: b.shortcuts[:0], jumps: jumpTable{targets: b.jumps.targets}}
 	d.end = b.end
 	b.locals = d.readLocals(len(d.types[d.funcs[f]].Params))
 	b.code = d.pos
@@ -81,9 +82,9 @@ func (d *decoder) readBody(f int, b *body) {
 		d.fail(ErrMalformed, d.pos, "%d bytes after the end of the body", b.end-d.pos)
 	}
 	if b.calls {
-		rest := int64(0)
-		for _, s := range b.stretches[1:] {
-			rest += s.cost
+		rest := -b.stretches[0].cost
+		for _, s := range b.stretches {
+			rest += s.total
 		}
 		b.stretches[0].cost += rest / frameShare
 	}
@@ -100,6 +101,10 @@ func (d *decoder) readInstructions(f int, b *body) {
 	for d.err == nil && len(b.blocks) > 0 {
 		b.depth = len(b.blocks)
 		i := d.instruction(b.scope)
+		if d.err != nil {
+			break
+		}
+		i = b.followJumps(i, d.labels)
 		stretches := len(b.stretches)
 		d.price(b, i)
 		if first && d.err == nil {
@@ -153,6 +158,14 @@ func (d *decoder) price(b *body, i instruction) {
 		d.inserts += 4
 	case i.imm == immBlock:
 		d.open(b, i)
+	case i.imm == immLabel:
+		if b.branch(i.index); i.code == opBr {
+			b.leave()
+		}
+	case i.imm == immLabels:
+		b.branchTable(d.labels, len(d.labels) > leastCases && i.start != b.jumps.pos)
+	case i.code == opUnreachable, i.code == opReturn:
+		b.leave()
 	case i.code == opElse:
 		d.alternative(b, i)
 	case i.code == opLocalSet, i.code == opLocalTee:
@@ -165,16 +178,19 @@ func (d *decoder) price(b *body, i instruction) {
 // close ends a block. The locals that it set now come from several paths and must be moved to one location on each. For a loop, that
 // happens in each iteration of an enclosing loop, whether the inner one runs or not.
 func (b *body) close() {
+	b.fallThrough()
 	last := len(b.blocks) - 1
 	top := b.blocks[last]
-	b.blocks = b.blocks[:last]
+	if b.blocks = b.blocks[:last]; last == 0 {
+		return
+	}
 	moved := min(b.sets-top.sets, int32(b.locals))
 	if top.op != opLoop {
 		moved -= inRegisters
 	}
-	if moved > 0 && last > 0 {
-		b.stretches[b.blocks[last-1].stretch].cost += values(moved)
-	}
+	next := b.after(last)
+	next.toHere = max(top.toStart, top.toEnd)
+	next.add(values(max(moved, 0)))
 }
 
 // cost returns the price of one instruction, including the values that it moves. A call also pays for a callee that has no check of
@@ -208,30 +224,18 @@ func values(n int32) int64 { return int64(n) * classValue.units() }
 // values is the price of moving the parameters and results.
 func (s Signature) values() int64 { return values(int32(len(s.Params) + len(s.Results))) }
 
-// charge adds cost to the current stretch, and starts a new one if that would become too long. Within a block this is sound without
-// analyzing branches: the rest of the block is reached only through the new check, and after the block's end the enclosing stretch
-// continues. A block starts a new stretch early, because in a nearly full one each later block would need its own check.
-func (b *body) charge(top *block, i instruction, cost int64) {
-	s := &b.stretches[top.stretch]
-	full := cost > 0 && s.cost+cost > maxStretch || i.prefix == 0 && i.imm == immBlock && s.cost > maxStretch/2
-	if full && s.cost > 0 {
-		top.stretch = len(b.stretches)
-		b.stretches = append(b.stretches, stretch{pos: i.start})
-		s = &b.stretches[top.stretch]
-	}
-	s.cost += cost
-}
-
 func (d *decoder) open(b *body, i instruction) {
 	if len(b.blocks) >= maxNesting {
 		d.fail(ErrTooLarge, i.start, "blocks nested deeper than %d", maxNesting)
 		return
 	}
 	inner := block{op: i.code, stretch: b.blocks[len(b.blocks)-1].stretch, label: int32(i.results), results: int32(i.results), sets: b.sets}
+	inner.pos, inner.toStart = i.start, b.stretches[inner.stretch].toHere
+	inner.inLoop = i.code == opLoop || b.blocks[len(b.blocks)-1].inLoop
 	if i.code == opLoop {
 		b.loops++
 		inner.stretch, inner.label = len(b.stretches), int32(i.params)
-		b.stretches = append(b.stretches, stretch{pos: d.pos, cost: 1})
+		b.stretches = append(b.stretches, stretch{pos: d.pos, cost: 1, toHere: 1, total: 1})
 	}
 	b.blocks = append(b.blocks, inner)
 }
@@ -244,5 +248,8 @@ func (d *decoder) alternative(b *body, i instruction) {
 		d.fail(ErrMalformed, i.start, "else without if")
 		return
 	}
-	b.blocks[n-1].op, b.blocks[n-1].stretch = opElse, b.blocks[n-2].stretch
+	b.fallThrough()
+	top := &b.blocks[n-1]
+	top.op, top.stretch, top.left = opElse, b.blocks[n-2].stretch, false
+	b.after(n - 1).toHere = top.toStart
 }

@@ -30,7 +30,7 @@ func (e *encoder) encodeBody(f int, b *body) {
 		e.copyTo(b.code)
 		e.add(1, byte(I32))
 	}
-	checks := b.stretches
+	checks, shortcuts := b.stretches, b.shortcuts
 	if e.d.leaf[f] > 0 || checks[0].cost == 0 { // no check on entry: the function's callers pay for it
 		checks = checks[1:]
 	}
@@ -43,6 +43,9 @@ func (e *encoder) encodeBody(f int, b *body) {
 		}
 		i := e.d.instruction(anywhere)
 		switch {
+		case len(shortcuts) > 0 && shortcuts[0].pos == i.start:
+			e.replace(i.at, e.d.pos, shortcuts[0].label)
+			shortcuts = shortcuts[1:]
 		case i.imm == immFunc:
 			e.replace(i.at, e.d.pos, e.callIndex(i.index))
 		case i.imm == immFuncRef:

@@ -7,7 +7,7 @@ type instruction struct {
 	code   uint8  // opcode, after the prefix where there is one
 	start  int    // position of the opcode
 	at     int    // position of the immediates
-	index  uint32 // of the function, type, table, local, global or (the last) label that it names
+	index  uint32 // of the function, type, table, local, global or (the last) label that it names; of i32.const, its value
 
 	params, results int // of a block
 }
@@ -60,7 +60,7 @@ func (d *instructions) immediates(i *instruction, s scope) {
 	case immGlobal:
 		i.index = d.index(d.globals, "global")
 	case immI32:
-		d.signed(32)
+		i.index = uint32(d.signed(32))
 	case immI64:
 		d.signed(64)
 	case immAccess, immAccessLn:

@@ -6,7 +6,7 @@ import (
 )
 
 // Version changes whenever the same input and options would give other bytes or another count of units.
-const Version = 3
+const Version = 4
 
 // Names of what a rewritten module has in addition. Modules that use a reserved name themselves are rejected.
 const (

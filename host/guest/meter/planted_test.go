@@ -21,6 +21,7 @@ var planted = map[string]struct{ file, right, wrong string }{
 	"the branch of else is not paid for": {
 		"body.go", "b.charge(top, i, d.cost(b, i))", "if top.op != opElse { b.charge(top, i, d.cost(b, i)) }",
 	},
+	"a branch is forgotten":                        {"paths.go", "b.blocks[depth].op != opLoop {", "b.blocks[depth].op == opLoop {"},
 	"an imported function in a table has no thunk": {"layout.go", "return l.thunkOf[f]", "return f"},
 	"a long copy upwards goes downwards": {
 		"pieces.go", `e.code("\x20\x00\x20\x01\x4d\x04\x40\x03\x40")`, `e.code("\x41\x00\x04\x40\x03\x40")`,

@@ -9,6 +9,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/workernote"
 )
 
 // Timing of Messages: the length of one long poll, and the backoff while the queue cannot be read.
@@ -64,7 +65,7 @@ type receiver struct {
 // next waits for one message, through errors that may pass.
 func (r *receiver) next(ctx context.Context) (broker.Delivery, error) {
 	for backoff := firstBackoff; ctx.Err() == nil; {
-		received, err := r.client.receive(ctx, r.request)
+		received, err := r.client.receive(workernote.ForThisProcess(ctx), r.request)
 		switch {
 		case len(received) > 0:
 			return received[0], nil

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/workernote"
 )
 
 // settleLimit is the timeout of a settle or release call during shutdown. Such a call has its own context, because cancelling it with the host would
@@ -172,7 +173,7 @@ func (r *reader) openReader() (broker.Reader, error) {
 	r.m.mu.Lock()
 	limit := r.m.max
 	r.m.mu.Unlock()
-	rd, err := h.cfg.Readers.OpenReader(ctx, r.m.queue, broker.ReaderOptions{
+	rd, err := h.cfg.Readers.OpenReader(workernote.ForThisProcess(ctx), r.m.queue, broker.ReaderOptions{
 		Slots: r.affordable(), Limit: limit, Lease: h.cfg.Lease, HostName: h.cfg.Name, NoState: r.m.noState, Share: true, Inbox: r.m.database != nil,
 	})
 	if err == nil && rd != nil {

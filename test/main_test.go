@@ -1,9 +1,17 @@
 package test
 
 import (
+	"os"
+	"strings"
 	"testing"
 
 	"parley/internal/testkit/redistest"
 )
 
-func TestMain(m *testing.M) { redistest.Main(m) }
+func TestMain(m *testing.M) {
+	if worker := strings.Fields(os.Getenv(crashingWorkerVariable)); len(worker) == 3 {
+		runCrashingWorker(worker[0], worker[1], worker[2])
+		return
+	}
+	redistest.Main(m)
+}

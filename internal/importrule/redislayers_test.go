@@ -33,7 +33,7 @@ var redisOrder = []struct{ name, imports, reason string }{
 	{"receipts", "broker record server conn effect", "a receipt is a list of effects that a database has committed"},
 	{"send", "broker record server conn catalog publish effect", "a send is one effect without a handler"},
 	{"dialog", "broker record server conn catalog effect send", "a conversation from outside needs effects, and no reader"},
-	{"turn", "broker record server conn wake catalog promote effect", "a reader settles by effects; views are for people"},
+	{"turn", "broker internal/workernote record server conn wake catalog promote effect", "a reader settles by effects; views are for people"},
 	{"inspect", "broker layout record server conn catalog promote dialog", "a view shows what is stored, and acts on none of it"},
 	{"deadletter", "broker record conn catalog publish inspect", "people choose dead letters by what a view shows, and none goes to a topic that nobody would get it from"},
 	{"events", "broker record server conn wake catalog inspect", "events tell what queues did; no queue needs them to work"},

@@ -1,4 +1,4 @@
-// Package workernote has what the HTTP API tells the broker about external workers.
+// Package workernote has what hosts, clients and the HTTP API tell the broker about workers.
 package workernote
 
 import "time"

@@ -105,7 +105,7 @@ func (h *Handler) receive(ctx context.Context, c *call, in *receiveInput) (listM
 	defer cancel()
 	worker := c.worker(in.OnePerGroup)
 	worker.waits(ctx, wait)
-	messages, err := h.client.Receive(poll, api.ReceiveRequest{
+	messages, err := h.client.Receive(worker.polling(poll), api.ReceiveRequest{
 		Path: c.entity(), Max: in.Max, Wait: wait, Session: in.Session, NextSession: in.NextSession, Conversation: in.Conversation, Group: in.Group,
 		SequenceNumbers: in.SequenceNumbers, OnePerGroup: in.OnePerGroup,
 	})

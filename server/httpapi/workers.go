@@ -28,6 +28,7 @@ type worker struct {
 	name, client string // no name: the request is not a worker's
 	running      int    // negative: unknown
 	hasWaited    bool
+	process      string // empty unless it polls as a worker and has sent its name, since many processes may share an address
 }
 
 // worker identifies the caller. Older clients send no header, so they are known only by how they poll.
@@ -35,6 +36,9 @@ func (c *call) worker(pollsLikeWorker bool) worker {
 	w := worker{call: c, running: -1}
 	if said, _ := url.ParseQuery(c.r.Header.Get(workerHeader)); said.Get("name") != "" {
 		w.name, w.client = said.Get("name"), said.Get("client")
+		if pollsLikeWorker {
+			w.process = c.principal.Name + "/" + workerText(w.name) // so that no other token can hold up its suspects
+		}
 		if running, err := strconv.ParseUint(said.Get("running"), 10, 24); err == nil {
 			w.running = int(running)
 		}
@@ -47,6 +51,11 @@ func (c *call) worker(pollsLikeWorker bool) worker {
 }
 
 func workerText(s string) string { return strings.ToValidUTF8(s[:min(len(s), maxWorkerText)], "") }
+
+// polling returns the context for the worker's receive.
+func (w worker) polling(ctx context.Context) context.Context {
+	return workernote.ForProcess(ctx, w.process)
+}
 
 // waits lists the worker during a long poll. Without a wait, polled is soon enough, and knows that the queue exists.
 func (w *worker) waits(ctx context.Context, wait time.Duration) {

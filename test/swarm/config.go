@@ -48,6 +48,11 @@ func (p *plan) config(at site) []byte {
 			sections["plugins"] = append(sections["plugins"], p.pluginConfig(e, i, at))
 		}
 	}
+	if p.has["crashes"] {
+		for _, name := range crashQueues {
+			sections["queues"] = append(sections["queues"], p.crashQueueConfig(name))
+		}
+	}
 	if p.has["outage"] {
 		sections["queues"] = append(sections["queues"], map[string]any{"name": bystander})
 	}

@@ -39,6 +39,7 @@ var features = []feature{
 	{name: "lock-token", percent: 30},
 	{name: "batch-settle", percent: 65, needs: needs("lock-token")},
 	{name: "late-settle", percent: 50, needs: needs("lock-token")}, // after the lock has expired
+	{name: "crashes", percent: 25, excludes: []string{"release"}},  // a host of 0.6 marks no suspects
 
 	{name: "plain", percent: 45},
 	{name: "sessions", percent: 55},

@@ -311,5 +311,5 @@ func (w *world) run() []string {
 	if problems := slices.Concat(w.checkOutput(), w.checkReruns(), w.checkDialogs()); len(problems) > 0 {
 		return problems
 	}
-	return append(w.loadBackups(stopBackups()), w.checkLeftovers()...)
+	return slices.Concat(w.checkCrashes(), w.loadBackups(stopBackups()), w.checkLeftovers())
 }

@@ -45,6 +45,8 @@ async function handle({ queue, ms: defaultMs = 0 }: Order, message: Message): Pr
   seen.add(queue + id);
   try {
     switch (properties.do) {
+      case "crash":
+        return process.kill(process.pid, "SIGKILL");
       case "throw":
         throw new Error("no luck: größe \ud800");
       case "decline":

@@ -5,6 +5,7 @@ import base64
 import contextlib
 import json
 import logging
+import os
 import sys
 import threading
 import time
@@ -70,6 +71,8 @@ def begin(queue: str, message: Message, default_ms: int) -> float:
     is_new = (queue, message.id) not in seen
     seen.add((queue, message.id))
     match message.properties.get("do"):
+        case "crash":
+            os._exit(137)
         case "throw":
             raise RuntimeError("no luck: größe \ud800")
         case "decline":

@@ -42,7 +42,7 @@ type line struct {
 
 // driver is a process that takes orders. Each is a call of the client: op names it, and its options have snake_case names and milliseconds.
 //
-// Its handler returns the body, after what the message's properties say: do is throw, dead-letter, postpone (twice), block, progress, bad-result or
+// Its handler returns the body, after what the message's properties say: do is throw, crash, dead-letter, postpone (twice), block, progress, bad-result or
 // large-result, and ms is how long it takes when the driver first sees the message. The order work may have a default ms.
 type driver struct {
 	cmd    *exec.Cmd

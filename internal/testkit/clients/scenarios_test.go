@@ -51,6 +51,8 @@ var scenarios = []struct {
 	{name: "values and errors of children", run: childOutcomes, long: true},
 	{name: "a host without causes", run: hostWithoutCauses, long: true},
 	{name: "signals to a workflow", run: workflowSignals, long: true},
+	{name: "a job kills its worker", run: crashingJobs(45), long: true},
+	{name: "two jobs kill their worker", run: crashingJobs(45, 47), long: true},
 	{name: "lost answers", run: lostAnswers, long: true},
 	{name: "a job's waiters outlive a dead host", run: waitersOutliveTheHost, long: true},
 }

@@ -35,7 +35,7 @@ type StoredPosition struct {
 	worker  WorkerState
 }
 
-// The letters of the parts, in their stored order. job/flow.lua reads E, I, K, S, R and T.
+// The letters of the parts, in their stored order. job/flow.lua reads E, I, K, L, S, R and T.
 const (
 	partClaimsBehind    = 'N'
 	partAttemptLimit    = 'L'

@@ -107,6 +107,15 @@ func FillAttempts(m *broker.Message, v, epoch string) (uncertain int) {
 	if a.Epoch == epoch {
 		m.PoisonCount = a.Rollbacks
 	}
-	DecodeProperties(m, a.Changes)
+	DecodeChanges(m, a.Changes)
 	return a.Uncertain
+}
+
+// DecodeChanges applies the changed properties of att to m. It leaves out the mark of lazy/suspects.lua, and reports whether that was there.
+func DecodeChanges(m *broker.Message, changes string) (isSuspect bool) {
+	const mark = "parley.suspect"
+	DecodeProperties(m, changes)
+	_, isSuspect = m.Properties[mark]
+	delete(m.Properties, mark)
+	return isSuspect
 }

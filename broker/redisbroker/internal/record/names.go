@@ -39,6 +39,9 @@ func ReaderName(process string, n int64) string { return process + ":" + strconv
 // InboxSuffix ends the name of a reader with broker.ReaderOptions.Inbox, for reap.lua.
 const InboxSuffix = "i"
 
+// ScreeningSuffix comes before it in the name of a reader that starts a suspect of a crash only once that is admitted.
+const ScreeningSuffix = "s"
+
 // ClientOf is the client in the name of a host's reader.
 func ClientOf(reader string) string {
 	name := strings.TrimPrefix(reader, hostReader)

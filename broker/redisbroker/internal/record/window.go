@@ -126,7 +126,8 @@ type Token struct {
 func ParseToken(v string) Token {
 	head, by, _ := strings.Cut(v, "\n@")
 	f := append(strings.SplitN(head, " ", 3), "", "", "")
-	return Token{int(Int(f[0])), f[1], f[2], Unescape(strings.TrimSuffix(by, "\n"))}
+	client, _, _ := strings.Cut(by, "\n")
+	return Token{int(Int(f[0])), f[1], f[2], Unescape(client)}
 }
 
 // String writes the record of a lock token.

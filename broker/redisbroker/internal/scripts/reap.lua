@@ -1,7 +1,8 @@
 -- reap: a reader whose lease has ended is dead or fenced. Its announced units are counted: exactly when a slot held one, as
 -- uncertain when a slot held several; everything goes back, at once and at the front. A lease that was granted by a server which has
 -- since been replaced, or started anew, counts nothing: its reader may have done what that server lost. What a host's reader held is told by an event host_lost.
--- The attempt of a job that is being cancelled is not counted either, so that the job cannot fail first.
+-- The attempt of a job that is being cancelled is not counted either, so that the job cannot fail first. Nor is a suspect that its holder
+-- had not admitted yet, since it never reached a handler.
 -- lib: names base history entry lock readers stored foreign waits notify park attempt dead giveback dialog transmit tokens fairindex scheduled reach gate jobcancel
 -- KEYS 1: meta of the queue or sub-queue.
 -- ARGV 1: now in ms, '' for the server's  2: reader  3: flags (d direct writes)  4: 1: peek-lock that expired, not a host's death
@@ -23,14 +24,18 @@ local in_outage = outage_start and tonumber(lease) >= now + tonumber(outage_star
 local innocent = tonumber(lease) <= grace(c) or in_outage
 local why = ARGV[4] == '1' and 'LeaseLost: the lock expired before the message was settled' or
   'HostCrash: the host died or stalled past its lease'
-local client = ARGV[4] == '1' and string.match(call('HGET', c.P .. 'win', name) or '', '\n@([^\n]*)') or client_of(name)
-why = why .. '|' .. (client or '') .. ',,'
+local record = call('HGET', c.P .. 'win', name) or ''
+local client = ARGV[4] == '1' and string.match(record, '\n@([^\n]*)') or client_of(name)
+local made_by = '|' .. (client or '') .. ',,'
+local screens_suspects = find(name, '^r:.*:%d+si?$') or find(record, '\nscreened\n', 1, true)
 local list, per, known, have, held = units(c, name), {}, {}, {}, pending(c, name)
 for _, r in ipairs(held) do have[r] = true end
 for _, u in ipairs(list) do
-  per[u.slot] = (per[u.slot] or 0) + 1
+  local suspect = screens_suspects and stored_suspect_state(c, u.refs[1])
+  u.is_unstarted, u.is_apart = suspect == 'waiting', suspect == 'running'
+  if not u.is_unstarted then per[u.slot] = (per[u.slot] or 0) + 1 end
   u.cancelled_job = c.jobs and cancelling_job(c, u.g)
-  if not innocent and not u.cancelled_job then
+  if not (innocent or u.cancelled_job or u.is_unstarted) then
     for _, r in ipairs(u.refs) do known[r] = true end
   end
 end
@@ -55,7 +60,7 @@ local function report(refs, what)
   end
 end
 
-if ARGV[4] == '1' and list[1] then
+if ARGV[4] == '1' and list[1] and not list[1].is_unstarted then
   if innocent or list[1].cancelled_job then report(list[1].refs, 'excused') else count_settled(c, 0, 1) end
 end
 orphans(c, now, name, known, list)
@@ -74,16 +79,17 @@ local function fail_unit(u, refs, counted)
   local at = #out
   report(refs, '')
   charge(SINGLY, 0)
-  local what = fail(c, now, u.g, refs, why, 0, 0, counted, sub(name, 1, 2) == 'r:' and sub(name, -1) == 'i' and 'maybe committed' or true)
+  local error_text = u.is_apart and string.match(why, '^%a+: ') .. died_apart() or why
+  local what = fail(c, now, u.g, refs, error_text .. made_by, 0, 0, counted, sub(name, 1, 2) == 'r:' and sub(name, -1) == 'i' and 'maybe committed' or true)
   for i = at + 4, #out, 4 do out[i] = counted and what or 'uncertain' end
 end
 
 -- The units of a slot go together, since their number decides how they count. Slots beyond the budget stay in the record for the next call.
 local RESUMED = '#reaping\n'
-local resumed = sub(call('HGET', c.P .. 'win', name) or '', 1, #RESUMED) == RESUMED
+local resumed = sub(record, 1, #RESUMED) == RESUMED
 local slots, of_slot, later, failed, unsure = {}, {}, {}, 0, 0
 for _, u in ipairs(innocent and {} or list) do
-  if not u.cancelled_job then
+  if not (u.cancelled_job or u.is_unstarted) then
     if not of_slot[u.slot] then slots[#slots + 1], of_slot[u.slot] = u.slot, {} end
     table.insert(of_slot[u.slot], u)
   end

@@ -103,6 +103,8 @@ if c.jobs and H.units > 0 then deliver_jobs(H) end
 local order, of, lane = {}, {}, nil
 local win, ends, filled = copy_of(slots, 1, 2 * H.units), copy_of(slots, 1, 2 * H.units), 0 -- pairs, for win and rd
 local till = int(now + ms)
+local has_suspect = request.screens_suspects and find(table.concat(H.out, '', 1, H.no), 'parley.suspect=', 1, true)
+local record_end = has_suspect and '\nscreened\n' or '\n' -- for reap
 local usual_lane = P .. 's:5'
 handed_out(function(s, ref, g)
   local token = ARGV[tokens + s]
@@ -123,7 +125,7 @@ handed_out(function(s, ref, g)
   filled = filled + 2
   local size = size_of(H.reply[filled + 2], H.reply[filled + 3])
   ends[filled - 1], ends[filled] = till, token
-  win[filled - 1], win[filled] = token, int(size) .. ' ' .. ref .. ' ' .. g .. '\n@' .. client .. '\n'
+  win[filled - 1], win[filled] = token, int(size) .. ' ' .. ref .. ' ' .. g .. '\n@' .. client .. record_end
 end)
 for _, g in ipairs(order) do
   local own = of[g]

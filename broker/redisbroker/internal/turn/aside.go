@@ -60,10 +60,13 @@ func rejectCorrupt(u *broker.Unit, cause string) broker.Settlement {
 	return broker.Settlement{Unit: u, Verdict: broker.VerdictDeadLetter, Reason: broker.ReasonCorruptBody, Description: cause}
 }
 
-// buryTokens dead-letters the undecodable units of a receive, which no receiver may see.
-func (rc *Receiver) buryTokens(ctx context.Context, prefix string, tokens []string, aside []broker.Settlement) error {
+// settleAside dead-letters the undecodable units of a receive, which no receiver may see, and delays its waiting suspects.
+func (rc *Receiver) settleAside(ctx context.Context, prefix string, tokens []string, aside []broker.Settlement) error {
 	var all []broker.TokenSettlement
 	for _, s := range aside {
+		if s.Reason == suspectWaits {
+			all = append(all, broker.TokenSettlement{Token: tokens[s.Unit.Slot], Settlement: s})
+		}
 		if s.Verdict == broker.VerdictDeadLetter && s.Unit.Slot < len(tokens) {
 			all = append(all, broker.TokenSettlement{Token: tokens[s.Unit.Slot], Settlement: broker.Settlement{
 				Verdict: broker.VerdictDeadLetter, Reason: cmp.Or(s.Reason, broker.ReasonMalformedEnvelope), Description: cmp.Or(s.Description, "the message cannot be decoded"),

@@ -16,7 +16,7 @@ type holdings struct {
 	streaks map[string]*streak // of the groups that a turn settles; kept between turns only for its memory
 	// returns are units that Redis delivered but that the reader withheld from the host, because a lookup for them failed.
 	returns []*broker.Unit
-	aside   []broker.Settlement // undecodable units, which no handler may see
+	aside   []broker.Settlement // units that no handler may see: undecodable ones, and suspects that must wait
 
 	runsPaused int // turns left; see runsPause
 }

@@ -17,6 +17,7 @@ import (
 	"parley/broker/redisbroker/internal/promote"
 	"parley/broker/redisbroker/internal/record"
 	"parley/broker/redisbroker/internal/server"
+	"parley/internal/workernote"
 )
 
 // Readers opens readers, and releases in the background the units of those whose server did not answer.
@@ -68,6 +69,7 @@ type Reader struct {
 	hasTurn  bool  // the server has cached the turn script; a transaction cannot load it
 
 	nameSuffix string // of each name that it gets
+	process    string // that runs its units; without one, suspects of a crash are delivered like other messages
 }
 
 // OpenReader implements broker.Readers.
@@ -86,10 +88,13 @@ func (rs *Readers) OpenReader(ctx context.Context, path string, opt broker.Reade
 	prefix, _ := rs.conn.Keys().PathPrefix(path)
 	r := rs.newReader(prefix, path, opt.Lease)
 	r.autoEnd, r.limit = e.Settings.AutoEnd && !r.dead, limit
-	if opt.Inbox {
-		r.nameSuffix = record.InboxSuffix
-		r.current += r.nameSuffix
+	if r.process = workernote.Process(ctx); r.process != "" {
+		r.nameSuffix = record.ScreeningSuffix
 	}
+	if opt.Inbox {
+		r.nameSuffix += record.InboxSuffix
+	}
+	r.current += r.nameSuffix
 	r.withState = !opt.NoState
 	for range server.MaxCallTries {
 		v, err := rs.conn.Run(ctx, "register", r.key, rs.conn.Now(), r.current, opt.Lease.Milliseconds(), opt.Slots, limit, record.Flag(opt.Share))
@@ -282,6 +287,9 @@ func (r *Reader) once(ctx context.Context, q *Request) (rep broker.TurnReply, er
 	}
 	if err == nil && r.complete(ctx, t, rep.Units) != nil {
 		r.returns, rep.Units, rep.Again = append(r.returns, rep.Units...), nil, true
+	}
+	if err == nil {
+		r.screenSuspects(ctx, t, &rep, func(*broker.Unit) string { return r.current })
 	}
 	return rep, err
 }

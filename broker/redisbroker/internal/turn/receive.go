@@ -16,6 +16,7 @@ import (
 	"parley/broker/redisbroker/internal/record"
 	"parley/broker/redisbroker/internal/server"
 	"parley/broker/redisbroker/internal/wake"
+	"parley/internal/workernote"
 )
 
 // Receiver delivers messages under lock tokens, and settles them.
@@ -208,6 +209,7 @@ func (rc *Receiver) receiveOnce(ctx context.Context, prefix, path, group string,
 	q := &Request{
 		Now: rc.conn.Now(), Direct: !rc.conn.Clustered(), Lease: opt.Lock.Milliseconds(), Most: groups, Top: opt.Top, Group: group, Conversation: opt.Conversation,
 		Client: record.Escape(rc.conn.Actor(ctx)), Workflows: opt.workflows, PromotedUntil: opt.promotedUntil,
+		ScreensSuspects: workernote.Process(ctx) != "",
 	}
 	tokens := q.tokens(n)
 	v, err := rc.conn.Run(ctx, "receive", prefix+"meta", q.Args(&ReceiveLayout)...)
@@ -248,8 +250,11 @@ func (rc *Receiver) deliveries(ctx context.Context, prefix, path string, lock ti
 		_ = rc.giveBackTokens(ctx, prefix, lock, tokens) // if this fails too, the locks expire
 		return nil, broker.TurnReply{}, err
 	}
+	r.process = workernote.Process(ctx)
+	r.screenSuspects(ctx, t, &rep, func(u *broker.Unit) string { return record.TokenReader(tokens[u.Slot]) })
 	if len(r.aside) > 0 {
-		if err := rc.buryTokens(ctx, prefix, tokens, r.aside); err != nil {
+		if err := rc.settleAside(ctx, prefix, tokens, r.aside); err != nil {
+			_ = rc.giveBackTokens(ctx, prefix, lock, tokens) // as above
 			return nil, broker.TurnReply{}, rc.conn.Fault("receive from "+path, err)
 		}
 	}

@@ -31,6 +31,7 @@ type Request struct {
 	First     int64  // lowest number of the committed messages if they are consecutive, else 0
 
 	Group, Conversation string // to receive from; "" is any
+	ScreensSuspects     bool   // see suspects.go
 	Workflows           bool   // the receiver runs workflows
 	PromotedUntil       int64  // see ReceiveLayout
 
@@ -254,6 +255,9 @@ func verdictOf(s *broker.Settlement, client string) verdict {
 		v.kind, v.describe = "G", uncountedFlags(s)
 		if s.JobCancelled {
 			v.kind = "K"
+		}
+		if s.Reason == suspectWaits {
+			v.pause, v.random = s.Pause.Milliseconds(), strconv.FormatFloat(rand.Float64(), 'f', 4, 64)
 		}
 	case broker.VerdictDefer:
 		v.kind = "F"

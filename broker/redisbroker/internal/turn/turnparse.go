@@ -40,6 +40,7 @@ type held struct {
 	unit    *broker.Unit
 	atts    bool          // its messages have stored counts, to be dropped at commit
 	alone   bool          // uncertain: nothing else may go into its slot
+	suspect bool          // of a crash; see suspects.go
 	aside   bool          // its messages are malformed
 	follows bool          // another unit of its run comes before it
 	size    int           // of its messages
@@ -130,7 +131,7 @@ func (t *turnReply) readUnit(c *Cursor, messages decode) *held {
 		m := t.add(h, messages, &entry{ref, head, body})
 		if counts != "" {
 			h.atts = true
-			h.alone = setCounts(m, counts) || h.alone
+			h.setCounts(m, counts)
 		}
 		h.unit.EndpointState = broker.State(state)
 	}
@@ -216,16 +217,16 @@ func settleResult(s *broker.Settlement, code string) broker.SettleResult {
 	return res
 }
 
-// setCounts parses delivery,poison,uncertain and any changed properties after them, and reports whether the unit is uncertain.
-func setCounts(m *broker.Message, s string) bool {
+// setCounts parses delivery,poison,uncertain and any changed properties after them, for a message of h.
+func (h *held) setCounts(m *broker.Message, s string) {
 	f := strings.SplitN(s, ",", 4)
 	if len(f) < 3 {
-		return false
+		return
 	}
 	if len(f) == 4 {
-		record.DecodeProperties(m, f[3])
+		h.suspect = record.DecodeChanges(m, f[3])
 	}
 	m.DeliveryCount, _ = strconv.Atoi(f[0])
 	m.PoisonCount, _ = strconv.Atoi(f[1])
-	return f[2] != "0"
+	h.alone = h.alone || f[2] != "0"
 }

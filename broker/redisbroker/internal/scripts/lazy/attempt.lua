@@ -1,6 +1,7 @@
 -- link: lazy
 -- attempt: counting failed attempts and what follows. The decisions (verdict, pause) are pure; broker/rules.go states the same
 -- rules in Go and a test compares the two.
+-- lib: suspects
 -- att_parse reads it: deliveries, rollbacks in that epoch, uncertain attempts, and the properties that receivers changed.
 function att_parse(v, epoch)
   if not v then return 0, 0, 0, '' end
@@ -32,7 +33,7 @@ function with_changes(h, changes)
   if changes == '' then return h end
   local f, left = fields(h), {}
   for one in string.gmatch(put_over(f[9] or '', changes), '[^&]+') do
-    if not find(one, ',-=', 1, true) then left[#left + 1] = one end
+    if not find(one, ',-=', 1, true) and not suspect_state(one) then left[#left + 1] = one end
   end
   f[9] = table.concat(left, '&')
   return table.concat(f, '|')
@@ -290,6 +291,8 @@ function fail(c, now, g, refs, why, ask, rnd, counted, died, changes)
     else
       u = u + 1
     end
+    local is_suspect = suspect_state(changed) or died and becomes_suspect(c, g, errors[i], d + u + 1, p + u + 1)
+    if is_suspect then changed = with_suspect_state(changed, 'waiting') end
     if d > worst then worst = d end
     local kept = text ~= '' and not confirms_crash and attempted(errors[i], now, why, text) or errors[i] or ''
     if v == 'bury' or v == 'expire' then
@@ -305,7 +308,10 @@ function fail(c, now, g, refs, why, ask, rnd, counted, died, changes)
   end
   c.locked = c.locked - #refs
   c.dirty = true
-  if #gonerefs > 0 then remove_failed(c, now, g, gonerefs, dead, 'MaxDeliveryCountExceeded', plural(c.maxdel)) end
+  if #gonerefs > 0 then
+    local was_apart = (died or confirms_crash) and find(text, died_apart(), 1, true)
+    remove_failed(c, now, g, gonerefs, dead, 'MaxDeliveryCountExceeded', plural(c.maxdel) .. (was_apart and '; ' .. died_apart() or ''))
+  end
   if #sets > 0 and c.kind == 'q' then hset(c.P .. 'att', sets, #sets) end -- a dead letter has no limits, and shows what its queue counted
   local survive = #keep
   keep = still_waiting(c, g, keep)

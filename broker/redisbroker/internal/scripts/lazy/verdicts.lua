@@ -10,7 +10,7 @@ function read_details(unit)
   unit.pause_ms = tonumber(ARGV[at]) -- -1 for the usual backoff
   unit.jitter = tonumber(ARGV[at + 1]) -- from 0 to 1
   unit.last_error = ARGV[at + 2] -- followed by a | and who made the attempt
-  unit.reason = ARGV[at + 3] -- of P: max_postponement in ms, 0 for none
+  unit.reason = ARGV[at + 3] -- of P: max_postponement in ms, 0 for none. Of G: parley.suspect, to delay one
   unit.description = ARGV[at + 4] -- of P and G: refund, to return rate-limit tokens. Of a P whose call got no response: max_unanswered
   unit.changes = ARGV[at + 5] -- changed properties, of a rollback or a dead letter
   return unit
@@ -126,6 +126,7 @@ function apply_verdict(settlement, unit, holder)
     local pause_ms = unit.pause_ms < 0 and postponement_backoff(queue, refs[1], unit.jitter) or unit.pause_ms
     return postpone(queue, now, group, refs, unit.last_error, pause_ms, tonumber(unit.reason), tonumber(unit.description))
   end
-  back(queue, group, refs)
+  local is_waiting_suspect = unit.reason == 'parley.suspect' and stored_suspect_state(queue, refs[1])
+  if is_waiting_suspect then delay_suspect(queue, now, unit) else back(queue, group, refs) end
   return 'back'
 end

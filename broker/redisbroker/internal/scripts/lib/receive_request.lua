@@ -1,6 +1,6 @@
 -- receive_request: the arguments of receive. The items of a list are ARGV[first] to ARGV[last].
 -- Generated from package turn by: go test ./broker/redisbroker/internal/turn -run GeneratedLua -update
-local last_argument = 11
+local last_argument = 12
 local function next_list(length)
   length = tonumber(length)
   last_argument = last_argument + length
@@ -17,6 +17,7 @@ local request = {
   conversation = ARGV[7], -- to receive from; empty for any
   client = ARGV[8], -- who receives, for people
   runs_workflows = ARGV[9] == '1', -- the receiver is a worker of workflows
-  promoted_until = tonumber(ARGV[10]), -- in ms: when the caller's last call of due is too old; 0 if it has just made one
-  tokens = next_list(ARGV[11]), -- an unused one for each message to deliver
+  screens_suspects = ARGV[10] == '1', -- the receiver starts a suspect of a crash only once that is admitted
+  promoted_until = tonumber(ARGV[11]), -- in ms: when the caller's last call of due is too old; 0 if it has just made one
+  tokens = next_list(ARGV[12]), -- an unused one for each message to deliver
 }

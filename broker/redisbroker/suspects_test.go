@@ -1,0 +1,116 @@
+package redisbroker
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"parley/broker"
+	"parley/internal/workernote"
+)
+
+// receiveAs is a receive by a worker process.
+func (x *rig) receiveAs(process, queue string, want int) []broker.Delivery {
+	x.t.Helper()
+	got, err := x.b.Receive(workernote.ForProcess(x.t.Context(), process), queue, broker.ReceiveOptions{Max: 20, Lock: time.Minute})
+	x.ok(err)
+	if len(got) != want {
+		x.t.Fatalf("%q got %d messages of %s, want %d", process, len(got), queue, want)
+	}
+	return got
+}
+
+// crashWith has a worker take all n messages of each queue, and die.
+func (x *rig) crashWith(n int, queues ...string) {
+	x.t.Helper()
+	for _, queue := range queues {
+		x.receiveAs("dead", queue, n)
+	}
+	x.after(2 * time.Minute)
+}
+
+func (x *rig) wantDeliveryCounts(queue string, want ...int) {
+	x.t.Helper()
+	messages, err := x.b.Peek(x.t.Context(), queue, 0, 100)
+	x.ok(err)
+	var got []int
+	for _, m := range messages {
+		got = append(got, m.DeliveryCount)
+		if _, shown := m.Properties["parley.suspect"]; shown {
+			x.t.Errorf("message %s shows its mark", m.MessageID)
+		}
+	}
+	if !slices.Equal(got, want) {
+		x.t.Fatalf("delivery counts in %s: got %v, want %v", queue, got, want)
+	}
+}
+
+func TestAProcessRunsOneSuspectAtATimeOverAllQueues(t *testing.T) {
+	t.Parallel()
+	x := newRig(t, nil)
+	for _, queue := range []string{"q", "other"} {
+		x.configure(queue, func(q *broker.QueueSettings) { q.MaxDelivery = 10 })
+		x.send(queue, 3, broker.Outgoing{})
+	}
+	x.crashWith(3, "q", "other")
+	x.crashWith(3, "q", "other") // one crash sets nothing apart
+
+	first := x.receiveAs("a", "q", 1)
+	x.receiveAs("a", "other", 0)
+	x.send("q", 2, broker.Outgoing{})
+	x.after(time.Second)
+	x.settle("q", x.receiveAs("a", "q", 2), broker.Settlement{}) // new messages go on
+	x.after(time.Second)
+	x.receiveAs("b", "q", 1) // and so do other processes
+	x.wantDeliveryCounts("q", 2, 2, 2)
+	x.audit()
+
+	x.settle("q", first, broker.Settlement{})
+	x.receiveAs("a", "other", 1)
+	x.after(time.Second)
+	x.receiveAs("", "other", 2) // a receiver that is no worker gets what it asks for
+	x.audit()
+}
+
+func TestSuspectsAreSetApartBeforeTheirLastAttempt(t *testing.T) {
+	t.Parallel()
+	x := newRig(t, nil)
+	x.configure("q", func(q *broker.QueueSettings) { q.MaxDelivery = 2 })
+	x.send("q", 3, broker.Outgoing{})
+	x.crashWith(3, "q")
+	x.crashWith(1, "q")
+	x.wantDeliveryCounts("q", 1, 1)
+	x.wantDeliveryCounts("q/$DeadLetterQueue", 2)
+
+	x.receiveAs("", "q", 2)
+	x.after(2 * time.Minute)
+	dead, err := x.b.Peek(t.Context(), "q/$DeadLetterQueue", 0, 10)
+	x.ok(err)
+	var saysApart []bool
+	for _, m := range dead {
+		saysApart = append(saysApart, strings.Contains(m.Dead.Description, "again after it was set apart"))
+	}
+	if !slices.Equal(saysApart, []bool{true, false, false}) {
+		t.Errorf("which dead letters say that they were set apart: %v", saysApart)
+	}
+}
+
+func TestASuspectThatAReaderHadNotAdmittedIsNotCounted(t *testing.T) {
+	t.Parallel()
+	x := newRig(t, nil)
+	x.configure("q", func(q *broker.QueueSettings) { q.MaxDelivery = 10 })
+	x.send("q", 3, broker.Outgoing{})
+	x.crashWith(3, "q")
+	x.crashWith(3, "q")
+	r, err := x.b.OpenReader(workernote.ForProcess(t.Context(), "host"), "q", broker.ReaderOptions{Slots: 3})
+	x.ok(err)
+	reply, err := r.Turn(t.Context(), broker.TurnRequest{Free: []int{0, 1, 2}, Empty: 3})
+	x.ok(err)
+	if len(reply.Units) != 1 || !reply.Again {
+		t.Fatalf("got %d units, again %v", len(reply.Units), reply.Again)
+	}
+	x.after(2 * time.Minute) // the host has died before the turn that would return the other two
+	x.wantDeliveryCounts("q", 3, 2, 2)
+	x.audit()
+}

@@ -3,26 +3,52 @@ package host
 import (
 	"context"
 	"errors"
+	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"parley/broker"
+	"parley/internal/workflow"
 )
 
-// attempts runs the attempts of one reader. Each slot runs one unit at a time, and neither a Runner nor an Observer retains its arguments, so they can
-// be reused.
+// attempts runs the attempts of one plugin: with its runner, in its database, as a job or a workflow, and under its outage policy. It knows
+// nothing of how units are fetched or settled.
 type attempts struct {
-	m       *monitor
-	reader  string
-	retired <-chan struct{} // closed when the reader stops receiving; nil: never
-	slots   []attemptSlot
+	name      string
+	template  Invocation // what all invocations have in common
+	plugin    *currentPlugin
+	observer  Observer // may be nil, like recorder, database, jobs and pinned
+	recorder  Recorder
+	database  Database
+	jobs      *runningJobs
+	pinned    PinnedVersions
+	workflows workflow.Engine
 
-	currentName func() string       // of the reader, which changes when it recovers from a lost reply
-	outages     broker.OutageReader // the reader, or nil if it is not an OutageReader
+	outages        outagePolicy
+	throttle       throttle
+	breaker        *circuitBreaker
+	streak         *runStreak
+	running        *atomic.Int64
+	onInstanceLost func()
 }
 
-// attemptSlot holds the values that successive attempts in one slot reuse.
+// of returns the function that runs the units of rd. retired is closed when rd stops receiving.
+func (a *attempts) of(rd broker.Reader, slots int, retired <-chan struct{}) runUnit {
+	slot := attemptSlot{inv: a.template, reader: rd.Name(), currentName: rd.Name, retired: retired}
+	slot.outages, _ = rd.(broker.OutageReader)
+	all := slices.Repeat([]attemptSlot{slot}, slots)
+	return func(ctx context.Context, slot int, u *broker.Unit) finished { return a.runAll(ctx, &all[slot], u) }
+}
+
+// attemptSlot holds the values that successive attempts in one slot reuse. A slot runs one unit at a time, and neither a Runner nor an Observer
+// retains its arguments.
 type attemptSlot struct {
+	reader      string              // its first name, for spans
+	currentName func() string       // of the reader, which changes when it recovers from a lost reply
+	outages     broker.OutageReader // the reader, or nil if it is not an OutageReader
+	retired     <-chan struct{}
+
 	inv  Invocation
 	told Attempt // passed to the observer
 	ran  Result  // the result passed to the observer
@@ -38,61 +64,50 @@ func (s *attemptSlot) ranVersion() *broker.Ran {
 	return s.committer
 }
 
-func newAttempts(m *monitor, reader string, slots int) *attempts {
-	a := &attempts{m: m, reader: reader, slots: make([]attemptSlot, slots)}
-	for i := range a.slots {
-		a.slots[i].inv = Invocation{Queue: m.queue, Now: m.host.cfg.Now, Effects: m.host.cfg.Readers, Namespace: m.host.cfg.Namespace, Recorder: m.recorder}
-	}
-	return a
-}
-
-// run makes one attempt at u in slot. ctx ends it: at the end of the drain, or when the reader loses its lease.
-func (a *attempts) run(ctx context.Context, slot int, u *broker.Unit) finished {
-	m := a.m
-	before := m.breaker.openUntil.Load()
-	if before != 0 && m.breaker.open() {
+// run makes one attempt at u. ctx ends it: at the end of the drain, or when the reader loses its lease.
+func (a *attempts) run(ctx context.Context, own *attemptSlot, u *broker.Unit) finished {
+	before := a.breaker.state()
+	if before != 0 && a.breaker.open() {
 		return released(u)
 	}
-	throttled, admitted := m.throttle.admit(ctx, a.retired)
+	throttled, admitted := a.throttle.admit(ctx, own.retired)
 	if !admitted {
 		return released(u)
 	}
-	return a.attempt(ctx, slot, u, m.runner.Load(), before, throttled)
+	return a.attempt(ctx, own, u, a.plugin.Load(), before, throttled)
 }
 
-// attempt runs u once the throttle has admitted it. before is the breaker's openUntil at that time, and throttled is
+// attempt runs u once the throttle has admitted it. before is the breaker's state at that time, and throttled is
 // admit's counted result.
-func (a *attempts) attempt(ctx context.Context, slot int, u *broker.Unit, p *plugin, before int64, throttled bool) finished {
-	m := a.m
-	own := &a.slots[slot]
+func (a *attempts) attempt(ctx context.Context, own *attemptSlot, u *broker.Unit, p *plugin, before int64, throttled bool) finished {
 	inv := &own.inv
 	inv.Unit, inv.Attempt, inv.Trace = u, attemptNumber(u), nil
-	if inv.FairKey = ""; p.callsOut && a.outages != nil {
-		inv.FairKey = a.outages.FairKey(ctx, u)
+	if inv.FairKey = ""; p.callsOut && own.outages != nil {
+		inv.FairKey = own.outages.FairKey(ctx, u)
 	}
 	inv.Digest = p.digestFor(inv)
 	span := a.startSpan(own)
-	m.count.running.Add(1)
+	a.running.Add(1)
 	res := &own.ran
 	var tx Transaction
-	if m.database == nil {
-		*res = a.runHandler(ctx, p, inv)
+	if a.database == nil {
+		*res = a.runHandler(ctx, p, own)
 	} else {
-		tx = a.runInTransaction(ctx, p, inv, res)
+		tx = a.runInTransaction(ctx, p, own)
 	}
-	m.count.running.Add(-1)
+	a.running.Add(-1)
 	res.Settlement.Unit = u
-	m.throttle.ended(res, throttled)
-	handlerRan := m.database == nil || tx != nil
-	m.applyPostponementRules(&res.Settlement, handlerRan)
+	a.throttle.ended(res, throttled)
+	handlerRan := a.database == nil || tx != nil
+	a.outages.applyPostponementRules(&res.Settlement, handlerRan)
 	if res.Fault != nil && errors.Is(res.Fault, ErrNotStarted) {
 		res.Settlement.Refund = true
 	}
 	if res.InstanceLost {
-		m.host.spares.request(m)
+		a.onInstanceLost()
 	}
-	if (res.Fault != nil || before != 0) && m.runner.Load() == p { // a version that was replaced says nothing about the next
-		m.attemptEnded(res, before)
+	if (res.Fault != nil || before != 0) && a.plugin.Load() == p { // a version that was replaced says nothing about the next
+		a.breaker.attemptEnded(res, before)
 	}
 	broker.AutoEnd(&res.Settlement)
 	if span != nil {
@@ -110,9 +125,9 @@ func (a *attempts) attempt(ctx context.Context, slot int, u *broker.Unit, p *plu
 	if v := res.Settlement.Verdict; v == broker.VerdictRollback || v == broker.VerdictDeadLetter || v == broker.VerdictPostpone {
 		res.Settlement.Ran = &broker.Ran{Digest: inv.Digest, TraceID: traceOf(inv.Traceparent()), Step: res.Workflow.Summary()}
 	}
-	recovered := m.applyOutage(res)
-	if m.recorder != nil {
-		m.recorder.Ended(inv, res)
+	recovered := a.outages.applyOutage(res)
+	if a.recorder != nil {
+		a.recorder.Ended(inv, res)
 	}
 	f := finished{settlement: res.Settlement, span: span, recovered: recovered, digest: inv.Digest, logs: res.Logs, inHandler: res.Elapsed}
 	*res = Result{}
@@ -133,15 +148,14 @@ func traceOf(traceparent string) string {
 
 // startSpan tells the observer that the attempt of own starts. It returns nil when nobody observes it.
 func (a *attempts) startSpan(own *attemptSlot) AttemptSpan {
-	o := a.m.host.cfg.Observer
-	if o == nil {
+	if a.observer == nil {
 		return nil
 	}
 	own.told = Attempt{
-		Queue: a.m.queue, Plugin: a.m.name, Digest: own.inv.Digest, Reader: a.reader,
+		Queue: own.inv.Queue, Plugin: a.name, Digest: own.inv.Digest, Reader: own.reader,
 		Number: own.inv.Attempt, Unit: own.inv.Unit, Start: time.Now(),
 	}
-	span := o.Attempt(&own.told)
+	span := a.observer.Attempt(&own.told)
 	if span != nil {
 		own.inv.Trace = span
 	}

@@ -77,10 +77,10 @@ func TestAnEndThatTheHandlerLeftIsDone(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	rs := newAttempts(h.monitors["q"], "r", 1)
+	run := h.monitors["q"].attempts.of(&fakeReader{}, 1, nil)
 	for _, on := range []bool{true, false} {
 		u := &broker.Unit{AutoEnd: on, Messages: []broker.Message{{Kind: broker.KindEndDialog, Conversation: "c"}}}
-		got := rs.run(t.Context(), 0, u).settlement.Effects
+		got := run(t.Context(), 0, u).settlement.Effects
 		if on != (len(got) == 1 && got[0].Kind == broker.EffectEnd && got[0].Conversation == "c") {
 			t.Errorf("auto end %v: got effects %v", on, got)
 		}
@@ -93,10 +93,10 @@ func TestUnobservedAttemptsAllocateNothing(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	rs := newAttempts(h.monitors["q"], "r", 1)
+	run := h.monitors["q"].attempts.of(&fakeReader{}, 1, nil)
 	u := &broker.Unit{Messages: make([]broker.Message, 1)}
 	ctx := context.Background()
-	if got := testing.AllocsPerRun(100, func() { rs.run(ctx, 0, u) }); got != 0 {
+	if got := testing.AllocsPerRun(100, func() { run(ctx, 0, u) }); got != 0 {
 		t.Errorf("allocations of an attempt without observer: got %v, want 0", got)
 	}
 }

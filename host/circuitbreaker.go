@@ -3,6 +3,7 @@ package host
 import (
 	"errors"
 	"log/slog"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -20,11 +21,15 @@ const (
 // circuitBreaker stops receiving for one plugin while its attempts end with a fault: any message received would only be released. After each
 // pause, the next attempts test whether the plugin has recovered.
 type circuitBreaker struct {
-	base      time.Time    // origin of openUntil, so that wall clock changes have no effect
-	openUntil atomic.Int64 // nanoseconds; 0: the last attempt had no fault. Written under the monitor's mu
+	onOpen func(pause time.Duration) // stops the readers; called under mu, so that a reset cannot overtake it
+	log    *pluginLog
 
-	lastPause time.Duration // guarded by the monitor's mu, as is fault
-	fault     string        // of the last attempt; "" when it had none
+	base      time.Time    // origin of openUntil, so that wall clock changes have no effect
+	openUntil atomic.Int64 // nanoseconds; 0: the last attempt had no fault. Written under mu
+
+	mu        sync.Mutex // guards everything below
+	lastPause time.Duration
+	fault     string // of the last attempt; "" when it had none
 }
 
 // open reports whether nothing may be received now.
@@ -32,6 +37,9 @@ func (b *circuitBreaker) open() bool {
 	until := b.openUntil.Load()
 	return until != 0 && time.Since(b.base) < time.Duration(until)
 }
+
+// state identifies the latest opening, for attemptEnded. It is 0 if the last attempt had no fault.
+func (b *circuitBreaker) state() int64 { return b.openUntil.Load() }
 
 // retryAt returns when the plugin is tried again, or the zero time when the last attempt had no fault.
 func (b *circuitBreaker) retryAt() time.Time {
@@ -51,60 +59,67 @@ func (b *circuitBreaker) nextPause(fault error) time.Duration {
 	return b.lastPause
 }
 
-// attemptEnded updates the breaker with an attempt's result. before is what openUntil was when the attempt began.
-func (m *monitor) attemptEnded(res *Result, before int64) {
+// attemptEnded updates the breaker with an attempt's result. before is the state when the attempt began.
+func (b *circuitBreaker) attemptEnded(res *Result, before int64) {
 	switch {
 	case res.Fault != nil:
-		m.openBreaker(res.Fault, before)
+		b.trip(res.Fault, before)
 	case before != 0 && res.Settlement.Verdict != broker.VerdictRelease:
-		m.closeBreaker(before)
+		b.close(before)
 	}
 }
 
-// openBreaker stops receiving after an attempt with a fault, has the readers release their prefetched units, and logs a fault that is new. An
+// trip stops receiving after an attempt with a fault, has the readers release their prefetched units, and logs a fault that is new. An
 // attempt that began before the breaker last opened changes nothing.
-func (m *monitor) openBreaker(fault error, before int64) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	if m.breaker.openUntil.Load() != before {
+func (b *circuitBreaker) trip(fault error, before int64) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.openUntil.Load() != before {
 		return
 	}
-	pause := m.breaker.nextPause(fault)
-	m.breaker.openUntil.Store(int64(time.Since(m.breaker.base) + pause))
-	isNew := m.breaker.fault != fault.Error()
-	m.breaker.fault, m.lastErr = fault.Error(), fault.Error()
-	for _, r := range m.readers {
-		r.retire()
-	}
-	m.host.poller.schedule(m, wakeUp{at: time.Now().Add(pause)})
+	pause := b.nextPause(fault)
+	b.openUntil.Store(int64(time.Since(b.base) + pause))
+	isNew := b.fault != fault.Error()
+	b.fault = fault.Error()
+	b.log.clearError() // the fault is newer
+	b.onOpen(pause)
 	if isNew {
-		m.host.cfg.Log.Error("the plugin cannot handle messages; they wait without counting attempts until it recovers",
-			slog.String("queue", m.queue), slog.String("plugin", m.name), slog.Any("error", fault), slog.Duration("pause", pause))
+		b.log.write(slog.LevelError, "the plugin cannot handle messages; they wait without counting attempts until it recovers",
+			slog.Any("error", fault), slog.Duration("pause", pause))
 	}
 }
 
-// closeBreaker lets the plugin receive as usual after an attempt without a fault.
-func (m *monitor) closeBreaker(before int64) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	if m.breaker.openUntil.Load() != before {
+// close lets the plugin receive as usual after an attempt without a fault.
+func (b *circuitBreaker) close(before int64) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.openUntil.Load() != before {
 		return
 	}
-	m.breaker.openUntil.Store(0)
-	m.breaker.lastPause, m.breaker.fault, m.lastErr = 0, "", ""
-	m.host.cfg.Log.Info("the plugin recovered and handles messages again", slog.String("queue", m.queue), slog.String("plugin", m.name))
+	b.forgetFault()
+	b.log.write(slog.LevelInfo, "the plugin recovered and handles messages again")
 }
 
-// replaced resets the breaker after a version change, so that the new version receives at once.
-func (m *monitor) replaced() {
-	m.mu.Lock()
-	m.mayHaveIdleInstance, m.idleSince = true, time.Now()
-	rested := m.breaker.openUntil.Swap(0) != 0
-	if rested {
-		m.breaker.lastPause, m.breaker.fault, m.lastErr = 0, "", ""
+// reset closes the breaker after a version change, and reports whether the old version had a fault.
+func (b *circuitBreaker) reset() (hadFault bool) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if hadFault = b.state() != 0; hadFault {
+		b.forgetFault()
 	}
-	m.mu.Unlock()
-	if rested {
-		m.wake(true)
-	}
+	return hadFault
+}
+
+// forgetFault is for a caller that holds mu.
+func (b *circuitBreaker) forgetFault() {
+	b.openUntil.Store(0)
+	b.lastPause, b.fault = 0, ""
+	b.log.clearError()
+}
+
+// lastFault returns the fault of the last attempt, or "", and when the plugin is tried again.
+func (b *circuitBreaker) lastFault() (string, time.Time) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.fault, b.retryAt()
 }

@@ -1,8 +1,6 @@
 package host
 
 import (
-	"slices"
-	"strings"
 	"sync/atomic"
 	"time"
 
@@ -86,67 +84,4 @@ type Compiled interface {
 type Compilation struct {
 	Took   time.Duration
 	Cached bool // the code was in the cache folder
-}
-
-// Monitors returns all queue monitors, sorted by queue. Safe for concurrent use, before, during and after Run.
-func (h *Host) Monitors() []MonitorInfo {
-	monitors := h.allMonitors()
-	infos := make([]MonitorInfo, 0, len(monitors))
-	for _, m := range monitors {
-		infos = append(infos, m.info())
-	}
-	slices.SortFunc(infos, func(a, b MonitorInfo) int { return strings.Compare(a.Queue, b.Queue) })
-	return infos
-}
-
-func (m *monitor) info() MonitorInfo {
-	c := m.count
-	p := m.runner.Load()
-	i := MonitorInfo{
-		Queue: m.queue, Plugin: m.name, Digest: p.digest,
-		Running: int(c.running.Load()), Window: m.window(), Waiting: c.waiting.Load(),
-		ReadersStarted: c.started.Load(), ReadersStopped: c.stopped.Load(), LimitReached: c.limited.Load(),
-		Errors: c.errors.Load(), LeaseLosses: c.leaseLosses.Load(),
-		Turns: c.turns.Load(), EmptyTurns: c.empty.Load(), Units: c.units.Load(),
-		Settled: make(map[broker.Consequence]int64, consequences),
-	}
-	i.UnitTime, _ = m.latency.expected()
-	for k := range c.settled {
-		i.Settled[broker.Consequence(k)] = c.settled[k].Load()
-	}
-	if pool, ok := p.runner.(Pooled); ok {
-		i.Idle, i.Busy = pool.Instances()
-	}
-	if s, ok := p.runner.(Spared); ok {
-		i.SparesMade, i.SparesTaken = s.Spares()
-	}
-	if c, ok := p.runner.(Compiled); ok {
-		i.Compilation = c.Compilation()
-	}
-	if r, ok := p.runner.(Inspected); ok {
-		i.Inspection = new(r.Inspect())
-	}
-	m.mu.Lock()
-	maxReaders := m.max
-	m.mu.Unlock()
-	i.waitsFor = m.waitsFor(p, i.Running, maxReaders) // takes the locks of the runner and the database
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	i.Off, i.Paused, i.MaxReaders, i.Readers = m.off, m.paused, m.max, len(m.readers)
-	i.LastError, i.LastActivated, i.LastEmpty = m.lastErr, m.lastStart, m.lastEmpty
-	i.Fault, i.RetryAt = m.breaker.fault, m.breaker.retryAt()
-	i.State = Inactive
-	for _, r := range m.readers {
-		i.Slots += int(r.grantedSlots.Load())
-		switch phase(r.phase.Load()) {
-		case phaseReceiving:
-			i.State = ReceivesOccurring
-		case phaseOpening:
-			if i.State == Inactive {
-				i.State = Notified
-			}
-		case phaseIdle:
-		}
-	}
-	return i
 }

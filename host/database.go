@@ -33,22 +33,23 @@ type Revised interface {
 }
 
 // runInTransaction makes an attempt of a plugin that has a database. It returns the transaction if it is still open.
-func (a *attempts) runInTransaction(ctx context.Context, p *plugin, inv *Invocation, res *Result) Transaction {
+func (a *attempts) runInTransaction(ctx context.Context, p *plugin, own *attemptSlot) Transaction {
+	inv, res := &own.inv, &own.ran
 	unit := inv.Unit
-	if digest := workflow.PinnedVersion(&unit.Messages[0]); digest != "" && a.m.pinned != nil {
+	if digest := workflow.PinnedVersion(&unit.Messages[0]); digest != "" && a.pinned != nil {
 		// A receipt restores the version that a workflow is pinned to, but not the hold that keeps that module stored. If the
 		// module is gone, loading it reports that.
-		_ = a.m.pinned.Hold(ctx, digest)
-		a.m.preloadPinned(ctx, p, digest)
+		_ = a.pinned.Hold(ctx, digest)
+		a.preloadPinned(ctx, p, digest)
 	}
-	inv.Draining = a.retired
-	tx, skipped := a.m.database.Begin(ctx, inv, a.currentName())
+	inv.Draining = own.retired
+	tx, skipped := a.database.Begin(ctx, inv, own.currentName())
 	if tx == nil {
 		*res = skipped
 		return nil
 	}
 	inv.Unit, inv.SQL = tx.Unit(), tx
-	*res = a.runHandler(ctx, p, inv)
+	*res = a.runHandler(ctx, p, own)
 	inv.Unit, inv.SQL = unit, nil
 	committing := res.Settlement.Verdict == broker.VerdictCommit
 	tx.Handled(res)
@@ -65,7 +66,7 @@ func (a *attempts) endTransaction(ctx context.Context, p *plugin, tx Transaction
 	if !committing || res.Settlement.Verdict == broker.VerdictCommit {
 		return
 	}
-	res.Settlement.MaxPostponement, res.Settlement.Ran = a.m.maxPostponement, nil // the Ran of a commit lacks the step
+	res.Settlement.MaxPostponement, res.Settlement.Ran = a.outages.maxPostponement, nil // the Ran of a commit lacks the step
 	p.commitFailed(&res.Settlement)
 	if revised, ok := span.(Revised); ok {
 		revised.Revise(res)

@@ -25,7 +25,7 @@ var errLeaseOver = fmt.Errorf("host: the reader's lease ended: %w", broker.ErrLo
 // delivery runs one open broker.Reader: it settles what finished and receives what comes next. decide says what it does, and
 // delivery does it. It never waits for a slow unit: everything else is settled and received without that one.
 type delivery struct {
-	r      *reader
+	deliverySetup
 	rd     broker.Reader
 	sharer broker.SlotSharer // rd, if its slots can change
 	slots  *slots
@@ -54,23 +54,19 @@ type outcome struct {
 	err error
 }
 
-func newDelivery(r *reader, rd broker.Reader) *delivery {
+func newDelivery(setup deliverySetup, rd broker.Reader) *delivery {
 	now := time.Now()
-	d := &delivery{r: r, rd: rd, widest: windowUsual, timer: time.NewTimer(time.Hour), ended: make(chan outcome, 1)}
+	d := &delivery{deliverySetup: setup, rd: rd, widest: windowUsual, timer: time.NewTimer(time.Hour), ended: make(chan outcome, 1)}
 	d.state.mayHaveMore = true
 	d.setIdleEnd(now)
 	d.leaseRenewed(now)
-	d.guests, d.cancel = context.WithCancelCause(r.m.host.guests)
+	d.guests, d.cancel = context.WithCancelCause(d.life.guests)
 	most := rd.Slots()
 	if sharer, ok := rd.(broker.SlotSharer); ok {
-		d.sharer, d.state.shareAt, most = sharer, now.Add(shareInterval), max(most, r.wantedSlots)
+		d.sharer, d.state.shareAt, most = sharer, now.Add(shareInterval), max(most, d.control.wantedSlots)
 	}
-	attempts := newAttempts(r.m, rd.Name(), most)
-	attempts.retired, attempts.currentName = r.retired, rd.Name
-	attempts.outages, _ = rd.(broker.OutageReader)
-	d.slots = newSlots(&r.m.host.tasks, most, &r.m.latency, func(slot int, u *broker.Unit) finished {
-		return attempts.runAll(d.guests, slot, u)
-	})
+	run := d.attemptsOf(rd, most, d.control.retired)
+	d.slots = newSlots(d.tasks, most, d.latency, func(slot int, u *broker.Unit) finished { return run(d.guests, slot, u) })
 	d.slots.setOpen(rd.Slots())
 	d.owner.timer = time.AfterFunc(time.Hour, d.takeOver)
 	return d
@@ -91,7 +87,7 @@ func (d *delivery) loop() {
 		end, over, err := d.step()
 		if over || err != nil {
 			d.timer.Stop()
-			d.stalled = errors.Is(err, broker.ErrLockLost) && d.state.now.Sub(d.contact) >= d.r.m.host.cfg.Lease
+			d.stalled = errors.Is(err, broker.ErrLockLost) && d.state.now.Sub(d.contact) >= d.lease
 			if end == endLost || end == endFailed {
 				d.cancel(errLeaseOver) // also cancels a unit still running on the goroutine that lost the loop
 			}
@@ -106,7 +102,7 @@ func (d *delivery) loop() {
 
 // step observes, decides and acts once. over says that the session has ended, as end.
 func (d *delivery) step() (end ending, over bool, err error) {
-	if !d.state.retired && d.r.isRetired() {
+	if !d.state.retired && d.control.isRetired() {
 		d.retire()
 	}
 	d.observe(time.Now())
@@ -134,12 +130,12 @@ func (d *delivery) observe(now time.Time) {
 		d.slots.markSlow()
 		s.slots = d.slots.inspect(window, d.alone)
 	}
-	d.r.hasFreeSlot.Store(s.slots.free > 0 && !s.queueOff && !s.retired)
+	d.control.hasFreeSlot.Store(s.slots.free > 0 && !s.queueOff && !s.retired)
 	switch {
 	case s.slots.unfinished > 0 || s.slots.done > 0 || s.mayHaveMore && d.received:
-		d.r.phase.Store(int32(phaseReceiving))
+		d.control.phase.Store(int32(phaseReceiving))
 	case !s.mayHaveMore:
-		d.r.phase.Store(int32(phaseIdle))
+		d.control.phase.Store(int32(phaseIdle))
 	}
 }
 
@@ -148,7 +144,15 @@ func (d *delivery) window() int {
 	if d.holding.full() {
 		return 1
 	}
-	return min(d.r.m.window(), d.widest)
+	return min(d.pace.window(), d.widest)
+}
+
+// runLength is how many units of one session the next turn may fetch.
+func (d *delivery) runLength() int {
+	if d.alone || d.holding.full() {
+		return 1
+	}
+	return d.pace.runLength()
 }
 
 // stop ends the session, unless the reader has just been woken.
@@ -156,7 +160,7 @@ func (d *delivery) stop() (end ending, over bool, err error) {
 	switch {
 	case d.state.queueOff:
 		return endOff, true, nil
-	case d.state.retired || d.r.m.stopIfIdle(d.r):
+	case d.state.retired || d.events.stopIfIdle(d.control):
 		return endIdle, true, nil
 	}
 	d.state.mayHaveMore = true
@@ -167,20 +171,20 @@ func (d *delivery) stop() (end ending, over bool, err error) {
 func (d *delivery) wait(next *step) {
 	if next.wakeAnother {
 		d.state.delegated = true
-		d.r.m.wakeAnother(d.r)
+		d.events.wakeAnother(d.control)
 	}
 	d.timer.Reset(next.until.Sub(d.state.now))
 	if next.notifyOn != never {
 		d.slots.notifyWhen(next.notifyOn)
 	}
-	retired := d.r.retired
+	retired := d.control.retired
 	if d.state.retired {
 		retired = nil // already handled
 	}
 	select {
 	case <-d.slots.signal:
 		d.state.batchEnd = time.Now().Add(batchWindow)
-	case <-d.r.woken:
+	case <-d.control.woken:
 		d.state.mayHaveMore = true
 	case <-d.timer.C:
 	case <-retired:
@@ -197,41 +201,39 @@ func (d *delivery) retire() {
 // setIdleEnd sets when d closes if no more work arrives. A probe that never found anything closes at once.
 func (d *delivery) setIdleEnd(now time.Time) {
 	d.state.idleEnd = now
-	if !d.r.probe || d.received {
-		d.state.idleEnd = now.Add(d.r.m.host.cfg.IdleTimeout)
+	if !d.control.probe || d.received {
+		d.state.idleEnd = now.Add(d.idleTimeout)
 	}
 }
 
 // leaseRenewed notes that a call which began at start prolonged the lease.
 func (d *delivery) leaseRenewed(start time.Time) {
 	d.contact = start
-	d.state.renewal = start.Add(time.Duration(float64(d.r.m.host.cfg.Lease) * renewShare))
+	d.state.renewal = start.Add(time.Duration(float64(d.lease) * renewShare))
 }
 
 // abandon cancels what still runs, waits for it, and reports what was never settled.
 func (d *delivery) abandon() {
-	d.r.hasFreeSlot.Store(false)
+	d.control.hasFreeSlot.Store(false)
 	d.slots.close()
 	d.cancel(nil)
 	left, _, _ := d.slots.collect(nil, nil, 0, false, false)
-	d.reportLost(append(d.sent, left...))
+	d.reports.abandoned(d.rd, append(d.sent, left...), errors.Is(context.Cause(d.guests), errLeaseOver), d.stalled)
 }
 
 // callContext lets a broker call take as long as the lease, so that a Redis failover does not fail finished attempts. During
 // shutdown the limit is settleLimit.
 func (d *delivery) callContext() (context.Context, context.CancelFunc) {
-	h := d.r.m.host
 	if d.state.retired {
 		return context.WithTimeout(context.Background(), settleLimit)
 	}
-	return context.WithTimeout(h.calls, h.cfg.Lease)
+	return context.WithTimeout(d.life.calls, d.lease)
 }
 
 // turnContext lets a turn wait for the broker through the drain if its failure would discard attempts.
 func (d *delivery) turnContext() (context.Context, context.CancelFunc) {
-	h := d.r.m.host
-	if d.holdsUnits() && !h.lateInDrain.Load() {
-		return context.WithTimeout(h.settling, h.cfg.Lease)
+	if d.holdsUnits() && !d.life.lateInDrain.Load() {
+		return context.WithTimeout(d.life.settling, d.lease)
 	}
 	return d.callContext()
 }
@@ -245,16 +247,15 @@ func (d *delivery) holdsUnits() bool {
 func (d *delivery) renew() (end ending, over bool, err error) {
 	ctx, cancel := d.callContext()
 	defer cancel()
-	lease := d.r.m.host.cfg.Lease
 	err = d.rd.Renew(ctx)
 	switch {
 	case err == nil:
 		d.leaseRenewed(d.state.now)
-	case errors.Is(err, broker.ErrLockLost), time.Since(d.contact) >= lease:
+	case errors.Is(err, broker.ErrLockLost), time.Since(d.contact) >= d.lease:
 		return endLost, true, err
 	default:
-		d.r.m.failed("the lease could not be renewed yet", err)
-		d.state.renewal = time.Now().Add(lease / 10)
+		d.log.failed("the lease could not be renewed yet", err)
+		d.state.renewal = time.Now().Add(d.lease / 10)
 	}
 	return 0, false, nil
 }

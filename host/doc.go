@@ -3,6 +3,14 @@
 // It depends on the interfaces of package broker, a Runner for each plugin (package host/guest) and an Observer (package tracing). It knows no
 // Redis and no WebAssembly. The command calls it, and so may any program that embeds Parley: New, then Run.
 //
+// # Parts
+//
+// Each queue has three parts. Each owns its state, and gets the rest as values, functions or small interfaces, in wiring.go.
+//
+//	activation   when readers start and stop, and their share of the slots
+//	delivery     one reader's turns, slots and prefetch; it reports to a reporter
+//	attempts     the plugin's runner, database, jobs, workflows and outage policy
+//
 // # Loops
 //
 // Host.Run starts these, each in its file:
@@ -16,7 +24,7 @@
 //	delivery     settles what finished and receives what comes next    the inside of a reader
 //	worker       runs the units of slots                               as few as keep up with a reader's slots
 //
-// Each queue has a monitor, which starts readers and has no goroutine of its own. A wake-up goes to a reader with a free slot, or starts one. A
+// Activation has no goroutine of its own. A wake-up goes to a reader with a free slot, or starts one. A
 // reader whose slots are all taken wakes the other reader. max_queue_readers counts slots over all hosts; the two readers of a host share them, so
 // that one runs units while the other waits for the broker's reply.
 //

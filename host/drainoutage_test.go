@@ -42,7 +42,7 @@ func TestDrainCommitsOnceRedisAcceptsWrites(t *testing.T) {
 	g.let(1)
 	g.untilRunning(t, 0)
 	r.stop()
-	<-r.host.calls.Done() // the outage outlasts the calls that have nothing at stake
+	<-r.host.life.calls.Done() // the outage outlasts the calls that have nothing at stake
 	requireReplicas(t, server, "0")
 	r.halt()
 	if r.info("q").Settled[broker.Committed] != 1 || r.log.count("host has drained") != 1 {

@@ -23,7 +23,11 @@ const (
 
 // heartbeat publishes the host's queue monitors, which is how operators and the in-use guards know that it exists.
 type heartbeat struct {
-	h         *Host
+	hosts     broker.Hosts // nil if nothing is published
+	name      string
+	monitors  func() []MonitorInfo
+	amend     func(*broker.MonitorReport) // Config.Report
+	log       *slog.Logger
 	requested chan struct{} // capacity 1
 
 	mu         sync.Mutex                      // guards the fields below
@@ -34,44 +38,30 @@ type heartbeat struct {
 	failing    bool // the last attempt failed and was logged
 }
 
-func (b *heartbeat) init(h *Host) {
-	b.h, b.requested, b.listed = h, make(chan struct{}, 1), map[string]bool{}
-}
-
-// Heartbeat publishes the host's monitors and waits for the broker. Call it before Run if the host must be listed as soon as it reports ready.
-// A failure is logged, and Run retries. Without Config.Hosts it does nothing.
-func (h *Host) Heartbeat(ctx context.Context) {
-	if h.cfg.Hosts != nil {
-		h.heartbeat.publish(ctx, time.Now())
-	}
-}
-
-// RequestHeartbeat has a running host publish its changes now instead of at the next interval. It never blocks.
-func (h *Host) RequestHeartbeat() {
+func (b *heartbeat) request() {
 	select {
-	case h.heartbeat.requested <- struct{}{}:
+	case b.requested <- struct{}{}:
 	default:
 	}
 }
 
 // start publishes until stop is called, which also unregisters the host. It outlives ctx because a draining host still holds messages.
 func (b *heartbeat) start(ctx context.Context) (stop func()) {
-	cfg := &b.h.cfg
-	if cfg.Hosts == nil {
+	if b.hosts == nil {
 		return func() {}
 	}
 	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	var loop sync.WaitGroup
 	loop.Go(func() { b.run(ctx) })
-	if history, ok := cfg.Hosts.(broker.History); ok {
-		loop.Go(func() { b.h.recordHistory(ctx, history) })
+	if history, ok := b.hosts.(broker.History); ok {
+		loop.Go(func() { recordHistory(ctx, history, b.log) })
 	}
 	return func() {
 		cancel()
 		loop.Wait()
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), settleLimit)
 		defer cancel()
-		_ = cfg.Hosts.ForgetHost(ctx, cfg.Name) // the entry expires if this fails
+		_ = b.hosts.ForgetHost(ctx, b.name) // the entry expires if this fails
 	}
 }
 
@@ -93,16 +83,15 @@ func (b *heartbeat) run(ctx context.Context) {
 func (b *heartbeat) publish(ctx context.Context, now time.Time) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	cfg := &b.h.cfg
 	resync := now.Sub(b.lastResync) >= heartbeatResync
-	r := broker.HostReport{Name: cfg.Name}
-	monitors, removed := b.h.Monitors(), maps.Clone(b.listed)
+	r := broker.HostReport{Name: b.name}
+	monitors, removed := b.monitors(), maps.Clone(b.listed)
 	for _, info := range monitors {
 		b.listed[info.Queue] = true
 		delete(removed, info.Queue)
 		m := newMonitorReport(&info)
-		if cfg.Report != nil {
-			cfg.Report(&m)
+		if b.amend != nil {
+			b.amend(&m)
 		}
 		m.RecessEnds, m.LastActivated, m.LastEmpty = asStored(m.RecessEnds), asStored(m.LastActivated), asStored(m.LastEmpty)
 		if before, known := b.published[m.Queue]; resync || !known || before != m {
@@ -115,14 +104,14 @@ func (b *heartbeat) publish(ctx context.Context, now time.Time) {
 	}
 	var err error
 	if len(monitors) == 0 && len(removed) > 0 { // re-register the host, or its missing monitors would look like a crash
-		err = cfg.Hosts.ForgetHost(ctx, cfg.Name)
+		err = b.hosts.ForgetHost(ctx, b.name)
 	}
 	if err == nil {
-		err = cfg.Hosts.PublishHost(ctx, r, heartbeatTTL)
+		err = b.hosts.PublishHost(ctx, r, heartbeatTTL)
 	}
 	if err != nil {
 		if !b.failing && ctx.Err() == nil {
-			cfg.Log.Warn("failed to publish the queue monitors", slog.Any("error", err))
+			b.log.Warn("failed to publish the queue monitors", slog.Any("error", err))
 		}
 		b.failing, b.lastResync = true, time.Time{}
 		return

@@ -9,7 +9,7 @@ import (
 )
 
 // recordHistory competes with the other hosts for each sample of the traffic history, until ctx ends.
-func (h *Host) recordHistory(ctx context.Context, history broker.History) {
+func recordHistory(ctx context.Context, history broker.History, log *slog.Logger) {
 	tick := time.NewTicker(time.Second)
 	defer tick.Stop()
 	for {
@@ -20,7 +20,7 @@ func (h *Host) recordHistory(ctx context.Context, history broker.History) {
 		}
 		// A lost sample is only a gap in a chart, and the heartbeat already warns when the broker fails.
 		if err := history.RecordHistory(ctx); err != nil && ctx.Err() == nil {
-			h.cfg.Log.Debug("failed to record the traffic history", slog.Any("error", err))
+			log.Debug("failed to record the traffic history", slog.Any("error", err))
 		}
 	}
 }

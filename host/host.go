@@ -4,20 +4,17 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
-
-	"parley/broker"
 )
-
-// openingAtOnce limits how many readers open at the same time, so that ten thousand queues with work do not flood the broker.
-const openingAtOnce = 16
 
 // Host activates plugins on their queues and delivers to them. All methods are safe for concurrent use.
 type Host struct {
 	cfg         Config
+	life        lifecycle
 	tasks       taskGroup
 	limitedLog  *rateLimitedLog
 	outcomes    *outcomeLog
@@ -26,25 +23,15 @@ type Host struct {
 	maintenance maintenance
 	restorer    restorer
 	spares      spares
-	jobs        broker.Jobs // Readers, if it has jobs
 	heartbeat   heartbeat
 	opening     chan struct{} // semaphore: one token per reader being opened
-	readers     atomic.Int32  // open readers of all monitors
+	readers     readerCount
 	ran         atomic.Bool
-	lateInDrain atomic.Bool // at most settleLimit of the drain is left
-	unreleased  atomic.Bool // the drain has left messages locked
-	started     atomic.Bool // the contexts below are set, so readers may start
 
 	mu       sync.RWMutex        // guards the next three
 	monitors map[string]*monitor // by queue
 	order    []*monitor          // as configured; replaced, never modified
 	draining bool
-
-	// The contexts of a run, set by Run before anything starts.
-	receiving context.Context // opens readers; ends with Run's
-	calls     context.Context // of turns and renewals; ends settleLimit after that
-	settling  context.Context // for turns whose failure would discard attempts; ends settleLimit after lateInDrain is set
-	guests    context.Context // of attempts; ends when the drain is over
 }
 
 // New checks cfg and returns a Host that does nothing until Run. ErrConfig names every problem.
@@ -53,22 +40,7 @@ func New(cfg Config) (*Host, error) {
 	if err := cfg.validate(); err != nil {
 		return nil, err
 	}
-	h := &Host{
-		cfg: cfg, monitors: make(map[string]*monitor, len(cfg.Plugins)),
-		limitedLog: newRateLimitedLog(cfg.Log), outcomes: newOutcomeLog(cfg.Log), opening: make(chan struct{}, openingAtOnce),
-	}
-	h.jobs, _ = cfg.Readers.(broker.Jobs)
-	h.poller.init(h)
-	h.maintenance.init(h)
-	h.restorer.init(h)
-	h.heartbeat.init(h)
-	h.spares.wanted = make(chan *monitor, maxSpareRequests)
-	for i := range cfg.Plugins {
-		m := newMonitor(h, &cfg.Plugins[i])
-		h.monitors[m.queue] = m
-		h.order = append(h.order, m)
-	}
-	return h, nil
+	return newHost(cfg), nil
 }
 
 // Run activates and delivers until ctx ends, and then drains: running attempts may finish within Config.Drain and are settled, and prefetched units
@@ -85,8 +57,8 @@ func (h *Host) Run(ctx context.Context) error {
 	defer endSettling()
 	defer endCalls()
 	defer endGuests(nil)
-	h.receiving, h.calls, h.settling, h.guests = ctx, calls, settling, guests
-	h.started.Store(true)
+	h.life.receiving, h.life.calls, h.life.settling, h.life.guests = ctx, calls, settling, guests
+	h.life.started.Store(true)
 	h.warnUnread(h.allMonitors())
 	defer h.heartbeat.start(ctx)()
 	h.tasks.start(func() { h.listen(ctx) })
@@ -107,15 +79,15 @@ func (h *Host) drain(endCalls, endSettling context.CancelFunc, endGuests context
 	h.mu.Unlock()
 	running := 0
 	for _, m := range h.allMonitors() {
-		running += int(m.count.running.Load())
-		m.drain()
+		running += m.running()
+		m.activation.drain()
 	}
 	h.cfg.Log.Info("host is draining", slog.Int("running", running), slog.Duration("at_most", max(h.cfg.Drain, 0)))
 	calls := time.AfterFunc(settleLimit, endCalls)
 	guests := time.AfterFunc(max(h.cfg.Drain, 0), func() {
 		endGuests(fmt.Errorf("host: the drain timed out after %v: %w", h.cfg.Drain, context.Canceled))
 	})
-	late := time.AfterFunc(h.cfg.Drain-settleLimit, func() { h.lateInDrain.Store(true) })
+	late := time.AfterFunc(h.cfg.Drain-settleLimit, func() { h.life.lateInDrain.Store(true) })
 	settling := time.AfterFunc(max(h.cfg.Drain, settleLimit), endSettling)
 	defer late.Stop()
 	defer settling.Stop()
@@ -125,7 +97,7 @@ func (h *Host) drain(endCalls, endSettling context.CancelFunc, endGuests context
 	if !h.tasks.wait(max(h.cfg.Drain, 0) + 2*settleLimit) {
 		return fmt.Errorf("%w: %s", ErrAbandoned, h.left())
 	}
-	if h.unreleased.Load() {
+	if h.life.unreleased.Load() {
 		h.cfg.Log.Warn("host has stopped without releasing all of its messages")
 		return nil
 	}
@@ -137,7 +109,7 @@ func (h *Host) drain(endCalls, endSettling context.CancelFunc, endGuests context
 func (h *Host) left() string {
 	var all []string
 	for _, m := range h.allMonitors() {
-		if n := m.count.running.Load(); n > 0 {
+		if n := m.running(); n > 0 {
 			all = append(all, fmt.Sprintf("%d of plugin %s on queue %s", n, m.name, m.queue))
 		}
 	}
@@ -151,11 +123,8 @@ func (h *Host) left() string {
 // warnUnread logs a warning for each queue that may have no reader (AC-1: warning 9648).
 func (h *Host) warnUnread(monitors []*monitor) {
 	for _, m := range monitors {
-		m.mu.Lock()
-		unread := m.max == 0
-		m.mu.Unlock()
-		if unread {
-			h.cfg.Log.Warn("max_queue_readers is 0: no reader will be started", slog.String("queue", m.queue), slog.String("plugin", m.name))
+		if m.activation.maxSlots() == 0 {
+			m.log.write(slog.LevelWarn, "max_queue_readers is 0: no reader will be started")
 		}
 	}
 }
@@ -167,7 +136,7 @@ func (h *Host) Activate(queue string, on bool) error {
 	if err != nil {
 		return err
 	}
-	m.pause(!on)
+	m.activation.pause(!on)
 	return nil
 }
 
@@ -181,7 +150,7 @@ func (h *Host) SetMaxReaders(queue string, n int) error {
 	if n < 0 || n > MaxReadersLimit {
 		return fmt.Errorf("%w: max readers %d is outside 0…%d", ErrConfig, n, MaxReadersLimit)
 	}
-	m.setMax(n)
+	m.activation.setMax(n)
 	return nil
 }
 
@@ -192,10 +161,37 @@ func (h *Host) SetRunner(queue string, r Runner) (old Runner, err error) {
 	if err != nil {
 		return nil, err
 	}
-	old = m.runner.Swap(newPlugin(r)).runner
-	m.replaced()
-	return old, nil
+	return m.setRunner(r), nil
 }
+
+// EndBackoffs soon retries the messages that this host postponed for an unavailable destination, including those that wait for a Retry-After.
+func (h *Host) EndBackoffs() {
+	for _, m := range h.allMonitors() {
+		m.backoffs.recoverAll()
+	}
+}
+
+// Monitors returns all queue monitors, sorted by queue. Safe for concurrent use, before, during and after Run.
+func (h *Host) Monitors() []MonitorInfo {
+	monitors := h.allMonitors()
+	infos := make([]MonitorInfo, 0, len(monitors))
+	for _, m := range monitors {
+		infos = append(infos, m.info())
+	}
+	slices.SortFunc(infos, func(a, b MonitorInfo) int { return strings.Compare(a.Queue, b.Queue) })
+	return infos
+}
+
+// Heartbeat publishes the host's monitors and waits for the broker. Call it before Run if the host must be listed as soon as it reports ready.
+// A failure is logged, and Run retries. Without Config.Hosts it does nothing.
+func (h *Host) Heartbeat(ctx context.Context) {
+	if h.cfg.Hosts != nil {
+		h.heartbeat.publish(ctx, time.Now())
+	}
+}
+
+// RequestHeartbeat has a running host publish its changes now instead of at the next interval. It never blocks.
+func (h *Host) RequestHeartbeat() { h.heartbeat.request() }
 
 func (h *Host) monitor(queue string) (*monitor, error) {
 	m, ok := h.monitorOf(queue)

@@ -1,6 +1,10 @@
 package host
 
-import "time"
+import (
+	"sync"
+	"sync/atomic"
+	"time"
+)
 
 // IdleCloser is an optional interface of a Runner that keeps idle instances. The host keeps one instance when a queue's last reader closes, and
 // none after a minute of idleness. So a burst leaves no memory behind, and an idle plugin costs only its compiled code.
@@ -16,9 +20,27 @@ type WarmPool interface {
 	CloseUnused(idle time.Duration)
 }
 
+// idleInstances decides when a plugin's idle instances are closed, and has spares made.
+type idleInstances struct {
+	plugin      *currentPlugin
+	spareWanted atomic.Bool // the plugin waits for a spare, or it is being made
+
+	mu          sync.Mutex // guards everything below
+	mayHaveOne  bool
+	idleSince   time.Time // when the last reader that had work closed
+	unitsBefore int64     // units delivered as of idleSince
+}
+
+// runnerChanged notes a new Runner, which may start with an instance.
+func (i *idleInstances) runnerChanged() {
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	i.mayHaveOne, i.idleSince = true, time.Now()
+}
+
 // closeUnused lets a warm pool shrink to what the last minute needed.
-func (m *monitor) closeUnused() {
-	if pool, ok := m.runner.Load().runner.(WarmPool); ok {
+func (i *idleInstances) closeUnused() {
+	if pool, ok := i.plugin.Load().runner.(WarmPool); ok {
 		pool.CloseUnused(idleInstanceTimeout)
 	}
 }
@@ -34,31 +56,30 @@ func closeIdle(r Runner, keep int) {
 	}
 }
 
-// stopped closes all idle instances but one after the last reader has stopped. Readers that found nothing do not count, since polls may open one
-// now and then.
-func (m *monitor) stopped() {
-	units := m.count.units.Load()
-	m.mu.Lock()
-	last := len(m.readers) == 0 && units != m.unitsBefore
-	if last {
-		m.mayHaveIdleInstance, m.idleSince, m.unitsBefore = true, time.Now(), units
+// readersStopped closes all idle instances but one. units counts all deliveries so far: readers that found nothing do not count, since polls
+// may open one now and then.
+func (i *idleInstances) readersStopped(units int64) {
+	i.mu.Lock()
+	hadWork := units != i.unitsBefore
+	if hadWork {
+		i.mayHaveOne, i.idleSince, i.unitsBefore = true, time.Now(), units
 	}
-	m.mu.Unlock()
-	p := m.runner.Load()
-	if _, warm := p.runner.(WarmPool); last && !warm {
+	i.mu.Unlock()
+	p := i.plugin.Load()
+	if _, warm := p.runner.(WarmPool); hadWork && !warm {
 		closeIdle(p.runner, 1)
 	}
 }
 
-// closeIdleInstance closes the last instance of a queue that has been idle for long.
-func (m *monitor) closeIdleInstance(now time.Time) {
-	m.mu.Lock()
-	due := m.mayHaveIdleInstance && len(m.readers) == 0 && now.Sub(m.idleSince) >= idleInstanceTimeout
+// closeLast closes the last instance of a queue without a reader, if it has been idle for long.
+func (i *idleInstances) closeLast(now time.Time) {
+	i.mu.Lock()
+	due := i.mayHaveOne && now.Sub(i.idleSince) >= idleInstanceTimeout
 	if due {
-		m.mayHaveIdleInstance = false
+		i.mayHaveOne = false
 	}
-	m.mu.Unlock()
+	i.mu.Unlock()
 	if due {
-		closeIdle(m.runner.Load().runner, 0)
+		closeIdle(i.plugin.Load().runner, 0)
 	}
 }

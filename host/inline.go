@@ -35,6 +35,6 @@ func (d *delivery) runInline() bool {
 // takeOver continues the loop on a new goroutine if the current one is still running units.
 func (d *delivery) takeOver() {
 	if run := d.owner.current.Load(); run != 0 && d.owner.current.CompareAndSwap(run, 0) {
-		d.r.m.host.tasks.start(d.loop)
+		d.tasks.start(d.loop)
 	}
 }

@@ -32,12 +32,12 @@ type attemptOutput struct {
 	stop context.CancelFunc
 }
 
-func (m *monitor) openOutput(job *jobAttempt, step string) *attemptOutput {
+func (r *runningJobs) openOutput(job *jobAttempt, step string) *attemptOutput {
 	ctx, stop := context.WithCancel(context.Background())
 	attempt := rand.Text()
 	store := func(ctx context.Context, next broker.JobAppend) error {
 		next.Attempt, next.Step = attempt, step
-		answers, err := m.host.jobs.ReportJobs(ctx, m.queue, []broker.JobReport{{Reader: job.reader(), ID: job.id, Output: &next}})
+		answers, err := r.broker.ReportJobs(ctx, r.queue, []broker.JobReport{{Reader: job.reader(), ID: job.id, Output: &next}})
 		if err != nil {
 			return err
 		}

@@ -26,12 +26,12 @@ func (b slowHeartbeat) ReportJobs(_ context.Context, _ string, reports []broker.
 func TestAHeartbeatDoesNotOverwriteTheLastProgress(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := slowHeartbeat{release: make(chan struct{}), stored: make(chan string, 2)}
-		m := &monitor{host: &Host{jobs: b}}
+		jobs := &runningJobs{broker: b}
 		job := &jobAttempt{reader: func() string { return "r" }, progress: []byte("old"), reported: 1}
-		go m.reportJobs([]*jobAttempt{job})
+		go jobs.report([]*jobAttempt{job})
 		synctest.Wait()
 		job.progress, job.reported = []byte("last"), 2
-		go m.jobEnded(job)
+		go jobs.ended(job)
 		synctest.Wait()
 		close(b.release)
 		if first, second := <-b.stored, <-b.stored; second != "last" {

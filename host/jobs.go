@@ -40,6 +40,11 @@ func (s Settled) CancelledJob(settlement *broker.Settlement) bool {
 
 // runningJobs are the attempts at jobs of one queue. One call carries the progress of all of them and brings back their cancellations.
 type runningJobs struct {
+	broker broker.Jobs
+	queue  string
+	tasks  *taskGroup
+	log    *pluginLog
+
 	mu       sync.Mutex // guards the fields below and those of the attempts
 	attempts map[*jobAttempt]struct{}
 	beating  bool
@@ -78,9 +83,10 @@ func WithoutJobCancel(ctx context.Context) (_ context.Context, stop func()) {
 }
 
 // runHandler calls the plugin. If the unit is a job, a cancellation interrupts the attempt and releases it.
-func (a *attempts) runHandler(ctx context.Context, p *plugin, inv *Invocation) Result {
-	m, message := a.m, &inv.Unit.Messages[0]
-	if !message.IsJob() || m.host.jobs == nil {
+func (a *attempts) runHandler(ctx context.Context, p *plugin, own *attemptSlot) Result {
+	inv := &own.inv
+	message := &inv.Unit.Messages[0]
+	if !message.IsJob() || a.jobs == nil {
 		return p.runner.Run(ctx, inv)
 	}
 	cancelled := broker.Settlement{Unit: inv.Unit, Verdict: broker.VerdictRelease, JobCancelled: true}
@@ -89,22 +95,18 @@ func (a *attempts) runHandler(ctx context.Context, p *plugin, inv *Invocation) R
 	}
 	ctx, cancel := context.WithCancelCause(context.WithValue(ctx, beforeJobKey{}, ctx))
 	defer cancel(nil)
-	job := &jobAttempt{id: message.MessageID, reader: a.currentName, cancel: cancel}
-	inv.Progress = func(progress []byte) {
-		m.jobs.mu.Lock()
-		defer m.jobs.mu.Unlock()
-		job.progress, job.reported = progress, job.reported+1
-	}
+	job := &jobAttempt{id: message.MessageID, reader: own.currentName, cancel: cancel}
+	inv.Progress = func(progress []byte) { a.jobs.setProgress(job, progress) }
 	inv.Output = func(chunk []byte) {
 		if job.output == nil {
-			job.output = m.openOutput(job, inv.Workflow.StepName())
+			job.output = a.jobs.openOutput(job, inv.Workflow.StepName())
 		}
 		job.output.Append(chunk)
 	}
-	m.jobStarted(job)
-	res := m.runJob(ctx, p, inv)
+	a.jobs.started(job)
+	res := a.runJob(ctx, p, inv)
 	inv.Progress, inv.Output = nil, nil
-	m.jobEnded(job)
+	a.jobs.ended(job)
 	stepCommits := message.Journal != nil && res.Settlement.Verdict == broker.VerdictCommit // a workflow step that commits is kept despite a cancellation; the undo steps follow it
 	if errors.Is(context.Cause(ctx), broker.ErrJobCancelled) && !stepCommits {
 		res.Settlement, res.Fault, res.Outage = cancelled, nil, nil
@@ -115,73 +117,79 @@ func (a *attempts) runHandler(ctx context.Context, p *plugin, inv *Invocation) R
 	return res
 }
 
-func (m *monitor) jobStarted(job *jobAttempt) {
-	m.jobs.mu.Lock()
-	defer m.jobs.mu.Unlock()
-	if m.jobs.attempts == nil {
-		m.jobs.attempts = map[*jobAttempt]struct{}{}
+func (r *runningJobs) setProgress(job *jobAttempt, progress []byte) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	job.progress, job.reported = progress, job.reported+1
+}
+
+func (r *runningJobs) started(job *jobAttempt) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.attempts == nil {
+		r.attempts = map[*jobAttempt]struct{}{}
 	}
-	m.jobs.attempts[job] = struct{}{}
-	if !m.jobs.beating {
-		m.jobs.beating = true
-		m.host.tasks.start(m.beatForJobs)
+	r.attempts[job] = struct{}{}
+	if !r.beating {
+		r.beating = true
+		r.tasks.start(r.beat)
 	}
 }
 
-// jobEnded stores the last progress, while the reader still holds the job.
-func (m *monitor) jobEnded(job *jobAttempt) {
-	m.jobs.mu.Lock()
-	delete(m.jobs.attempts, job)
+// ended stores the last progress, while the reader still holds the job.
+func (r *runningJobs) ended(job *jobAttempt) {
+	r.mu.Lock()
+	delete(r.attempts, job)
 	if written := job.written; written != nil {
-		m.jobs.mu.Unlock()
+		r.mu.Unlock()
 		<-written // or a heartbeat with older progress could arrive last
-		m.jobs.mu.Lock()
+		r.mu.Lock()
 	}
 	unsaved := job.reported > job.stored
 	job.storedAt = time.Time{}
-	m.jobs.mu.Unlock()
+	r.mu.Unlock()
 	if unsaved {
-		m.reportJobs([]*jobAttempt{job})
+		r.report([]*jobAttempt{job})
 	}
 }
 
-// beatForJobs runs for as long as each heartbeat finds a running job.
-func (m *monitor) beatForJobs() {
+// beat runs for as long as each heartbeat finds a running job.
+func (r *runningJobs) beat() {
 	tick := time.NewTicker(jobHeartbeat)
 	defer tick.Stop()
 	for range tick.C {
-		m.jobs.mu.Lock()
-		running := slices.Collect(maps.Keys(m.jobs.attempts))
-		m.jobs.beating = len(running) > 0
-		m.jobs.mu.Unlock()
+		r.mu.Lock()
+		running := slices.Collect(maps.Keys(r.attempts))
+		r.beating = len(running) > 0
+		r.mu.Unlock()
 		if len(running) == 0 {
 			return
 		}
-		m.reportJobs(running)
+		r.report(running)
 	}
 }
 
-// reportJobs makes one heartbeat. A failed one is only logged: the next repeats it, and the broker rejects the commit of a cancelled job anyway.
-func (m *monitor) reportJobs(jobs []*jobAttempt) {
+// report makes one heartbeat. A failed one is only logged: the next repeats it, and the broker rejects the commit of a cancelled job anyway.
+func (r *runningJobs) report(jobs []*jobAttempt) {
 	now, reports, versions := time.Now(), make([]broker.JobReport, len(jobs)), make([]int, len(jobs))
 	written := make(chan struct{})
 	defer close(written)
-	m.jobs.mu.Lock()
+	r.mu.Lock()
 	for i, job := range jobs {
 		reports[i] = broker.JobReport{Reader: job.reader(), ID: job.id}
 		if job.reported > job.stored && now.Sub(job.storedAt) >= progressInterval {
 			reports[i].Progress, versions[i], job.written = job.progress, job.reported, written
 		}
 	}
-	m.jobs.mu.Unlock()
+	r.mu.Unlock()
 	ctx, cancel := context.WithTimeout(context.Background(), settleLimit)
 	defer cancel()
-	answers, err := m.host.jobs.ReportJobs(ctx, m.queue, reports)
+	answers, err := r.broker.ReportJobs(ctx, r.queue, reports)
 	if err != nil {
-		m.failed("failed to report the progress of jobs", err)
+		r.log.failed("failed to report the progress of jobs", err)
 	}
-	m.jobs.mu.Lock()
-	defer m.jobs.mu.Unlock()
+	r.mu.Lock()
+	defer r.mu.Unlock()
 	for i, answer := range answers {
 		if versions[i] > jobs[i].stored && !errors.Is(answer, broker.ErrLockLost) {
 			jobs[i].stored, jobs[i].storedAt = versions[i], now

@@ -18,7 +18,12 @@ const (
 
 // maintenance has the broker do what is due (retries, timers, lost hosts, transmissions): once a second, and sooner when a reply says so.
 type maintenance struct {
-	h           *Host
+	broker         broker.Maintainer // nil if this host runs no maintenance
+	clock          *clock
+	report         func(context.Context, *broker.MaintenanceReport)
+	onUnknownQueue func()
+	log            *rateLimitedLog
+
 	rescheduled chan struct{} // capacity 1: nextPass moved earlier
 	idlePasses  int           // consecutive passes that did nothing although work was reported due
 
@@ -26,11 +31,9 @@ type maintenance struct {
 	nextPass time.Time  // by this host's clock
 }
 
-func (m *maintenance) init(h *Host) { m.h, m.rescheduled = h, make(chan struct{}, 1) }
-
 // dueAt schedules a pass for at, a time on the broker's clock. It never blocks.
 func (m *maintenance) dueAt(at time.Time) {
-	local := m.h.clock.local(at)
+	local := m.clock.local(at)
 	m.mu.Lock()
 	closer := local.Before(m.nextPass)
 	if closer {
@@ -61,7 +64,7 @@ func (m *maintenance) untilNext(last time.Time) time.Duration {
 
 // run makes passes until ctx ends.
 func (m *maintenance) run(ctx context.Context) {
-	if m.h.cfg.Maintainer == nil {
+	if m.broker == nil {
 		return
 	}
 	timer := time.NewTimer(0)
@@ -86,17 +89,17 @@ func (m *maintenance) run(ctx context.Context) {
 // pass makes one pass and schedules the next.
 func (m *maintenance) pass(ctx context.Context, pauses *backoff) {
 	m.schedule(time.Now().Add(maintenanceInterval)) // before the call, since dueAt may bring it closer meanwhile
-	report, err := m.h.cfg.Maintainer.Maintain(ctx)
-	m.tell(ctx, &report)
+	report, err := m.broker.Maintain(ctx)
+	m.report(ctx, &report)
 	switch {
 	case err == nil:
 		pauses.reset()
 		m.scheduleNext(&report)
 	case ctx.Err() == nil:
 		if errors.Is(err, broker.ErrUnknownEntity) {
-			m.h.restorer.request()
+			m.onUnknownQueue()
 		}
-		m.h.limitedLog.write(slog.LevelError, "keep", 1, "maintenance failed", slog.Any("error", err))
+		m.log.write(slog.LevelError, "keep", 1, "maintenance failed", slog.Any("error", err))
 		m.schedule(time.Now().Add(pauses.pause()))
 	}
 }
@@ -110,35 +113,11 @@ func (m *maintenance) scheduleNext(report *broker.MaintenanceReport) {
 	if report.Next.IsZero() {
 		return
 	}
-	if m.h.clock.local(report.Next).After(time.Now()) {
+	if m.clock.local(report.Next).After(time.Now()) {
 		m.idlePasses = 0
 		m.dueAt(report.Next)
 		return
 	}
 	m.schedule(time.Now().Add(min(maintenanceMinPause<<min(m.idlePasses, 10), maintenanceInterval)))
 	m.idlePasses++
-}
-
-// tell reports a pass's results: attempts lost in host crashes to the observer, and queues with work to their monitors.
-func (m *maintenance) tell(ctx context.Context, report *broker.MaintenanceReport) {
-	o := m.h.cfg.Observer
-	dead := make(map[string]int)
-	for i := range report.DeadReaders {
-		a := &report.DeadReaders[i]
-		if o != nil {
-			o.Died(a)
-		} else if f := m.h.cfg.Failures; f != nil {
-			f.Died(a)
-		}
-		dead[a.Queue]++
-	}
-	for q, n := range dead {
-		m.h.cfg.Log.Warn("attempts were lost: their host died or their lock expired", slog.String("queue", q), slog.Int("attempts", n))
-		m.h.wake(q)
-	}
-	m.h.poller.pollReady(ctx, report.Ready)
-	for _, q := range report.Repaired {
-		m.h.cfg.Log.Warn("the stream of a queue was lost and has been recreated", slog.String("queue", q))
-		m.h.wake(q)
-	}
 }

@@ -18,8 +18,8 @@ const (
 type outcomeLog struct {
 	log *slog.Logger
 
-	mu     sync.Mutex                         // guards counts
-	counts map[*monitor]map[loggedOutcome]int // how many came since the last line
+	mu     sync.Mutex                           // guards counts
+	counts map[*pluginLog]map[loggedOutcome]int // how many came since the last line
 }
 
 // loggedOutcome is the aggregation key of an outcome: its log text and its reason.
@@ -27,26 +27,26 @@ type loggedOutcome struct{ text, reason string }
 
 // outcomeCount is a summary line: how many messages had the same outcome.
 type outcomeCount struct {
-	m *monitor
+	plugin *pluginLog
 	loggedOutcome
 	n int
 }
 
 func newOutcomeLog(log *slog.Logger) *outcomeLog {
-	return &outcomeLog{log: log, counts: make(map[*monitor]map[loggedOutcome]int)}
+	return &outcomeLog{log: log, counts: make(map[*pluginLog]map[loggedOutcome]int)}
 }
 
-// first reports whether o is new for the plugin of m, so that the caller logs it now. Otherwise it is counted for the next summary.
-func (l *outcomeLog) first(m *monitor, o loggedOutcome) bool {
+// first reports whether o is new for the plugin, so that the caller logs it now. Otherwise it is counted for the next summary.
+func (l *outcomeLog) first(plugin *pluginLog, o loggedOutcome) bool {
 	if !l.log.Enabled(context.Background(), slog.LevelWarn) {
 		return false
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	counts := l.counts[m]
+	counts := l.counts[plugin]
 	if counts == nil {
 		counts = make(map[loggedOutcome]int)
-		l.counts[m] = counts
+		l.counts[plugin] = counts
 	}
 	n, known := counts[o]
 	if !known && len(counts) >= maxReasons {
@@ -78,8 +78,7 @@ func (l *outcomeLog) run(ctx context.Context) {
 // summarize logs what was counted since the last time. An outcome that did not come again is forgotten, so that its next one is logged at once.
 func (l *outcomeLog) summarize() {
 	for _, c := range l.take() {
-		l.log.LogAttrs(context.Background(), slog.LevelWarn, c.text,
-			slog.String("queue", c.m.queue), slog.String("plugin", c.m.name), slog.String("reason", c.reason), slog.Int("more", c.n))
+		c.plugin.write(slog.LevelWarn, c.text, slog.String("reason", c.reason), slog.Int("more", c.n))
 	}
 }
 
@@ -87,17 +86,17 @@ func (l *outcomeLog) take() []outcomeCount {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	var all []outcomeCount
-	for m, counts := range l.counts {
+	for plugin, counts := range l.counts {
 		for o, n := range counts {
 			if n == 0 {
 				delete(counts, o)
 				continue
 			}
-			all = append(all, outcomeCount{m, o, n})
+			all = append(all, outcomeCount{plugin, o, n})
 			counts[o] = 0
 		}
 		if len(counts) == 0 {
-			delete(l.counts, m)
+			delete(l.counts, plugin)
 		}
 	}
 	return all

@@ -26,7 +26,13 @@ const (
 
 // poller polls queues without a reader, because a wake-up may have been lost. It also wakes monitors at a time they ask for.
 type poller struct {
-	h           *Host
+	sweeper        Sweeper // nil if the broker is none
+	interval       time.Duration
+	monitors       func() []*monitor
+	monitorOf      func(queue string) (*monitor, bool)
+	onUnknownQueue func()
+	log            *rateLimitedLog
+
 	requests    chan struct{}      // capacity 1: poll every queue now
 	rescheduled chan struct{}      // capacity 1: scheduled has grown
 	nextProbe   int                // where the probes of the next poll begin
@@ -34,17 +40,6 @@ type poller struct {
 
 	mu        sync.Mutex // guards scheduled
 	scheduled map[*monitor]wakeUp
-}
-
-// wakeUp is when a monitor is to be woken.
-type wakeUp struct {
-	at     time.Time
-	ifWork bool // only if its queue has work: otherwise the next arrival wakes it
-}
-
-func (p *poller) init(h *Host) {
-	p.h, p.requests, p.rescheduled = h, make(chan struct{}, 1), make(chan struct{}, 1)
-	p.scheduled, p.turns = make(map[*monitor]wakeUp), make(map[*monitor]int64)
 }
 
 // pollNow has every queue polled. It never blocks.
@@ -68,13 +63,13 @@ func (p *poller) schedule(m *monitor, next wakeUp) {
 
 // run polls until ctx ends.
 func (p *poller) run(ctx context.Context) {
-	for _, m := range p.h.allMonitors() {
+	for _, m := range p.monitors() {
 		if m.database != nil { // its reader must register the database with the broker before the first job, whose delivery Redis may lose
 			m.wake(true)
 		}
 	}
 	p.poll(ctx, true)
-	tick := time.NewTicker(p.h.cfg.PollInterval)
+	tick := time.NewTicker(p.interval)
 	defer tick.Stop()
 	soon := time.NewTimer(time.Hour)
 	defer soon.Stop()
@@ -122,7 +117,7 @@ func (p *poller) wakeScheduled(ctx context.Context, now time.Time) time.Duration
 // poll checks the idle queues. Without a Sweeper it checks only the next few, unless all is set.
 func (p *poller) poll(ctx context.Context, all bool) {
 	idle := p.idleMonitors()
-	if _, ok := p.h.cfg.Readers.(Sweeper); !ok && !all && len(idle) > probesPerPoll {
+	if p.sweeper == nil && !all && len(idle) > probesPerPoll {
 		p.nextProbe %= len(idle)
 		idle = append(idle[p.nextProbe:], idle[:p.nextProbe]...)[:probesPerPoll]
 		p.nextProbe += probesPerPoll
@@ -135,7 +130,7 @@ func (p *poller) poll(ctx context.Context, all bool) {
 func (p *poller) pollReady(ctx context.Context, queues []string) {
 	var idle []*monitor
 	for _, q := range queues {
-		switch m, ok := p.h.monitorOf(q); {
+		switch m, ok := p.monitorOf(q); {
 		case !ok:
 		case m.idle():
 			idle = append(idle, m)
@@ -149,18 +144,17 @@ func (p *poller) pollReady(ctx context.Context, queues []string) {
 // idleMonitors returns the monitors without a reader. It wakes a monitor whose readers made no turn since the last poll, since their handlers
 // take long and the queue has gone unchecked.
 func (p *poller) idleMonitors() []*monitor {
-	monitors, lastTurns := p.h.allMonitors(), p.turns
+	monitors, lastTurns := p.monitors(), p.turns
 	p.turns = make(map[*monitor]int64, len(lastTurns))
 	idle := make([]*monitor, 0, len(monitors))
 	now := time.Now()
 	for _, m := range monitors {
-		m.closeUnused()
+		m.trimInstances(now)
 		if m.idle() {
-			m.closeIdleInstance(now)
 			idle = append(idle, m)
 			continue
 		}
-		turns := m.count.turns.Load()
+		turns := m.turns()
 		if before, ok := lastTurns[m]; ok && before == turns {
 			m.wake(true)
 		}
@@ -171,8 +165,7 @@ func (p *poller) idleMonitors() []*monitor {
 
 // wakeThoseWithWork wakes the idle monitors whose queues have work, or all of them when there is no Sweeper to tell.
 func (p *poller) wakeThoseWithWork(ctx context.Context, idle []*monitor) {
-	sweeper, ok := p.h.cfg.Readers.(Sweeper)
-	if !ok {
+	if p.sweeper == nil {
 		for _, m := range idle {
 			m.wake(true)
 		}
@@ -186,23 +179,23 @@ func (p *poller) wakeThoseWithWork(ctx context.Context, idle []*monitor) {
 			queues = append(queues, m.queue)
 		}
 		idle = idle[n:]
-		p.sweep(ctx, sweeper, queues)
+		p.sweep(ctx, queues)
 	}
 }
 
-// sweep wakes the monitors of those queues that sweeper names.
-func (p *poller) sweep(ctx context.Context, sweeper Sweeper, queues []string) {
-	found, err := sweeper.Sweep(ctx, queues)
+// sweep wakes the monitors of those queues that the sweeper names.
+func (p *poller) sweep(ctx context.Context, queues []string) {
+	found, err := p.sweeper.Sweep(ctx, queues)
 	// Hosts that open readers in the same order would lose every queue to the one that is slightly ahead.
 	rand.Shuffle(len(found), func(i, j int) { found[i], found[j] = found[j], found[i] })
 	for _, q := range found {
-		if m, ok := p.h.monitorOf(q); ok {
+		if m, ok := p.monitorOf(q); ok {
 			m.wake(true)
 		}
 	}
 	if errors.Is(err, broker.ErrUnknownEntity) {
-		p.h.restorer.request()
+		p.onUnknownQueue()
 	} else if err != nil && ctx.Err() == nil {
-		p.h.limitedLog.write(slog.LevelError, "sweep", 1, "failed to poll idle queues", slog.Any("error", err))
+		p.log.write(slog.LevelError, "sweep", 1, "failed to poll idle queues", slog.Any("error", err))
 	}
 }

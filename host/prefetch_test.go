@@ -8,17 +8,21 @@ import (
 	"parley/broker"
 )
 
+// fastPace is that of a plugin whose attempts take a microsecond.
+func fastPace(r Runner) *pace {
+	p := &pace{plugin: new(currentPlugin), latency: new(latencyEstimate), streak: new(runStreak)}
+	p.plugin.Store(newPlugin(r))
+	p.latency.add(time.Microsecond)
+	return p
+}
+
 func TestPrefetchStopsAtItsBudget(t *testing.T) {
 	for name, messages := range map[string][]broker.Message{
 		"messages": make([]broker.Message, prefetchMessages),
 		"bytes":    slices.Repeat([]broker.Message{{Body: make([]byte, prefetchBytes/8)}}, 8),
 	} {
 		t.Run(name, func(t *testing.T) {
-			d := &delivery{r: &reader{m: &monitor{}}, widest: windowUsual}
-			d.r.m.runner.Store(newPlugin(noop{}))
-			for range 100 {
-				d.r.m.latency.add(time.Microsecond)
-			}
+			d := &delivery{deliverySetup: deliverySetup{pace: fastPace(noop{})}, widest: windowUsual}
 			first, rest := &broker.Unit{Messages: messages[:1]}, &broker.Unit{Messages: messages[1:]}
 			for _, step := range []struct {
 				unit       *broker.Unit

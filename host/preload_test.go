@@ -28,9 +28,9 @@ func TestAPinnedVersionCompilesBeforeTheTransactionBegins(t *testing.T) {
 	t.Parallel()
 	for digest, want := range map[string]string{"earlier": "[load earlier begin]", "current": "[begin]"} {
 		var calls callOrder
-		a := attempts{m: &monitor{pinned: &calls, database: &calls}, currentName: func() string { return "reader" }}
+		a := attempts{pinned: &calls, database: &calls}
 		unit := &broker.Unit{Messages: []broker.Message{{Journal: &broker.JournalHead{Digest: digest}}}}
-		a.runInTransaction(t.Context(), &plugin{digest: "current"}, &Invocation{Unit: unit}, &Result{})
+		a.runInTransaction(t.Context(), &plugin{digest: "current"}, &attemptSlot{inv: Invocation{Unit: unit}, currentName: func() string { return "reader" }})
 		if fmt.Sprint(calls) != want {
 			t.Errorf("pinned to %s: got %v, want %s", digest, calls, want)
 		}

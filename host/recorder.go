@@ -50,11 +50,3 @@ func (w Wrapper) Inspect() (all Inspection) {
 	}
 	return all
 }
-
-// recordRefusal corrects the record of an attempt whose commit the broker rejected.
-func (m *monitor) recordRefusal(f *finished, res *broker.SettleResult) {
-	if m.recorder != nil && res.Consequence == broker.Refused {
-		inv := Invocation{Queue: m.queue, Unit: f.settlement.Unit, Attempt: attemptNumber(f.settlement.Unit), Digest: f.digest}
-		m.recorder.Refused(&inv, &Result{Settlement: f.settlement, Logs: f.logs}, res.Err)
-	}
-}

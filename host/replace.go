@@ -3,7 +3,6 @@ package host
 import (
 	"slices"
 	"sync/atomic"
-	"time"
 )
 
 // ReplacePlugins removes the plugins of some queues and adds others, without interrupting the rest. A removed plugin stops receiving, finishes its
@@ -23,8 +22,10 @@ func (h *Host) ReplacePlugins(removeQueues []string, add []PluginConfig) (draine
 		}
 	}
 	for _, m := range removed {
-		m.remove(func() {
-			h.claimFreedSlots(m.queue)
+		m.activation.remove(func() {
+			if successor, ok := h.monitorOf(m.queue); ok {
+				successor.activation.claimFreedSlots()
+			}
 			oneDrained()
 		})
 	}
@@ -54,7 +55,7 @@ func (h *Host) swapMonitors(removeQueues []string, add []PluginConfig) (added, r
 			continue
 		}
 		kept = append(kept, m)
-		cfg.Plugins = append(cfg.Plugins, PluginConfig{Name: m.name, Queue: m.queue, Runner: m.runner.Load().runner}) // so that its queue counts as taken
+		cfg.Plugins = append(cfg.Plugins, PluginConfig{Name: m.name, Queue: m.queue, Runner: m.plugin.Load().runner}) // so that its queue counts as taken
 	}
 	cfg = cfg.withDefaults()
 	if err := cfg.validate(); err != nil {
@@ -64,11 +65,10 @@ func (h *Host) swapMonitors(removeQueues []string, add []PluginConfig) (added, r
 		delete(h.monitors, queue)
 	}
 	for i := range add {
-		m := newMonitor(h, &cfg.Plugins[i])
-		if before := leaving[m.queue]; before != nil && before.name == m.name {
-			m.count, m.backoffs = before.count, before.backoffs
+		m := h.newMonitor(&cfg.Plugins[i], leaving[cfg.Plugins[i].Queue])
+		if h.draining {
+			m.activation.drain()
 		}
-		m.draining = h.draining
 		h.monitors[m.queue], added = m, append(added, m)
 	}
 	h.order = slices.Concat(kept, added)
@@ -86,34 +86,4 @@ func (h *Host) monitorOf(queue string) (m *monitor, ok bool) {
 	defer h.mu.RUnlock()
 	m, ok = h.monitors[queue]
 	return m, ok
-}
-
-// remove drains m, and calls onDrained when its last reader has closed.
-func (m *monitor) remove(onDrained func()) {
-	m.drain()
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	m.onDrained = onDrained
-	m.reportDrained()
-}
-
-// reportDrained calls onDrained if that is due. The caller holds mu.
-func (m *monitor) reportDrained() {
-	if report := m.onDrained; report != nil && len(m.readers) == 0 {
-		m.onDrained = nil
-		report()
-	}
-}
-
-// claimFreedSlots has the plugin of queue, if there is one, open its readers again. Its predecessor held slots of max_queue_readers until now.
-func (h *Host) claimFreedSlots(queue string) {
-	m, ok := h.monitorOf(queue)
-	if !ok {
-		return
-	}
-	m.mu.Lock()
-	m.limitedUntil, m.rebalancing = time.Time{}, true
-	m.rebalance()
-	m.mu.Unlock()
-	m.wake(true)
 }

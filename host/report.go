@@ -1,107 +1,145 @@
 package host
 
 import (
-	"context"
 	"errors"
 	"log/slog"
+	"sync/atomic"
 	"time"
 
 	"parley/broker"
 )
 
-// report passes the results of the turn between start and end to the observer, counters and log.
-func (d *delivery) report(results []broker.SettleResult, start, end time.Time) {
-	m, lost := d.r.m, 0
-	for i := range results {
-		res := &results[i]
-		if i >= len(d.sent) {
-			break
-		}
-		m.count.settled[res.Consequence].Add(1)
-		if span := d.sent[i].span; span != nil {
-			span.Settled(Settled{Consequence: res.Consequence, Err: res.Err, Start: start, End: end})
-		}
-		if res.Consequence == broker.Lost {
-			lost++
-		}
-		if res.Consequence != broker.Committed && res.Consequence != broker.Released {
-			m.logFailure(&d.sent[i].settlement, res)
-			m.refused(&d.sent[i].settlement, res)
-			m.recordRefusal(&d.sent[i], res)
-			if f := m.host.cfg.Failures; f != nil && d.sent[i].span == nil {
-				d.tellFailure(f, &d.sent[i].settlement, Settled{Consequence: res.Consequence, Err: res.Err, Start: start, End: end})
-			}
-		}
-		if res.Consequence == broker.Committed {
-			m.logDeadLetters(&d.sent[i].settlement)
-		}
-	}
-	d.leaseLost(lost)
-	clear(d.sent)
-	d.sent = d.sent[:0]
+// reporter passes on what the deliveries of one plugin report: to the observer, the counters, the log and the host's timers.
+type reporter struct {
+	name, queue string
+	plugin      *currentPlugin // told when the commit of a canary is rejected
+	observer    Observer       // may be nil, like failures and recorder
+	failures    Failures
+	recorder    Recorder
+	count       *counters
+	log         *pluginLog
+	outcomes    *outcomeLog
+	backoffs    *backoffWatcher
+	clock       *clock
+	dueAt       func(time.Time) // schedules maintenance
+
+	lastEmpty atomic.Value // a time.Time
 }
 
-// tellFailure reports an unobserved failed attempt to f.
-func (d *delivery) tellFailure(f Failures, s *broker.Settlement, settled Settled) {
-	a := Attempt{Queue: d.r.m.queue, Plugin: d.r.m.name, Reader: d.rd.Name(), Number: attemptNumber(s.Unit), Unit: s.Unit}
+func (r *reporter) turned(rd broker.Reader, sent []finished, reply *broker.TurnReply, start, end time.Time) {
+	r.clock.observe(reply.Now, start, end)
+	lost := 0
+	for i := range min(len(sent), len(reply.Results)) {
+		f, res := &sent[i], &reply.Results[i]
+		switch res.Consequence {
+		case broker.Postponed:
+			r.backoffs.watch(rd, f, reply.Now)
+		case broker.Lost:
+			lost++
+		}
+		r.settled(rd, f, res, Settled{Consequence: res.Consequence, Err: res.Err, Start: start, End: end})
+	}
+	r.leaseLost(rd, lost)
+	r.count.turn(countUnits(reply.Units), reply.Waiting)
+	if !reply.NextDue.IsZero() {
+		r.dueAt(reply.NextDue)
+	}
+}
+
+func (r *reporter) settled(rd broker.Reader, f *finished, res *broker.SettleResult, settled Settled) {
+	r.count.settled[res.Consequence].Add(1)
+	if f.span != nil {
+		f.span.Settled(settled)
+	}
+	switch res.Consequence {
+	case broker.Committed:
+		r.logDeadLetters(&f.settlement)
+	case broker.Released:
+	default:
+		r.logFailure(&f.settlement, res)
+		r.refused(&f.settlement, res)
+		r.recordRefusal(f, res)
+		if r.failures != nil && f.span == nil {
+			r.tellFailure(rd, &f.settlement, settled)
+		}
+	}
+}
+
+// tellFailure reports a failed attempt that no observer saw.
+func (r *reporter) tellFailure(rd broker.Reader, s *broker.Settlement, settled Settled) {
+	a := Attempt{Queue: r.queue, Plugin: r.name, Reader: rd.Name(), Number: attemptNumber(s.Unit), Unit: s.Unit}
 	if s.Ran != nil {
 		a.Digest = s.Ran.Digest
 	}
-	f.Failed(&a, s, settled)
+	r.failures.Failed(&a, s, settled)
 }
 
-// reportLost reports the attempts that ended but could not be settled. Units that never started do not count.
-func (d *delivery) reportLost(left []finished) {
+func (r *reporter) foundEmpty(at time.Time) { r.lastEmpty.Store(at) }
+
+func (r *reporter) lastFoundEmpty() time.Time {
+	at, _ := r.lastEmpty.Load().(time.Time)
+	return at
+}
+
+// abandoned counts the attempts that ended but could not be settled. Units that never started do not count.
+func (r *reporter) abandoned(rd broker.Reader, left []finished, leaseOver, stalled bool) {
 	lost := 0
 	for i := range left {
-		if left[i].settlement.Verdict == broker.VerdictRelease {
-			if left[i].span != nil {
-				left[i].span.Settled(d.interrupted())
-			}
-			if d.stalled && left[i].span != nil {
-				lost++
-			}
-			continue
+		f, outcome := &left[i], Settled{Consequence: broker.Lost, Err: broker.ErrLockLost, Stalled: stalled}
+		switch {
+		case f.settlement.Verdict != broker.VerdictRelease:
+			lost++
+			r.count.settled[broker.Lost].Add(1)
+		case !leaseOver: // the shutdown has interrupted it
+			outcome = Settled{Consequence: broker.Released}
+		case stalled && f.span != nil:
+			lost++
 		}
-		lost++
-		d.r.m.count.settled[broker.Lost].Add(1)
-		if left[i].span != nil {
-			left[i].span.Settled(Settled{Consequence: broker.Lost, Err: broker.ErrLockLost, Stalled: d.stalled})
+		if f.span != nil {
+			f.span.Settled(outcome)
 		}
 	}
-	d.leaseLost(lost)
+	r.leaseLost(rd, lost)
 }
 
-// interrupted returns the outcome of an attempt that was stopped by a lost lease or by shutdown.
-func (d *delivery) interrupted() Settled {
-	if errors.Is(context.Cause(d.guests), errLeaseOver) {
-		return Settled{Consequence: broker.Lost, Err: broker.ErrLockLost, Stalled: d.stalled}
-	}
-	return Settled{Consequence: broker.Released}
-}
-
-func (d *delivery) leaseLost(units int) {
+func (r *reporter) leaseLost(rd broker.Reader, units int) {
 	if units == 0 {
 		return
 	}
-	m := d.r.m
-	m.count.leaseLosses.Add(1)
-	m.host.limitedLog.write(slog.LevelWarn, "lost "+m.queue, 1, "attempts lost their lock; their effects were discarded",
-		slog.String("queue", m.queue), slog.String("plugin", m.name), slog.String("reader", d.rd.Name()), slog.Int("units", units))
-	if o := m.host.cfg.Observer; o != nil {
-		o.LeaseLost(m.queue, d.rd.Name(), units)
+	r.count.leaseLosses.Add(1)
+	r.log.writeLimited(slog.LevelWarn, "lost", "attempts lost their lock; their effects were discarded", slog.String("reader", rd.Name()), slog.Int("units", units))
+	if r.observer != nil {
+		r.observer.LeaseLost(r.queue, rd.Name(), units)
+	}
+}
+
+// refused reports a canary's rejected commit to the plugin, unless the cause was only a conflict with another reader.
+func (r *reporter) refused(s *broker.Settlement, res *broker.SettleResult) {
+	if !s.Trial || res.Consequence != broker.Refused || errors.Is(res.Err, broker.ErrGroupLocked) {
+		return
+	}
+	if v := r.plugin.Load().versions; v != nil {
+		v.Refused(s.Unit)
+	}
+}
+
+// recordRefusal corrects the record of an attempt whose commit the broker rejected.
+func (r *reporter) recordRefusal(f *finished, res *broker.SettleResult) {
+	if r.recorder != nil && res.Consequence == broker.Refused {
+		inv := Invocation{Queue: r.queue, Unit: f.settlement.Unit, Attempt: attemptNumber(f.settlement.Unit), Digest: f.digest}
+		r.recorder.Refused(&inv, &Result{Settlement: f.settlement, Logs: f.logs}, res.Err)
 	}
 }
 
 // logFailure logs why an attempt did not commit, unless the same outcome was logged recently.
-func (m *monitor) logFailure(s *broker.Settlement, res *broker.SettleResult) {
+func (r *reporter) logFailure(s *broker.Settlement, res *broker.SettleResult) {
 	text := failureText[res.Consequence]
-	if !m.host.outcomes.first(m, loggedOutcome{text, s.ReasonFor(res.Consequence)}) {
+	if !r.outcomes.first(r.log, loggedOutcome{text, s.ReasonFor(res.Consequence)}) {
 		return
 	}
 	first := &s.Unit.Messages[0]
 	attrs := []slog.Attr{
-		slog.String("queue", m.queue), slog.String("plugin", m.name), slog.String("message_id", first.MessageID),
+		slog.String("message_id", first.MessageID),
 		slog.Int64("sequence_number", first.SequenceNumber), slog.Int("attempt", attemptNumber(s.Unit)),
 	}
 	switch {
@@ -115,19 +153,19 @@ func (m *monitor) logFailure(s *broker.Settlement, res *broker.SettleResult) {
 	if s.Ran != nil && s.Ran.TraceID != "" {
 		attrs = append(attrs, slog.String("trace_id", s.Ran.TraceID))
 	}
-	m.host.cfg.Log.LogAttrs(context.Background(), slog.LevelWarn, text, attrs...)
+	r.log.write(slog.LevelWarn, text, attrs...)
 }
 
 // logDeadLetters logs the messages that a committed unit dead-lettered, and why.
-func (m *monitor) logDeadLetters(s *broker.Settlement) {
+func (r *reporter) logDeadLetters(s *broker.Settlement) {
 	for i := range s.Effects {
 		e := &s.Effects[i]
-		if e.Kind != broker.EffectDeadLetter || !m.host.outcomes.first(m, loggedOutcome{singleText, e.Reason}) {
+		if e.Kind != broker.EffectDeadLetter || !r.outcomes.first(r.log, loggedOutcome{singleText, e.Reason}) {
 			continue
 		}
 		msg := &s.Unit.Messages[e.Index]
-		m.host.cfg.Log.LogAttrs(context.Background(), slog.LevelWarn, singleText,
-			slog.String("queue", m.queue), slog.String("plugin", m.name), slog.String("message_id", msg.MessageID),
+		r.log.write(slog.LevelWarn, singleText,
+			slog.String("message_id", msg.MessageID),
 			slog.Int64("sequence_number", msg.SequenceNumber), slog.String("reason", e.Reason), slog.String("description", e.Text))
 	}
 }

@@ -11,11 +11,12 @@ type RestoreFunc func(ctx context.Context) error
 
 // restorer calls Config.Restore when the broker does not know an entity any more.
 type restorer struct {
-	h        *Host
-	requests chan struct{} // capacity 1
+	define     RestoreFunc
+	onRestored func()
+	log        *slog.Logger
+	limitedLog *rateLimitedLog
+	requests   chan struct{} // capacity 1
 }
-
-func (r *restorer) init(h *Host) { r.h, r.requests = h, make(chan struct{}, 1) }
 
 // request asks for the entities to be restored. It never blocks.
 func (r *restorer) request() {
@@ -33,7 +34,7 @@ func (r *restorer) run(ctx context.Context) {
 			return
 		case <-r.requests:
 		}
-		if r.h.cfg.Restore == nil {
+		if r.define == nil {
 			continue
 		}
 		r.restore(ctx)
@@ -45,12 +46,12 @@ func (r *restorer) run(ctx context.Context) {
 
 // restore defines the entities again and has every queue polled.
 func (r *restorer) restore(ctx context.Context) {
-	err := r.h.cfg.Restore(ctx)
+	err := r.define(ctx)
 	switch {
 	case err == nil:
-		r.h.cfg.Log.Warn("entities were missing in the broker and have been recreated")
-		r.h.poller.pollNow()
+		r.log.Warn("entities were missing in the broker and have been recreated")
+		r.onRestored()
 	case ctx.Err() == nil:
-		r.h.limitedLog.write(slog.LevelError, "restore", 1, "entities are missing in the broker and could not be recreated", slog.Any("error", err))
+		r.limitedLog.write(slog.LevelError, "restore", 1, "entities are missing in the broker and could not be recreated", slog.Any("error", err))
 	}
 }

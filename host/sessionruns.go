@@ -30,6 +30,8 @@ const (
 // ending them does not fetch messages only to release them.
 type runStreak struct{ attempts atomic.Int32 }
 
+func (s *runStreak) length() int { return int(s.attempts.Load()) }
+
 func (s *runStreak) add(continues bool) {
 	switch n := s.attempts.Load(); {
 	case !continues && n > 0:
@@ -39,26 +41,17 @@ func (s *runStreak) add(continues bool) {
 	}
 }
 
-// runLength is how many units of one session the next turn may fetch.
-func (d *delivery) runLength() int {
-	m := d.r.m
-	if !m.runner.Load().isolated || d.alone || d.holding.full() {
-		return 1
-	}
-	return min(m.window(), 1+int(m.streak.attempts.Load())/2)
-}
-
 // runAll makes the attempts of head and of the units that follow it.
-func (a *attempts) runAll(ctx context.Context, slot int, head *broker.Unit) finished {
+func (a *attempts) runAll(ctx context.Context, own *attemptSlot, head *broker.Unit) finished {
 	if len(head.Following) == 0 {
-		f := a.run(ctx, slot, head)
+		f := a.run(ctx, own, head)
 		if head.Messages[0].SessionID != "" {
-			a.m.streak.add(continuesRun(&f.settlement))
+			a.streak.add(continuesRun(&f.settlement))
 		}
 		return f
 	}
 	start := time.Now()
-	f := a.run(ctx, slot, head)
+	f := a.run(ctx, own, head)
 	f.following = make([]finished, 0, len(head.Following))
 	last, effects, bytes := &f.settlement, 0, 0
 	for _, u := range head.Following {
@@ -66,13 +59,13 @@ func (a *attempts) runAll(ctx context.Context, slot int, head *broker.Unit) fini
 			effects, bytes = effects+1, bytes+last.Effects[i].Message.Size()+len(last.Effects[i].Value)
 		}
 		continues := continuesRun(last) && effects < runEffects && bytes < runBytes && time.Since(start) < runSpan
-		p := a.m.runner.Load() // a deploy may have replaced the runner
-		a.m.streak.add(continues)
+		p := a.plugin.Load() // a deploy may have replaced the runner
+		a.streak.add(continues)
 		if !continues || !p.isolated || ctx.Err() != nil {
 			break
 		}
 		u.State = stateAfter(last)
-		f.following = append(f.following, a.attempt(ctx, slot, u, p, 0, false))
+		f.following = append(f.following, a.attempt(ctx, own, u, p, 0, false))
 		last = &f.following[len(f.following)-1].settlement
 	}
 	for _, u := range head.Following[len(f.following):] {

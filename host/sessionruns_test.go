@@ -88,18 +88,15 @@ func TestRunsKeepTheOrderAndStateOfSessions(t *testing.T) {
 }
 
 func TestRunsShrinkAfterAnAttemptThatEndsThem(t *testing.T) {
-	d := &delivery{r: &reader{m: &monitor{}}}
-	m := d.r.m
-	m.runner.Store(newPlugin(isolatedRunner{&fakeRunner{}, true}))
-	m.latency.add(1)
+	p := fastPace(isolatedRunner{&fakeRunner{}, true})
 	for range 100 {
-		m.streak.add(continuesRun(&broker.Settlement{Effects: []broker.Effect{{Kind: broker.EffectSendTo}}}))
+		p.streak.add(continuesRun(&broker.Settlement{Effects: []broker.Effect{{Kind: broker.EffectSendTo}}}))
 	}
-	if got := d.runLength(); got != windowMax {
+	if got := p.runLength(); got != windowMax {
 		t.Errorf("runs of %d after 100 commits, want %d", got, windowMax)
 	}
-	m.streak.add(continuesRun(&broker.Settlement{Effects: []broker.Effect{{Kind: broker.EffectBegin}}}))
-	if got := d.runLength(); got != 1 {
+	p.streak.add(continuesRun(&broker.Settlement{Effects: []broker.Effect{{Kind: broker.EffectBegin}}}))
+	if got := p.runLength(); got != 1 {
 		t.Errorf("runs of %d after a commit that began a dialog, want 1", got)
 	}
 }

@@ -2,7 +2,7 @@ package host
 
 import (
 	"errors"
-	"slices"
+	"sync/atomic"
 	"time"
 
 	"parley/broker"
@@ -22,7 +22,10 @@ const firstSharePause = 10 * time.Millisecond
 // splitting each queue would only make the turns smaller.
 const fewReaders = 16
 
-func (h *Host) sharesEarly() bool { return h.readers.Load() <= fewReaders }
+// readerCount counts the open readers of all queues of a host.
+type readerCount struct{ atomic.Int32 }
+
+func (c *readerCount) sharesEarly() bool { return c.Load() <= fewReaders }
 
 // backlogWatch has a reader check its share more often while a backlog is new, which is when other hosts ask for slots.
 type backlogWatch struct {
@@ -57,30 +60,12 @@ func (w *backlogWatch) nextPause(contended bool) time.Duration {
 	return w.pause
 }
 
-// Bounded is implemented by a Runner that has memory for a limited number of attempts. The host asks for no more slots than that.
-type Bounded interface {
-	// MaxAttempts returns how many attempts fit at once, at least 1, or 0 for any number. The answer may change.
-	MaxAttempts() int
-}
-
-// affordable returns how many slots r should ask for: all that it wants, or its part of what fits in memory.
-func (r *reader) affordable() int {
-	bounded, ok := r.m.runner.Load().runner.(Bounded)
-	if !ok {
-		return r.wantedSlots
-	}
-	if fit := bounded.MaxAttempts(); fit > 0 {
-		return min(r.wantedSlots, max(fit/maxReadersPerQueue, 1))
-	}
-	return r.wantedSlots
-}
-
 // share adjusts the slots of the reader to its share. Slots that are given up finish their units first, so nothing is interrupted.
 func (d *delivery) share() (end ending, over bool, err error) {
 	ctx, cancel := d.callContext()
 	defer cancel()
 	open, draining := d.slots.usage()
-	wanted := d.r.affordable()
+	wanted := d.pace.affordable(d.control.wantedSlots)
 	got, err := d.sharer.ShareSlots(ctx, wanted, open+draining)
 	pause := d.backlog.nextPause(got.Target < wanted)
 	d.state.shareAt = time.Now().Add(pause)
@@ -90,35 +75,14 @@ func (d *delivery) share() (end ending, over bool, err error) {
 	case err != nil: // the slots stay as they are, and the next turn or renewal reports a real outage
 		return 0, false, nil
 	case got.Target == 0:
-		d.r.m.limitReached(d.r)
+		d.events.limitReached(d.control)
 		return 0, false, nil
 	case got.Granted > got.Target:
 		d.state.shareAt = time.Now().Add(min(pause/4, shrinkingInterval))
 	}
 	d.slots.setOpen(min(got.Target, got.Granted-draining))
-	d.r.grantedSlots.Store(int32(got.Granted))
+	d.control.grantedSlots.Store(int32(got.Granted))
 	return 0, false, nil
-}
-
-// limitReached closes a reader for which other readers leave no slot, and schedules a later retry.
-func (m *monitor) limitReached(r *reader) {
-	m.count.limited.Add(1)
-	now := time.Now()
-	m.mu.Lock()
-	r.retire()
-	hasOther := slices.ContainsFunc(m.readers, func(other *reader) bool { return !other.stopping }) // another reader, which holds this host's share
-	switch {
-	case hasOther, !m.host.sharesEarly():
-		m.limitedFor = limitPause
-	case now.Sub(m.limitedUntil) > limitPause:
-		m.limitedFor = firstSharePause
-	default:
-		m.limitedFor = min(2*m.limitedFor, limitPause)
-	}
-	m.limitedUntil = now.Add(m.limitedFor)
-	next := wakeUp{at: m.limitedUntil, ifWork: m.limitedFor < limitPause}
-	m.mu.Unlock()
-	m.host.poller.schedule(m, next)
 }
 
 // usage returns how many slots take new units, and how many others still hold some.

@@ -16,39 +16,38 @@ const maxSpareRequests = 64
 
 // spares creates one spare instance at a time for the whole host. Plugins are served in turn, so one that always fails cannot starve the
 // others.
-type spares struct{ wanted chan *monitor }
-
-// request asks for a spare for m, unless it waits for one. It never blocks.
-func (s *spares) request(m *monitor) {
-	if _, ok := m.runner.Load().runner.(Spared); !ok || !m.spareWanted.CompareAndSwap(false, true) {
-		return
-	}
-	select {
-	case s.wanted <- m:
-	default:
-		m.spareWanted.Store(false)
-	}
-}
+type spares chan *idleInstances
 
 // run creates the requested spares until ctx ends.
-func (s *spares) run(ctx context.Context) {
+func (s spares) run(ctx context.Context) {
 	for {
 		select {
 		case <-ctx.Done():
 			return
-		case m := <-s.wanted:
-			if r, ok := m.runner.Load().runner.(Spared); ok {
-				r.MakeSpare(ctx)
-			}
-			m.spareWanted.Store(false)
-			m.sparedInstance()
+		case instances := <-s:
+			instances.makeSpare(ctx)
 		}
 	}
 }
 
-// sparedInstance records that a spare exists, so that it is closed if the queue stays idle.
-func (m *monitor) sparedInstance() {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	m.mayHaveIdleInstance = true
+// requestSpare asks for a spare, unless the plugin waits for one. It never blocks.
+func (i *idleInstances) requestSpare(from spares) {
+	if _, ok := i.plugin.Load().runner.(Spared); !ok || !i.spareWanted.CompareAndSwap(false, true) {
+		return
+	}
+	select {
+	case from <- i:
+	default:
+		i.spareWanted.Store(false)
+	}
+}
+
+func (i *idleInstances) makeSpare(ctx context.Context) {
+	if r, ok := i.plugin.Load().runner.(Spared); ok {
+		r.MakeSpare(ctx)
+	}
+	i.spareWanted.Store(false)
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	i.mayHaveOne = true // so that it is closed if the queue stays idle
 }

@@ -20,14 +20,14 @@ func (d *delivery) turn() (end ending, over bool, err error) {
 	}
 	now := time.Now()
 	d.leaseRenewed(start)
-	d.r.m.host.clock.observe(reply.Now, start, now)
-	d.watchBackoffs(&reply)
-	d.report(reply.Results, start, now)
+	d.reports.turned(d.rd, d.sent, &reply, start, now)
+	clear(d.sent)
+	d.sent = d.sent[:0]
 	d.applyReply(&reply, now)
 	if len(reply.Units) > 0 && !d.slots.assign(reply.Units, d.req.Empty == len(d.req.Free)) {
 		return endFailed, true, fmt.Errorf("host: reader %s was handed a unit for a slot it does not have", d.rd.Name())
 	}
-	expected, _ := d.r.m.latency.expected()
+	expected, _ := d.latency.expected()
 	d.state.batchEnd = now.Add(batchWindow + min(time.Duration(countUnits(reply.Units))*expected, batchExtension))
 	return 0, false, nil
 }
@@ -46,7 +46,7 @@ func endingOf(err error) (ending, bool, error) {
 func (d *delivery) buildRequest() {
 	offer := !d.state.queueOff && !d.state.retired
 	d.sent, d.req.Free, d.req.Empty = d.slots.collect(d.sent, d.req.Free, d.window(), offer, d.alone)
-	d.req.Top, d.req.Run = d.r.m.top, d.runLength()
+	d.req.Top, d.req.Run = d.top, d.runLength()
 	d.req.Settle = d.req.Settle[:0]
 	for i := range d.sent {
 		d.req.Settle = append(d.req.Settle, d.sent[i].settlement)
@@ -56,8 +56,7 @@ func (d *delivery) buildRequest() {
 
 // applyReply updates the delivery's view of the queue from a turn's reply.
 func (d *delivery) applyReply(reply *broker.TurnReply, now time.Time) {
-	m, s, offered, got := d.r.m, &d.state, len(d.req.Free), countUnits(reply.Units)
-	m.count.turn(got, reply.Waiting)
+	s, offered, got := &d.state, len(d.req.Free), countUnits(reply.Units)
 	for _, u := range reply.Units {
 		d.holding.add(u, 1)
 		for _, follower := range u.Following {
@@ -67,7 +66,7 @@ func (d *delivery) applyReply(reply *broker.TurnReply, now time.Time) {
 	d.alone = reply.Alone
 	if offered > 0 {
 		d.widest = widest(d.rd.Slots(), offered, reply.Units, reply.Waiting)
-		if d.sharer != nil && d.backlog.observe(got > 0 && reply.Waiting > 0 && m.host.sharesEarly(), now) {
+		if d.sharer != nil && d.backlog.observe(got > 0 && reply.Waiting > 0 && d.sharesEarly(), now) {
 			s.shareAt = now.Add(firstSharePause)
 		}
 	}
@@ -76,9 +75,6 @@ func (d *delivery) applyReply(reply *broker.TurnReply, now time.Time) {
 		s.queueOff = true
 		d.slots.release()
 	}
-	if !reply.NextDue.IsZero() {
-		m.host.maintenance.dueAt(reply.NextDue)
-	}
 	switch {
 	case got > 0:
 		d.received, s.mayHaveMore = true, true
@@ -86,12 +82,12 @@ func (d *delivery) applyReply(reply *broker.TurnReply, now time.Time) {
 		s.mayHaveMore = true // the broker kept back a unit that must run alone, since more than empty slots were offered
 	case offered > 0:
 		if s.mayHaveMore {
-			m.sawEmpty(now)
+			d.reports.foundEmpty(now)
 		}
 		s.mayHaveMore = false
 	}
 	d.setIdleEnd(now)
 	if got > 0 && got == offered && reply.Waiting > 0 {
-		m.wakeAnother(d.r)
+		d.events.wakeAnother(d.control)
 	}
 }

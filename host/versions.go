@@ -1,7 +1,7 @@
 package host
 
 import (
-	"errors"
+	"sync/atomic"
 
 	"parley/broker"
 	"parley/internal/workflow"
@@ -16,7 +16,18 @@ type Versioned interface {
 	Refused(u *broker.Unit)
 }
 
-// newPlugin wraps r for a monitor.
+// plugin is a Runner with its digest, swapped as one.
+type plugin struct {
+	runner   Runner
+	digest   string
+	versions Versioned // runner, if it implements Versioned
+	callsOut bool      // see Caller
+	isolated bool      // see Isolated
+}
+
+// currentPlugin is the version that new attempts get. A deploy swaps it between attempts.
+type currentPlugin = atomic.Pointer[plugin]
+
 func newPlugin(r Runner) *plugin {
 	p := &plugin{runner: r, digest: r.Digest()}
 	p.versions, _ = r.(Versioned)
@@ -39,14 +50,4 @@ func (p *plugin) digestFor(inv *Invocation) string {
 		return p.digest
 	}
 	return p.versions.Version(inv)
-}
-
-// refused reports a canary's rejected commit to the plugin, unless the cause was only a conflict with another reader.
-func (m *monitor) refused(s *broker.Settlement, res *broker.SettleResult) {
-	if !s.Trial || res.Consequence != broker.Refused || errors.Is(res.Err, broker.ErrGroupLocked) {
-		return
-	}
-	if v := m.runner.Load().versions; v != nil {
-		v.Refused(s.Unit)
-	}
 }

@@ -40,8 +40,7 @@ func TestAHostReportsTheResourceThatItLacks(t *testing.T) {
 		{busyPool{}, 20, 8, "max_connections"},
 		{busyPool{}, 20, 0, ""},
 	} {
-		m := monitor{database: c.database}
-		info := MonitorInfo{Running: c.running, MaxReaders: 8, waitsFor: m.waitsFor(&plugin{runner: fitsOnly{attempts: c.fit}}, c.running, 8)}
+		info := MonitorInfo{Running: c.running, MaxReaders: 8, waitsFor: waitsFor(c.database, &plugin{runner: fitsOnly{attempts: c.fit}}, c.running, 8)}
 		got := ""
 		if held := bottleneck.Find(&q, []broker.MonitorReport{newMonitorReport(&info)}, false); held != nil {
 			got = held.Setting
@@ -54,7 +53,7 @@ func TestAHostReportsTheResourceThatItLacks(t *testing.T) {
 		t.Error("only a queue that no worker polls lacks a consumer")
 	}
 	q.Counts = broker.Counts{Retrying: 1}
-	refused := broker.MonitorReport{WaitsFor: (&monitor{database: fullServer{}}).waitsFor(nil, 0, 8)}
+	refused := broker.MonitorReport{WaitsFor: waitsFor(fullServer{}, nil, 0, 8)}
 	if held := bottleneck.Find(&q, []broker.MonitorReport{refused}, false); held == nil || held.Limit != bottleneck.Connections {
 		t.Errorf("with PostgreSQL at its limit: got %+v", held)
 	}
@@ -76,8 +75,7 @@ func (twoVersions) Run(context.Context, *Invocation) Result { return Result{} }
 
 func TestAnAttemptThatWaitsForMemoryIsReported(t *testing.T) {
 	t.Parallel()
-	var m monitor
-	if got := m.waitsFor(&plugin{runner: twoVersions{Wrapper{fitsOnly{attempts: 20}, outOfMemory{}}}}, 1, 8); got != bottleneck.Memory {
+	if got := waitsFor(nil, &plugin{runner: twoVersions{Wrapper{fitsOnly{attempts: 20}, outOfMemory{}}}}, 1, 8); got != bottleneck.Memory {
 		t.Errorf("got %q", got)
 	}
 }

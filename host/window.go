@@ -28,15 +28,6 @@ func (e *latencyEstimate) window() int {
 	return int(min(max(windowSpan/d, 1), windowMax))
 }
 
-// window returns the prefetch window from the latency estimate, or 1 for a plugin that makes network calls: a fast unit
-// must not wait behind a slow call.
-func (m *monitor) window() int {
-	if m.runner.Load().callsOut || m.database != nil {
-		return 1
-	}
-	return m.latency.window()
-}
-
 // widest returns the upper bound on a reader's prefetch window, after a turn that offered room for offered units, got units, and left messages waiting.
 //
 // A turn that gets fewer has found the queue empty, or messages of locked groups. Redis must move those to backlogs, which costs several times

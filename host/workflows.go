@@ -27,12 +27,12 @@ type jobCode struct {
 }
 
 // runJob makes the attempt at a job, which may turn out to be a workflow.
-func (m *monitor) runJob(ctx context.Context, p *plugin, inv *Invocation) Result {
-	if m.workflows.Store == nil {
+func (a *attempts) runJob(ctx context.Context, p *plugin, inv *Invocation) Result {
+	if a.workflows.Store == nil {
 		return p.runner.Run(ctx, inv)
 	}
-	code := &jobCode{pinned: m.pinned, plugin: p, inv: inv}
-	settlement, report, err := m.workflows.Deliver(ctx, workflow.Delivery{
+	code := &jobCode{pinned: a.pinned, plugin: p, inv: inv}
+	settlement, report, err := a.workflows.Deliver(ctx, workflow.Delivery{
 		Namespace: inv.Namespace, Queue: inv.Queue, Unit: inv.Unit, Code: code, Now: inv.Now,
 		Check: func(ctx context.Context, e *broker.Effect) error { return inv.Effects.CheckEffect(ctx, inv.Unit, e) },
 	})
@@ -80,9 +80,9 @@ func (p *plugin) runs(digest string) bool {
 }
 
 // preloadPinned waits for the version that a workflow is pinned to. A database would end a transaction that stayed idle through its compilation.
-func (m *monitor) preloadPinned(ctx context.Context, p *plugin, digest string) {
+func (a *attempts) preloadPinned(ctx context.Context, p *plugin, digest string) {
 	if digest != "" && !p.runs(digest) {
-		_, _ = m.pinned.Load(ctx, digest) // the attempt reports a failure
+		_, _ = a.pinned.Load(ctx, digest) // the attempt reports a failure
 	}
 }
 

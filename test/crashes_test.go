@@ -75,7 +75,13 @@ func TestOnlyAJobThatKillsItsProcessIsDeadLettered(t *testing.T) {
 				}
 				superviseWorker(t, strings.Join([]string{kind, options.URL, options.Namespace}, " "))
 				for i, ref := range jobs {
-					job := must(c.WaitJob(t.Context(), ref))
+					var job api.Job
+					for before := -1; !job.Status.Done(); before = job.Attempts {
+						redistest.Eventually(t, "the end of a job, or its next attempt", func() bool {
+							job = must(c.Job(ctx, ref))
+							return job.Status.Done() || job.Attempts > before
+						})
+					}
 					if completed := job.Status == broker.JobCompleted; completed == slices.Contains(crashing, i) {
 						t.Errorf("job %d is %s", i, job.Status)
 					}

@@ -1,5 +1,5 @@
 -- suspect: check that a reader or lock token holds a suspect of a crash (lazy/suspects.lua), and perhaps note that its attempt begins.
--- lib: names base entry lock stored foreign waits notify park attempt dead giveback dialog transmit scheduled reach gate fairindex
+-- lib: names base entry lock stored foreign waits notify park attempt suspects dead giveback dialog transmit scheduled reach gate fairindex
 -- KEYS 1: meta of the queue.
 -- ARGV 1: now in ms, '' for the server's  2: the holder  3: the message's ref  4: 1 if its attempt begins.
 -- RETURNS 1 if it holds the message, and otherwise 0. The call is idempotent.

@@ -70,7 +70,7 @@ func (r *Reader) admitSuspect(ctx context.Context, holder, ref string) bool {
 // claimProcess replaces the claim ended, and returns the one that stands, or "" after an error.
 func (r *Reader) claimProcess(ctx context.Context, claim, ended string) string {
 	conn := r.readers.conn
-	answer, _ := conn.Repeat(ctx, "suspect_claim", conn.Keys().Key("hosts:suspect:"+record.Escape(r.process)), claim, ended, claimRetention.Milliseconds())
+	answer, _ := conn.Repeat(ctx, "suspect_claim", conn.Keys().Key("version"), record.Escape(r.process), claim, ended, claimRetention.Milliseconds())
 	standing, _ := answer.(string)
 	return standing
 }

@@ -1,6 +1,7 @@
 package tracing
 
 import (
+	"slices"
 	"time"
 
 	"go.opentelemetry.io/otel/attribute"
@@ -28,10 +29,10 @@ func (at *attempt) emit() {
 	if at.live == nil && at.numberRepeats() {
 		own = own.WithSpanID(randomIDs().span) // the derived id belongs to the counted attempt with the same number, on whichever host
 	}
-	s := &span{
-		t: at.t, res: at.resource(), live: at.live, name: clean(at.spanName()), kind: trace.SpanKindConsumer, context: own, parent: at.parent, start: at.start, end: at.end(),
-		attributes: at.attributes(), links: at.linkList(),
-	}
+	s := at.t.direct.newSpan()
+	s.t, s.res, s.live, s.name, s.kind = at.t, at.resource(), at.live, clean(at.spanName()), trace.SpanKindConsumer
+	s.context, s.parent, s.start, s.end = own, at.parent, at.start, at.end()
+	s.attributes, s.links = at.appendAttributes(s.attributes), at.linkList()
 	if at.settled.Stalled { // the attempt's span is that of Died, and this one adds what the handler did
 		s.name, s.kind, s.links = clean("discard "+at.queue), trace.SpanKindInternal, nil
 		s.attributes = []attribute.KeyValue{attr.Plugin.String(clean(at.plugin)), attr.Outcome.String(at.outcome())}
@@ -88,10 +89,10 @@ func (at *attempt) linkList() []sdktrace.Link {
 	return links
 }
 
-// attributes are those of the attempt's span. Bodies and properties are never among them.
-func (at *attempt) attributes() []attribute.KeyValue {
+// appendAttributes adds those of the attempt's span. Bodies and properties are never among them.
+func (at *attempt) appendAttributes(a []attribute.KeyValue) []attribute.KeyValue {
 	m := &at.lead
-	a := append(make([]attribute.KeyValue, 0, 20),
+	a = append(slices.Grow(a, 20),
 		system, attr.OperationType.String("process"), attr.OperationName.String("process"),
 		attr.Destination.String(clean(at.queue)),
 		attr.MessageID.String(clean(m.id)),

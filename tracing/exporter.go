@@ -7,6 +7,7 @@ import (
 
 	"go.opentelemetry.io/otel/exporters/otlp/otlpmetric/otlpmetricgrpc"
 	"go.opentelemetry.io/otel/exporters/otlp/otlpmetric/otlpmetrichttp"
+	"go.opentelemetry.io/otel/exporters/otlp/otlptrace"
 	"go.opentelemetry.io/otel/exporters/otlp/otlptrace/otlptracegrpc"
 	"go.opentelemetry.io/otel/exporters/otlp/otlptrace/otlptracehttp"
 	sdkmetric "go.opentelemetry.io/otel/sdk/metric"
@@ -14,16 +15,26 @@ import (
 )
 
 // exportSpans sends a batch to every exporter. It counts failed spans and logs them at a limited rate.
-func (t *Telemetry) exportSpans(life context.Context, spans []sdktrace.ReadOnlySpan) {
+func (t *Telemetry) exportSpans(life context.Context, batch []finishedSpan) {
 	for _, e := range t.exporters {
-		ctx, cancel := context.WithTimeout(life, t.exportLimit)
-		err := e.ExportSpans(ctx, spans)
-		cancel()
-		if err != nil {
-			t.failed.Add(int64(min(len(spans), rejected(err, len(spans)))))
+		if err := t.exportTo(life, e, batch); err != nil {
+			t.failed.Add(int64(min(len(batch), rejected(err, len(batch)))))
 			t.trouble.export(life, "spans could not be exported and are dropped", err, t.spansTo)
 		}
 	}
+}
+
+func (t *Telemetry) exportTo(life context.Context, e sdktrace.SpanExporter, batch []finishedSpan) error {
+	ctx, cancel := context.WithTimeout(life, t.exportLimit)
+	defer cancel()
+	if t.direct != nil { // it has the client of e, which is the only exporter
+		return t.direct.upload(ctx, batch)
+	}
+	spans := make([]sdktrace.ReadOnlySpan, len(batch))
+	for i := range batch {
+		spans[i] = batch[i].whole
+	}
+	return e.ExportSpans(ctx, spans)
 }
 
 // partial matches the exporters' error for a partially accepted batch, which has no exported type.
@@ -39,8 +50,8 @@ func rejected(err error, n int) int {
 	return n
 }
 
-// spanExporter makes the OTLP exporter of spans. It connects lazily and reconnects by itself.
-func (e *endpoint) spanExporter(ctx context.Context, retry bool) (sdktrace.SpanExporter, error) {
+// spanClient makes the OTLP client of spans. It connects lazily and reconnects by itself.
+func (e *endpoint) spanClient(retry bool) otlptrace.Client {
 	overGRPC := []otlptracegrpc.Option{otlptracegrpc.WithEndpointURL(e.of(signalTraces))}
 	overHTTP := []otlptracehttp.Option{otlptracehttp.WithEndpointURL(e.of(signalTraces))}
 	if !retry {
@@ -48,9 +59,9 @@ func (e *endpoint) spanExporter(ctx context.Context, retry bool) (sdktrace.SpanE
 		overHTTP = append(overHTTP, otlptracehttp.WithRetry(otlptracehttp.RetryConfig{}))
 	}
 	if e.grpc {
-		return otlptracegrpc.New(ctx, overGRPC...)
+		return otlptracegrpc.NewClient(overGRPC...)
 	}
-	return otlptracehttp.New(ctx, overHTTP...)
+	return otlptracehttp.NewClient(overHTTP...)
 }
 
 // metricExporter makes the OTLP exporter of metrics. It overrides the variables for temporality and aggregation, which counted cannot follow.

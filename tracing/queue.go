@@ -89,7 +89,7 @@ func (t *Telemetry) doWaiting() {
 func (t *Telemetry) do(j job) {
 	switch {
 	case j.flushed != nil:
-		t.pipe.items <- piped[sdktrace.ReadOnlySpan]{flushed: j.flushed}
+		t.pipe.items <- piped[finishedSpan]{flushed: j.flushed}
 	case t.life.Err() != nil:
 		t.drop(j.of)
 	default:
@@ -98,6 +98,7 @@ func (t *Telemetry) do(j job) {
 		}
 		if t.traces {
 			j.of.emit()
+			t.direct.recycle()
 		}
 		t.releaseGuestSpans(j.of)
 		j.of.free()

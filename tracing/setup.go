@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"go.opentelemetry.io/otel/exporters/otlp/otlptrace"
 	"go.opentelemetry.io/otel/metric"
 	"go.opentelemetry.io/otel/sdk/resource"
 	sdktrace "go.opentelemetry.io/otel/sdk/trace"
@@ -47,21 +48,23 @@ type Telemetry struct {
 	callbacks []metric.Registration
 
 	exporters   []sdktrace.SpanExporter
-	spansTo     *endpoint // that of the OTLP exporter; nil without one
+	spansTo     *endpoint     // that of the OTLP exporter; nil without one
+	direct      *directExport // nil unless spans go only to OTLP, as protobuf
 	exportLimit time.Duration
 	spanLimits  spanLimits
 	stepNames   reasonLimit
 	received    openAttempts
 
-	logs  *logs              // nil: no log records
-	steps *pipe[broker.Step] // nil: none are kept
+	logs        *logs              // nil: no log records
+	steps       *pipe[broker.Step] // nil: none are kept
+	commitSteps commitSteps
 
 	life    context.Context // after it ends, data is counted as dropped instead of exported
 	abandon context.CancelFunc
 	jobs    chan job
 	enough  chan struct{} // capacity 1: process the batched jobs now
 	stop    chan struct{} // closed by Shutdown
-	pipe    pipe[sdktrace.ReadOnlySpan]
+	pipe    pipe[finishedSpan]
 	once    sync.Once
 
 	full   atomic.Int64 // attempts dropped because jobs was full
@@ -154,11 +157,15 @@ func (t *Telemetry) setupSpans(ctx context.Context, e *endpoint) error {
 	if provider := t.opt.TracerProvider; provider != nil {
 		t.tracer = provider.Tracer(scope)
 	} else if e != nil {
-		exp, err := e.spanExporter(ctx, !t.opt.NoRetry)
+		client := e.spanClient(!t.opt.NoRetry)
+		exp, err := otlptrace.New(ctx, client)
 		if err != nil {
 			return err
 		}
 		t.exporters, t.spansTo = append(t.exporters, exp), e
+		if t.opt.Exporter == nil && !sendsJSON() {
+			t.direct = &directExport{client: client}
+		}
 	}
 	if t.opt.Exporter != nil && t.tracer == nil {
 		t.exporters = append(t.exporters, t.opt.Exporter)
@@ -172,8 +179,8 @@ func (t *Telemetry) setupSpans(ctx context.Context, e *endpoint) error {
 	t.limit, t.follow = limitOf(ratio), follow
 	t.spanLimits = t.env.spanLimits()
 	t.exportLimit = t.env.millis("OTEL_BSP_EXPORT_TIMEOUT", defaultExportLimit)
-	t.pipe = pipe[sdktrace.ReadOnlySpan]{
-		export: t.exportSpans, size: sizeOf, life: t.life,
+	t.pipe = pipe[finishedSpan]{
+		export: t.exportSpans, size: finishedSpan.size, life: t.life,
 		count: t.env.number("OTEL_BSP_MAX_EXPORT_BATCH_SIZE", defaultBatch), delay: t.env.millis("OTEL_BSP_SCHEDULE_DELAY", defaultDelay),
 	}
 	t.enough = make(chan struct{}, 1)

@@ -80,9 +80,11 @@ func (s *span) below(name string, kind trace.SpanKind, id trace.SpanID, start, e
 // child is like below, for a span that the TracerProvider, if any, has already started.
 func (s *span) child(live trace.Span, name string, kind trace.SpanKind, id trace.SpanID, start, end time.Time, attributes ...attribute.KeyValue) *span {
 	s.children++
-	return &span{
-		t: s.t, res: s.res, live: live, name: clean(name), kind: kind, context: s.context.WithSpanID(id), parent: s.context, start: start, end: end, attributes: attributes,
-	}
+	c := s.t.direct.newSpan()
+	c.t, c.res, c.live, c.name, c.kind = s.t, s.res, live, clean(name), kind
+	c.context, c.parent, c.start, c.end = s.context.WithSpanID(id), s.context, start, end
+	c.attributes = append(c.attributes, attributes...)
+	return c
 }
 
 // export hands an ended span to the exporters. It blocks while they are slow: then attempts pile up in jobs, where they are dropped and counted.
@@ -92,5 +94,9 @@ func (s *span) export() {
 		return
 	}
 	s.t.spanLimits.apply(s)
-	s.t.pipe.items <- piped[sdktrace.ReadOnlySpan]{item: s}
+	finished := finishedSpan{whole: s}
+	if s.t.direct != nil {
+		finished = s.t.direct.encode(s)
+	}
+	s.t.pipe.items <- piped[finishedSpan]{item: finished}
 }

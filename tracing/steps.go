@@ -44,10 +44,35 @@ func (t *Telemetry) note(of stepper) {
 	if t.steps == nil {
 		return
 	}
+	if at, ok := of.(*attempt); ok && at.isPlainCommit() && !t.commitSteps.admits(at.queue, at.end()) {
+		return
+	}
 	select {
 	case t.steps.items <- piped[broker.Step]{item: of.step()}:
 	default:
 	}
+}
+
+// commitStepsPerSecond bounds the steps of first attempts that commit, for each queue. A step costs Redis more than its delivery, and at this
+// rate a queue's trail covers only ten seconds already. Their spans are exported all the same.
+const commitStepsPerSecond = 1000
+
+// commitSteps counts them. Only the goroutine that makes spans uses it.
+type commitSteps struct {
+	second  int64
+	byQueue map[string]int
+}
+
+func (c *commitSteps) admits(queue string, now time.Time) bool {
+	if second := now.Unix(); second != c.second || c.byQueue == nil {
+		c.second, c.byQueue = second, map[string]int{}
+	}
+	c.byQueue[queue]++
+	return c.byQueue[queue] <= commitStepsPerSecond
+}
+
+func (at *attempt) isPlainCommit() bool {
+	return at.settled.Consequence == broker.Committed && at.number == 1 && at.lead.resubmitted == 0 && !at.deadLetters
 }
 
 // stepper is an operation that is recorded as a trail step.

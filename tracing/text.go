@@ -16,6 +16,9 @@ func clean(s string) string {
 	if len(s) > maxText {
 		s = cut(s, maxText-len(mark)) + mark
 	}
+	if utf8.ValidString(s) { // much faster than ToValidUTF8
+		return s
+	}
 	return strings.ToValidUTF8(s, "\uFFFD")
 }
 

@@ -32,7 +32,7 @@
 //
 // A delivery makes one call at a time, a turn, which settles everything that has finished and offers every free slot. When units take only
 // microseconds, it waits up to a millisecond for them, so that 32 to 128 go into a turn. It never waits for a unit that takes longer. A slot of a
-// fast plugin holds up to 32 announced units, a slow plugin's slot holds one, which keeps the count of crashes exact.
+// fast plugin holds many announced units (window.go), a slow plugin's slot holds one, which keeps the count of crashes exact.
 //
 // The broker wakes readers only after a receive that found nothing. So a reader that has received something may have more to receive
 // (mayHaveMore), and receives again until it finds nothing or is full; then another reader is woken.

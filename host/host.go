@@ -18,6 +18,7 @@ type Host struct {
 	tasks       taskGroup
 	limitedLog  *rateLimitedLog
 	outcomes    *outcomeLog
+	roundTrip   roundTrip
 	clock       clock
 	poller      poller
 	maintenance maintenance

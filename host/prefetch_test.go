@@ -10,7 +10,7 @@ import (
 
 // fastPace is that of a plugin whose attempts take a microsecond.
 func fastPace(r Runner) *pace {
-	p := &pace{plugin: new(currentPlugin), latency: new(latencyEstimate), streak: new(runStreak)}
+	p := &pace{plugin: new(currentPlugin), latency: new(latencyEstimate), streak: new(runStreak), roundTrip: new(roundTrip)}
 	p.plugin.Store(newPlugin(r))
 	p.latency.add(time.Microsecond)
 	return p

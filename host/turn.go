@@ -65,7 +65,7 @@ func (d *delivery) applyReply(reply *broker.TurnReply, now time.Time) {
 	}
 	d.alone = reply.Alone
 	if offered > 0 {
-		d.widest = widest(d.rd.Slots(), offered, reply.Units, reply.Waiting)
+		d.widest = widest(d.rd.Slots(), offered, reply.Units, reply.Waiting, d.pace.stretch())
 		if d.sharer != nil && d.backlog.observe(got > 0 && reply.Waiting > 0 && d.sharesEarly(), now) {
 			s.shareAt = now.Add(firstSharePause)
 		}
@@ -89,5 +89,6 @@ func (d *delivery) applyReply(reply *broker.TurnReply, now time.Time) {
 	d.setIdleEnd(now)
 	if got > 0 && got == offered && reply.Waiting > 0 {
 		d.events.wakeAnother(d.control)
+		d.pace.sawBacklog(d.life.receiving)
 	}
 }

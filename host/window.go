@@ -19,21 +19,23 @@ const (
 	spareOffer = 16 // the room that a reader offers to an empty queue
 )
 
-// window returns how many announced units a slot may hold, going by the speed of the handler alone.
-func (e *latencyEstimate) window() int {
-	d, ok := e.expected()
-	if !ok {
-		return 1
-	}
-	return int(min(max(windowSpan/d, 1), windowMax))
-}
+// With a distant broker, workers would idle while a turn is in flight.
+const (
+	distantBroker = 500 * time.Microsecond // the least round trip that counts
+	maxStretch    = 4                      // of windowSpan, windowMax and wideTurn
+	largestTurn   = 1000                   // what one script call delivers
+
+	// A slot gets a second unit if one takes less than both of these.
+	tripsPerUnit          = 16
+	longestPrefetchedUnit = prefetchTimeout / 4
+)
 
 // widest returns the upper bound on a reader's prefetch window, after a turn that offered room for offered units, got units, and left messages waiting.
 //
 // A turn that gets fewer has found the queue empty, or messages of locked groups. Redis must move those to backlogs, which costs several times
 // as much, and a wider window would lock more groups. Each offered place costs Redis time even if it stays empty, so the next turn
 // offers only about twice what there was. Large bodies gain nothing from a larger turn.
-func widest(slots, offered int, units []*broker.Unit, waiting int64) int {
+func widest(slots, offered int, units []*broker.Unit, waiting int64, stretch int) int {
 	if got := countUnits(units); got < offered {
 		expected := 2*(got+int(min(waiting, int64(slots*windowUsual)))) + spareOffer
 		return min((expected+slots-1)/slots, windowUsual)
@@ -47,5 +49,5 @@ func widest(slots, offered int, units []*broker.Unit, waiting int64) int {
 	if bytes > wideUnit*len(units) {
 		return windowUsual
 	}
-	return min(max(wideTurn/slots, windowUsual), windowMax)
+	return min(max(min(stretch*wideTurn, largestTurn)/slots, windowUsual), stretch*windowMax)
 }

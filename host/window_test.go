@@ -1,6 +1,7 @@
 package host
 
 import (
+	"context"
 	"slices"
 	"testing"
 	"testing/synctest"
@@ -23,9 +24,41 @@ func TestWidest(t *testing.T) {
 		"a larger one does not grow":    {64, 1024, 1024, 1, 0, 16},
 	} {
 		unit := &broker.Unit{Messages: []broker.Message{{Body: make([]byte, c.body)}}}
-		if got := widest(c.slots, c.offered, slices.Repeat([]*broker.Unit{unit}, c.got), int64(c.waiting)); got != c.want {
+		if got := widest(c.slots, c.offered, slices.Repeat([]*broker.Unit{unit}, c.got), int64(c.waiting), 1); got != c.want {
 			t.Errorf("%s: got %d, want %d", name, got, c.want)
 		}
+	}
+}
+
+func TestTheWindowKnowsTheRoundTrip(t *testing.T) {
+	const near, far = 100 * time.Microsecond, time.Millisecond
+	for _, c := range []struct {
+		trip, unit  time.Duration
+		hasDatabase bool
+		want        int
+	}{
+		{near, time.Microsecond, false, 32},
+		{far, time.Microsecond, false, 128},
+		{100 * far, time.Microsecond, false, 128},
+		{near, 5 * time.Millisecond, false, 1},
+		{far, 5 * time.Millisecond, false, 2},
+		{100 * far, 50 * time.Millisecond, false, 1},
+		{near, time.Millisecond, true, 1},
+		{far, time.Millisecond, true, 2},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			p := fastPace(noop{})
+			p.hasDatabase = c.hasDatabase
+			p.latency.mean.Store(int64(c.unit))
+			p.roundTrip = &roundTrip{tasks: new(taskGroup), ping: func(ctx context.Context) error {
+				sleep(ctx, c.trip)
+				return nil
+			}}
+			p.sawBacklog(t.Context())
+			if p.roundTrip.tasks.wait(time.Minute); p.window() != c.want {
+				t.Errorf("%+v: got %d", c, p.window())
+			}
+		})
 	}
 }
 

@@ -20,6 +20,9 @@ func newHost(cfg Config) *Host {
 		cfg: cfg, monitors: make(map[string]*monitor, len(cfg.Plugins)), limitedLog: newRateLimitedLog(cfg.Log), outcomes: newOutcomeLog(cfg.Log),
 		opening: make(chan struct{}, openingAtOnce), spares: make(spares, maxSpareRequests),
 	}
+	if pinger, ok := cfg.Readers.(interface{ Ping(context.Context) error }); ok {
+		h.roundTrip = roundTrip{ping: pinger.Ping, tasks: &h.tasks}
+	}
 	h.poller = poller{
 		interval: cfg.PollInterval, monitors: h.allMonitors, monitorOf: h.monitorOf, onUnknownQueue: h.restorer.request, log: h.limitedLog,
 		requests: newSignal(), rescheduled: newSignal(), scheduled: map[*monitor]wakeUp{},
@@ -54,7 +57,7 @@ func (h *Host) newMonitor(p *PluginConfig, before *monitor) *monitor {
 	m.plugin.Store(newPlugin(p.Runner))
 	m.instances.plugin = &m.plugin
 	m.instances.runnerChanged()
-	m.pace = pace{plugin: &m.plugin, hasDatabase: p.Database != nil, latency: &m.latency, streak: &m.streak}
+	m.pace = pace{plugin: &m.plugin, hasDatabase: p.Database != nil, latency: &m.latency, streak: &m.streak, roundTrip: &h.roundTrip}
 	m.breaker = circuitBreaker{onOpen: m.activation.suspend, log: m.log, base: time.Now()}
 	var recorder Recorder
 	if h.cfg.Recorder != nil {

@@ -87,6 +87,7 @@ var timeOfDay = map[string]string{
 	"host/maintenance.go":                              "pauses between passes",
 	"host/activationchanges.go":                        "pauses",
 	"host/activation.go":                               "pauses",
+	"host/roundtrip.go":                                "how long a ping takes",
 	"host/poller.go":                                   "pauses",
 	"host/ratelimitedlog.go":                           "lines a second",
 	"host/wiring.go":                                   "the origin of a circuit breaker's pauses",

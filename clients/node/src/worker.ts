@@ -59,10 +59,14 @@ export class Worker {
   readonly #stopping = new AbortController();
   readonly #impatient = new AbortController();
   readonly #poll = new AbortController();
-  #receiving: Promise<void> | undefined;
+  #receiving: Promise<unknown> | undefined;
   #hasConnected = false;
   #polledAt = 0;
   #running = 0;
+  /** How many messages the receives in flight may bring. */
+  #requested = 0;
+  /** The last receive got all that it asked for. */
+  #hasBacklog = false;
   #fatal: unknown;
   #unfinished: Lock[] = [];
   #releases: Promise<unknown>[] = [];
@@ -125,7 +129,8 @@ export class Worker {
 
   async #run(drainTimeout: number): Promise<void> {
     const { changes } = this.#locks;
-    const receiving = this.#receive().catch((error) => this.#fail(error));
+    const loops = [false, true].map((isSecond) => this.#receive(isSecond).catch((error) => this.#fail(error)));
+    const receiving = Promise.all(loops);
     this.#receiving = receiving;
     await changes.until(() => this.#stopping.signal.aborted);
     const drained = receiving.then(() => changes.until(() => this.#running === 0 && this.#locks.size === 0));
@@ -162,43 +167,57 @@ export class Worker {
 
   /** Receiving overlaps settling, but stops when settlements fall behind. */
   #room(): number {
-    return Math.min(this.#concurrency - this.#running, 2 * this.#concurrency - this.#locks.size, maxBatch);
+    const free = Math.min(this.#concurrency - this.#running, 2 * this.#concurrency - this.#locks.size) - this.#requested;
+    return Math.min(free, this.#hasBacklog ? Math.ceil(this.#concurrency / 2) : free, maxBatch);
   }
 
-  async #receive(): Promise<void> {
+  /**
+   * During a backlog two loops share the free handlers, so that some run while the others wait for messages.
+   * Only the first makes long polls, and reports failures.
+   */
+  async #receive(isSecond: boolean): Promise<void> {
+    const mayReceive = () => this.#room() > 0 && (this.#hasBacklog || !isSecond);
     const { signal: stopping } = this.#stopping;
     const poll = typeof this.#code === "function" ? "receive?one_per_group=true" : `tasks?parallel=${this.#code.parallelSteps}`;
     let lastFailure = "";
     for (let failures = 0; ; ) {
-      await this.#locks.changes.until(() => this.#room() > 0 || stopping.aborted);
+      await this.#locks.changes.until(() => mayReceive() || stopping.aborted);
       await nextTurn();
       if (stopping.aborted) return;
+      if (!mayReceive()) continue;
       // The first poll returns at once, to tell a wrong queue name from one that is deleted later.
-      const wait: number = this.#hasConnected ? longPoll : 0;
-      this.#polledAt = now();
+      const wait: number = this.#hasConnected && !isSecond ? longPoll : 0;
+      const [most, polledAt] = [this.#room(), now()];
+      this.#polledAt = polledAt;
+      this.#requested += most;
       try {
         const received = await this.#transport.untraced<wire.ListMessage | wire.TaskList>({
           method: "POST",
-          path: `${queuePath(this.#queue)}/${poll}&max=${this.#room()}&wait=${wait}ms`,
+          path: `${queuePath(this.#queue)}/${poll}&max=${most}&wait=${wait}ms`,
           headers: workerHeaders(this.#running),
           signal: this.#poll.signal,
           timeout: wait + this.#transport.attemptTimeout,
         });
-        const isCutShort = received.items.length === 0 && now() - this.#polledAt < wait / 2; // by a host that shuts down
+        const isCutShort = received.items.length === 0 && now() - polledAt < wait / 2; // by a host that shuts down
         [this.#hasConnected, lastFailure, failures] = [true, "", isCutShort ? failures + 1 : 0];
-        await this.#start(received);
+        this.#hasBacklog = received.items.length === most;
+        await this.#start(received, polledAt);
       } catch (error) {
+        this.#hasBacklog = false;
         if (this.#poll.signal.aborted) return;
         if (!(error instanceof ParleyError) || isDenied(error)) throw error;
         if (!this.#hasConnected && !isTransient(error) && error.code !== "QueueDisabled") throw error;
-        if (error.code !== lastFailure) this.#report(error);
-        [lastFailure, failures] = [error.code, now() - this.#polledAt > longPoll / 4 ? 1 : failures + 1];
+        if (error.code !== lastFailure && !isSecond) this.#report(error);
+        [lastFailure, failures] = [error.code, now() - polledAt > longPoll / 4 ? 1 : failures + 1];
+      } finally {
+        this.#requested -= most;
+        this.#locks.changes.notify();
       }
       if (failures > 0) await sleep(backoff(failures), stopping);
     }
   }
 
-  async #start(received: wire.ListMessage | wire.TaskList): Promise<void> {
+  async #start(received: wire.ListMessage | wire.TaskList, polledAt: number): Promise<void> {
     const { items, time } = received;
     const code = this.#code;
     const areJobs = typeof code !== "function" || ("are_jobs" in received && received.are_jobs);
@@ -206,9 +225,9 @@ export class Worker {
     if (!first || this.#fatal !== undefined) return;
     const duration = lockDuration(first.locked_until, time);
     // The locks began at some time since the poll did, and the answer may have waited unread behind a blocked event loop.
-    const age = now() - this.#polledAt;
+    const age = now() - polledAt;
     const isFresh = age < duration / 2;
-    const renewedAt = isFresh ? this.#polledAt : now() - duration / 2;
+    const renewedAt = isFresh ? polledAt : now() - duration / 2;
     const idOf = (item: wire.Message | wire.Task) => ("message_id" in item ? item.message_id : (item.id ?? ""));
     const locks = items.map((item) => new Lock(item.lock_token ?? "", idOf(item), areJobs, duration, renewedAt));
     this.#locks.hold(locks);

@@ -86,11 +86,12 @@ class Worker(abc.ABC):
         self.locks = Locks(self.transport, queue, self.path + "/settle", self.headers)
         self._changes = self.locks.changes
         self._loop: asyncio.AbstractEventLoop | None = None
-        self._receiving: asyncio.Task[None]
+        self._polling: set[asyncio.Task[Any]] = set()  # the tasks that await a poll
+        self._requested = 0  # how many messages the receives in flight may bring
+        self._has_backlog = False  # the last receive got all that it asked for
         self._running = 0
         self._has_connected = False
         self._polled_at = 0.0
-        self._is_polling = False
         self.is_stopping = False
         self._is_impatient = False
 
@@ -121,8 +122,8 @@ class Worker(abc.ABC):
         was_interrupted = lock.interrupted.is_set()  # then the handler may have returned with its work half done
 
         def settle() -> None:
-            if self.is_stopping and self._is_polling:  # the last poll would receive the message again, or the next of its session
-                self._receiving.add_done_callback(lambda _: settle())
+            if self.is_stopping and self._polling:  # the last poll would receive the message again, or the next of its session
+                next(iter(self._polling)).add_done_callback(lambda _: settle())
                 return
             if lock.output and lock.output.sending:
                 lock.output.sending.add_done_callback(lambda _: settle())
@@ -160,23 +161,27 @@ class Worker(abc.ABC):
 
     async def _main(self) -> None:
         self._loop = asyncio.get_running_loop()
-        receiving = self._receiving = asyncio.create_task(self._receive())
-        tasks = [receiving, asyncio.create_task(self.locks.send_due()), asyncio.create_task(self.locks.schedule_renewals())]
+        receiving = [asyncio.create_task(self._receive(is_second)) for is_second in (False, True)]
+        tasks = [*receiving, asyncio.create_task(self.locks.send_due()), asyncio.create_task(self.locks.schedule_renewals())]
         for task in tasks:
             task.add_done_callback(lambda _: self._changes.notify())
 
         def failure() -> BaseException | None:
             return next(filter(None, (task.exception() for task in tasks if task.done() and not task.cancelled())), None)
 
+        def has_stopped_receiving() -> bool:
+            return all(task.done() for task in receiving)
+
         def is_drained() -> bool:
-            return receiving.done() and self._running == 0 and (not self.locks.held or failure() is not None)
+            return has_stopped_receiving() and self._running == 0 and (not self.locks.held or failure() is not None)
 
         try:
             await self._changes.until(lambda: self.is_stopping or failure())
             self.is_stopping = True
-            await at_most(self._polled_at + _IDLE_POLL_AGE - time.monotonic(), self._changes.until(receiving.done))
-            while self._is_polling and receiving.cancel():  # httpx can swallow a cancellation
-                await asyncio.wait([receiving], timeout=0.1)
+            self._changes.notify()
+            await at_most(self._polled_at + _IDLE_POLL_AGE - time.monotonic(), self._changes.until(has_stopped_receiving))
+            while polling := [task for task in self._polling if task.cancel()]:  # httpx can swallow a cancellation
+                await asyncio.wait(polling, timeout=0.1)
             await at_most(self._drain_timeout, self._changes.until(lambda: is_drained() or self._is_impatient or failure()))
             self.locks.interrupt_all()
             await at_most(_INTERRUPT_GRACE, self._changes.until(is_drained))
@@ -197,50 +202,69 @@ class Worker(abc.ABC):
 
     def _room(self) -> int:
         """Receiving overlaps settling, but stops when settlements fall behind."""
-        return min(self._concurrency - self._running, 2 * self._concurrency - len(self.locks.held), MAX_BATCH)
+        free = min(self._concurrency - self._running, 2 * self._concurrency - len(self.locks.held)) - self._requested
+        return min(free, (self._concurrency + 1) // 2 if self._has_backlog else free, MAX_BATCH)
 
-    async def _receive(self) -> None:
+    async def _receive(self, is_second: bool) -> None:
+        """During a backlog two loops share the free handlers, so that some run while the others wait for messages.
+
+        Only the first makes long polls, and reports failures.
+        """
+
+        def may_receive() -> bool:
+            return self._room() > 0 and (self._has_backlog or not is_second)
+
         last_failure, failures = "", 0
         while True:
-            await self._changes.until(lambda: self._room() > 0 or self.is_stopping)
+            await self._changes.until(lambda: may_receive() or self.is_stopping)
             if self.is_stopping:
                 return
             # The first poll returns at once, to tell a wrong queue name from one that is deleted later.
-            wait = LONG_POLL if self._has_connected else 0
+            wait = LONG_POLL if self._has_connected and not is_second else 0
+            most, polled_at = self._room(), time.monotonic()
+            self._polled_at = polled_at
+            self._requested += most
             try:
-                received = await self._poll(wait)
+                received = await self._poll(most, wait)
             except ParleyError as error:
+                self._has_backlog = False
                 if is_denied(error) or not (self._has_connected or is_transient(error) or isinstance(error, errors.QueueDisabled)):
                     raise
-                if error.code != last_failure:
+                if error.code != last_failure and not is_second:
                     log.warning("%s: receiving failed, and is retried: %s: %s", self.queue, error.code, error)
-                last_failure, failures = error.code, 1 if time.monotonic() - self._polled_at > LONG_POLL / 4 else failures + 1
+                last_failure, failures = error.code, 1 if time.monotonic() - polled_at > LONG_POLL / 4 else failures + 1
             else:
-                is_cut_short = not received["items"] and time.monotonic() - self._polled_at < wait / 2  # by a host that shuts down
+                is_cut_short = not received["items"] and time.monotonic() - polled_at < wait / 2  # by a host that shuts down
                 self._has_connected, last_failure, failures = True, "", failures + 1 if is_cut_short else 0
-                await self._start(received)
+                self._has_backlog = len(received["items"]) == most
+                await self._start(received, polled_at)
+            finally:
+                self._requested -= most
+                self._changes.notify()
             if failures:
                 await at_most(backoff(failures), self._changes.until(lambda: self.is_stopping))
 
-    async def _poll(self, wait: int) -> _wire.ListMessage:
-        self._polled_at, self._is_polling = time.monotonic(), True
+    async def _poll(self, most: int, wait: int) -> _wire.ListMessage:
+        task = asyncio.current_task()
+        assert task
+        self._polling.add(task)
         try:
-            call = Call("POST", f"{self.path}/{self._route()}&max={self._room()}&wait={wait}s", headers=self.headers())
+            call = Call("POST", f"{self.path}/{self._route()}&max={most}&wait={wait}s", headers=self.headers())
             received: _wire.ListMessage = await self.transport.once(call, wait + self.transport.settings.attempt_timeout)
             return received
         finally:
-            self._is_polling = False
+            self._polling.remove(task)
 
-    async def _start(self, received: _wire.ListMessage) -> None:
+    async def _start(self, received: _wire.ListMessage, polled_at: float) -> None:
         if not received["items"]:
             return
         duration = lock_duration(received["items"][0]["locked_until"], received["time"])
         # The locks began at some time since the poll did, and the answer may have waited unread while the process was suspended.
-        renewed_at = max(self._polled_at, time.monotonic() - duration / 2)
+        renewed_at = max(polled_at, time.monotonic() - duration / 2)
         locks = [Lock(raw["lock_token"], *self._identify(raw, received), duration, renewed_at) for raw in received["items"]]
         self.locks.held.update(locks)
         self._changes.notify()
-        if renewed_at > self._polled_at:
+        if renewed_at > polled_at:
             await self.locks.confirm(locks)
         for raw, lock in zip(received["items"], locks, strict=True):
             if self.is_stopping or lock.interrupted.is_set():

@@ -2,7 +2,7 @@
 // in one run on one machine against one private redis-server.
 //
 //	go run . [-rounds 5] [-o text|json] [-rows plain,send,...|all] [-messages N] [-aof everysec|always|off]
-//		[-redis-server PATH] [-nats-servers PATH,...]
+//		[-rtt 1ms] [-redis-server PATH] [-nats-servers PATH,...]
 //
 // It exits 0 when every measurement ran and lost nothing, whatever the ratios;
 // with -check also only when every target that was run is met. It exits 1
@@ -48,6 +48,7 @@ type options struct {
 	save        string            // path of a JSON report to write after each round; "": none
 	pages       string            // root of the repository whose pages are rewritten; "": none
 	limit       time.Duration     // of each step of a measurement
+	roundTrip   time.Duration     // added to each call of a server
 	check       bool              // exit 1 when a target is not met
 	rows        []row             // what is compared
 	natsServers []contenders.NATS // each is a contender of its own
@@ -84,6 +85,7 @@ func parse(args []string) (options, error) {
 	natsServers := flags.String("nats-servers", "", "comma-separated nats-server binaries, each a contender of its own (default: the installed one)")
 	flags.StringVar(&o.aof, "aof", "everysec", "Redis persistence: everysec, always or off")
 	flags.DurationVar(&o.limit, "limit", 5*time.Minute, "time limit of each step of a measurement")
+	flags.DurationVar(&o.roundTrip, "rtt", 0, "delay the replies of every contender's server by this round trip, such as 1ms")
 	flags.StringVar(&o.profiles, "profiles", "", "folder for a CPU profile and command statistics of each workload's last round")
 	flags.StringVar(&o.chart, "chart", "", "also write a chart to this SVG file")
 	flags.StringVar(&o.from, "from", "", "measure nothing, and use this output of -o json")
@@ -99,6 +101,10 @@ func parse(args []string) (options, error) {
 		return options{}, fmt.Errorf("unexpected argument %q", flags.Arg(0))
 	case o.rounds < 1 || o.messages < 1:
 		return options{}, errors.New("-rounds and -messages must be at least 1")
+	case o.roundTrip < 0:
+		return options{}, errors.New("-rtt may not be negative")
+	case o.roundTrip > 0 && o.pages != "":
+		return options{}, errors.New("-pages states its own round trips; leave out -rtt")
 	case o.output != "text" && o.output != "json":
 		return options{}, fmt.Errorf("-o: %q is neither text nor json", o.output)
 	case !slices.Contains([]string{"everysec", "always", measure.AOFOff}, o.aof):
@@ -197,19 +203,29 @@ func workloads(o options, node *contenders.Node, guests *contenders.Guests) (wor
 			contenders.TypeScript(o.messages, guests, node), contenders.Jobs(o.messages, node), contenders.Steady(o.messages, guests, nats),
 			contenders.Sweep(o.messages, node, nats), contenders.Workflows(o.messages, guests, node, o.redisServer), contenders.NodeClient(o.messages, node),
 			contenders.ScaleOut(o.messages, guests, o.redisServer, measure.AOF(o.aof)...), contenders.EndToEnd(o.messages, guests, node, nats),
-			contenders.Calls(o.messages, guests),
+			contenders.Calls(o.messages, guests), contenders.SandboxCost(o.messages, guests), contenders.Production(o.messages, guests, o.redisServer, measure.AOF(o.aof)...),
 		) {
 			if o.pages != "" {
 				work.Count = pageCount(work, o.messages)
 			}
-			work.Name, work.Profile = nats.Label(work.Name), o.profiles
-			if wanted[work.Name] {
-				works = append(works, work)
-				delete(wanted, work.Name)
+			work.RoundTrip, work.Profile = o.roundTrip, o.profiles
+			for _, work := range []measure.Workload{work, atOneMillisecond(work)} {
+				if work.Name = nats.Label(work.Name); wanted[work.Name] {
+					works = append(works, work)
+					delete(wanted, work.Name)
+				}
 			}
 		}
 	}
 	return works
+}
+
+// distant ends the name of a workload whose servers are 1 ms away, whatever -rtt says.
+const distant = "-1ms"
+
+func atOneMillisecond(work measure.Workload) measure.Workload {
+	work.Name, work.RoundTrip, work.Does = work.Name+distant, time.Millisecond, work.Does+"; at a round trip of 1 ms"
+	return work
 }
 
 // build makes the report from the results of all rounds.
@@ -224,6 +240,9 @@ func build(o options, redis string, works []measure.Workload, m measured) report
 		}, contenders.ParleyConditions...),
 		Results:  m.results,
 		Failures: m.failures,
+	}
+	if o.roundTrip > 0 {
+		r.Conditions = append(r.Conditions, fmt.Sprintf("a relay in another process delays all that Redis, NATS and PostgreSQL send by %s", o.roundTrip))
 	}
 	for _, row := range o.rows {
 		r.Rows = append(r.Rows, compare(row, m.results, m.missing))

@@ -86,7 +86,7 @@ type callLoop struct {
 // Prepare implements measure.Side.
 func (l *callLoop) Prepare(ctx context.Context, n int) error {
 	l.count = n
-	return l.repeat(ctx, warmUpCalls)
+	return l.repeat(ctx, min(n, warmUpCalls))
 }
 
 // Run implements measure.Side.

@@ -108,6 +108,7 @@ func (h *hostProcess) Close() error { return errors.Join(h.stdin.Close(), h.cmd.
 
 // ExitIfHost makes this process a host and then exits, if a workload started it for that. Call it first in main and in TestMain.
 func ExitIfHost() {
+	measure.ExitIfRelay()
 	spec, ok := os.LookupEnv(hostVariable)
 	if !ok {
 		return

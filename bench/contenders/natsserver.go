@@ -79,6 +79,11 @@ func (n NATS) start(ctx context.Context) (*natsServer, error) {
 	if err := measure.Until(ctx, 10*time.Millisecond, s.readPort); err != nil {
 		return nil, errors.Join(fmt.Errorf("start nats-server: %w", err), s.stop())
 	}
+	addr, err := measure.Distant(ctx, strings.TrimPrefix(s.url, "nats://"))
+	if err != nil {
+		return nil, errors.Join(err, s.stop())
+	}
+	s.url = "nats://" + addr
 	return s, nil
 }
 

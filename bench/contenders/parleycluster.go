@@ -34,6 +34,9 @@ const (
 func ScaleOut(messages int, guests *Guests, binary string, settings ...string) []measure.Workload {
 	work := func(name string, masters, hosts int, does string) measure.Workload {
 		where := fmt.Sprintf("a Cluster with %d masters", masters)
+		if measure.HasRoundTrip(ctx) {
+			return nil, fmt.Errorf("%w: the nodes of a Cluster announce their own addresses, so -rtt cannot delay them", measure.ErrNotRun)
+		}
 		if masters == 1 {
 			where = "a single server"
 		}

@@ -42,11 +42,18 @@ func (d *parleyDurable) Prepare(ctx context.Context, n int) error {
 	if _, err := d.broker.Apply(ctx, broker.Definitions{Queues: []broker.QueueSettings{q}}, false); err != nil {
 		return err
 	}
-	host, port, err := net.SplitHostPort(d.addr)
+	return follow(ctx, d.replica, d.addr)
+}
+
+// follow makes a server the replica of master, and waits until it is in sync.
+func follow(ctx context.Context, replica *measure.Server, master string) error {
+	ctx, cancel := context.WithTimeout(ctx, time.Minute)
+	defer cancel()
+	host, port, err := net.SplitHostPort(master)
 	if err != nil {
 		return err
 	}
-	c := redis.NewClient(&redis.Options{Addr: d.replica.Addr})
+	c := redis.NewClient(&redis.Options{Addr: replica.Addr})
 	defer c.Close()
 	if err := c.Do(ctx, "REPLICAOF", host, port).Err(); err != nil {
 		return err
@@ -54,7 +61,7 @@ func (d *parleyDurable) Prepare(ctx context.Context, n int) error {
 	return measure.Until(ctx, 10*time.Millisecond, func() error {
 		info, err := c.Info(ctx, "replication").Result()
 		if err == nil && !strings.Contains(info, "master_link_status:up") {
-			err = fmt.Errorf("the replica at %s does not follow yet", d.replica.Addr)
+			err = fmt.Errorf("the replica at %s does not follow yet", replica.Addr)
 		}
 		return err
 	})

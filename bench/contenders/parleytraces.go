@@ -19,7 +19,7 @@ import (
 func parleyTraces(messages int, guests *Guests) []measure.Workload {
 	traced := func(name, does string, ratio float64, pause time.Duration) measure.Workload {
 		return measure.Workload{
-			Name: name, Kind: measure.Rate, Count: messages, Does: "as parley-plain, with " + does + "; until the last commit is acknowledged",
+			Name: name, Kind: measure.Rate, Count: messages, Does: "as parley-plain, with " + does + "; until the last commit is acknowledged and its spans are exported",
 			Open: func(ctx context.Context, addr string) (measure.Side, error) {
 				side, err := openParleyDrain(ctx, addr, guests, guestNoop, fillPlain)
 				if err != nil {
@@ -61,13 +61,21 @@ func (d *parleyTraced) Prepare(ctx context.Context, n int) error {
 	}
 	var err error
 	d.telemetry, err = tracing.Setup(ctx, tracing.Options{
-		OTLP: d.collector.URL, Ratio: d.ratio, Queue: room, SpansOnly: true, Log: slog.New(slog.DiscardHandler),
+		OTLP: d.collector.URL, Ratio: d.ratio, Queue: room, SpansOnly: true, Keep: d.broker.KeepSteps, Log: slog.New(slog.DiscardHandler),
 	})
 	if err != nil {
 		return err
 	}
 	d.observe = d.telemetry.Observer()
 	return d.parleyDrain.Prepare(ctx, n)
+}
+
+// Run includes the export, unless the collector is slow.
+func (d *parleyTraced) Run(ctx context.Context) error {
+	if err := d.parleyDrain.Run(ctx); err != nil || d.pause > 0 {
+		return err
+	}
+	return d.telemetry.Flush(ctx)
 }
 
 // Verify also fails when something was dropped for a collector that keeps up, or nothing for one that does not.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/url"
 	"os"
 	"strings"
 	"time"
@@ -60,7 +61,15 @@ func newScratchDatabase(ctx context.Context) (d *scratchDatabase, err error) {
 	if !strings.Contains(serverURL, "/postgres?") {
 		return nil, fmt.Errorf("%w: run make bench-postgres, or set %s to postgres://USER@HOST/postgres?sslmode=disable", measure.ErrNotRun, postgresVariable)
 	}
-	d = &scratchDatabase{url: strings.Replace(serverURL, "/postgres?", "/"+scratchName+"?", 1)}
+	scratch, err := url.Parse(serverURL)
+	if err == nil {
+		scratch.Path = scratchName
+		scratch.Host, err = measure.Distant(ctx, scratch.Host)
+	}
+	if err != nil {
+		return nil, err
+	}
+	d = &scratchDatabase{url: scratch.String()}
 	if d.server, err = pgxpool.New(ctx, serverURL); err != nil {
 		return nil, err
 	}

@@ -193,7 +193,11 @@ func openSyncedWorkflows(redisServer string, load workflowLoad) opener {
 		if err != nil {
 			return nil, err
 		}
-		side, err := openParleyWorkflows(nil, "", load)(ctx, server.Addr)
+		addr, err := measure.Distant(ctx, server.Addr)
+		if err != nil {
+			return nil, errors.Join(err, server.Stop())
+		}
+		side, err := openParleyWorkflows(nil, "", load)(ctx, addr)
 		if err != nil {
 			return nil, errors.Join(err, server.Stop())
 		}

@@ -7,6 +7,7 @@ import (
 	"io"
 	"net"
 	"sync"
+	"syscall"
 	"time"
 )
 
@@ -18,7 +19,7 @@ type Link struct {
 
 	listener net.Listener
 	target   string
-	delay    time.Duration // of each direction
+	delay    time.Duration // of what the server sends
 	noHints  bool          // hints say nothing
 	pumps    sync.WaitGroup
 
@@ -35,7 +36,7 @@ func NewLink(ctx context.Context, target string, roundTrip time.Duration, noHint
 	if err != nil {
 		return nil, err
 	}
-	l := &Link{Addr: listener.Addr().String(), listener: listener, target: target, delay: roundTrip / 2, noHints: noHints}
+	l := &Link{Addr: listener.Addr().String(), listener: listener, target: target, delay: roundTrip, noHints: noHints}
 	l.pumps.Go(l.accept)
 	return l, nil
 }
@@ -54,7 +55,10 @@ func (l *Link) accept() {
 		if !l.keep(client, server) {
 			return
 		}
-		l.pumps.Go(func() { l.carry(client, server, false) })
+		l.pumps.Go(func() {
+			_, _ = io.Copy(struct{ io.Writer }{server}, struct{ io.Reader }{client}) // without splice, which is slower for small writes
+			_ = server.Close()
+		})
 		l.pumps.Go(func() { l.carry(server, client, l.noHints) })
 	}
 }
@@ -84,7 +88,7 @@ func (l *Link) carry(from, to net.Conn, noHints bool) {
 	way := make(chan parcel, 4096)
 	l.pumps.Go(func() {
 		for p := range way {
-			time.Sleep(time.Until(p.at))
+			sleepUntil(p.at)
 			if _, err := to.Write(p.data); err != nil {
 				_ = from.Close()
 			}
@@ -92,10 +96,10 @@ func (l *Link) carry(from, to net.Conn, noHints bool) {
 		_ = to.Close()
 	})
 	defer close(way)
+	buffer := make([]byte, 256<<10)
 	for {
-		buffer := make([]byte, 64<<10)
 		n, err := from.Read(buffer)
-		if data := buffer[:n]; n > 0 {
+		if data := bytes.Clone(buffer[:n]); n > 0 {
 			if noHints {
 				data = bytes.ReplaceAll(data, []byte("\r\nw {"), []byte("\r\n- {"))
 				data = bytes.ReplaceAll(data, []byte("\r\nd "), []byte("\r\n- "))
@@ -105,6 +109,13 @@ func (l *Link) carry(from, to net.Conn, noHints bool) {
 		if err != nil {
 			return
 		}
+	}
+}
+
+// sleepUntil asks the kernel, because Go rounds the timers of an idle process up to a millisecond.
+func sleepUntil(at time.Time) {
+	for left := time.Until(at); left > 0; left = time.Until(at) {
+		_ = syscall.Nanosleep(new(syscall.NsecToTimespec(int64(left))), nil)
 	}
 }
 

@@ -35,7 +35,16 @@ func Run(ctx context.Context, server *Server, work Workload, limit time.Duration
 	if err := server.Flush(ctx); err != nil {
 		return Result{}, err
 	}
-	side, err := work.Open(ctx, server.Addr)
+	if work.RoundTrip > 0 {
+		all := &relays{roundTrip: work.RoundTrip}
+		defer all.stop()
+		ctx = context.WithValue(ctx, relaysKey{}, all)
+	}
+	addr, err := Distant(ctx, server.Addr)
+	if err != nil {
+		return Result{}, err
+	}
+	side, err := work.Open(ctx, addr)
 	if errors.Is(err, ErrNotRun) {
 		return Result{}, err
 	}

@@ -104,6 +104,8 @@ type Workload struct {
 	Kind Kind
 	// Count is the number of messages or samples.
 	Count int
+	// RoundTrip is added to each call of a server; see Distant.
+	RoundTrip time.Duration
 	// Profile is a folder for profiles of the timed part; "": none are made.
 	Profile string
 	// Open connects to the server at addr (host:port).

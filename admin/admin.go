@@ -9,7 +9,6 @@ package admin
 import (
 	"parley/broker/redisbroker"
 	"parley/client"
-	"parley/internal/jobhistory"
 )
 
 // Admin operates one namespace. It is safe for concurrent use.
@@ -19,7 +18,7 @@ type Admin struct {
 	tokens cached[tokenIndex]
 	routes cached[routes]
 
-	histories *map[string]jobhistory.Store // by database; a pointer keeps Admin comparable
+	histories *histories // by database; a pointer keeps Admin comparable
 }
 
 // New returns an Admin that uses c's connections.

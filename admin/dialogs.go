@@ -78,9 +78,13 @@ func (a *Admin) RetainedMessages(ctx context.Context, handle string) ([]api.Reta
 		return nil, err
 	}
 	rows, err := a.broker.Retained(ctx, handle)
+	return newRetainedMessages(rows), err
+}
+
+func newRetainedMessages(rows []broker.RetainedMessage) []api.RetainedMessage {
 	messages := make([]api.RetainedMessage, len(rows))
 	for i := range rows {
 		messages[i] = api.RetainedMessage{Status: rows[i].RetainedStatus, Message: api.NewMessage(&rows[i].Message)}
 	}
-	return messages, err
+	return messages
 }

@@ -8,18 +8,25 @@ import (
 	"parley/broker"
 	"parley/broker/redisbroker"
 	"parley/host/postgres"
+	"parley/internal/dialogarchive"
 	"parley/internal/jobhistory"
 	"parley/internal/jobview"
 	"parley/internal/workflow/journal"
 )
 
-// WithHistory returns an Admin that also finds the jobs which queues keep in these databases with the setting jobs.history.
+// histories has the stores by the name of their database.
+type histories struct {
+	jobs    map[string]jobhistory.Store
+	dialogs map[string]dialogarchive.Store
+}
+
+// WithHistory returns an Admin that also finds what queues keep in these databases with the settings jobs.history and archive_database.
 func (a *Admin) WithHistory(databases ...*postgres.Database) *Admin {
 	with := New(a.client)
-	stores := map[string]jobhistory.Store{}
+	stores := histories{map[string]jobhistory.Store{}, map[string]dialogarchive.Store{}}
 	for _, db := range databases {
 		name, store := db.JobHistory()
-		stores[name] = store
+		stores.jobs[name], stores.dialogs[name] = store, db.DialogArchive()
 	}
 	with.histories = &stores
 	return with
@@ -29,7 +36,7 @@ func (a *Admin) historyStores() map[string]jobhistory.Store {
 	if a.histories == nil {
 		return nil
 	}
-	return *a.histories
+	return a.histories.jobs
 }
 
 // errNoDatabase is the cause when a queue has a history that this process cannot read.

@@ -38,6 +38,10 @@ func (a *Admin) unknownHistories(defs *broker.Definitions) (warnings []string) {
 			warnings = append(warnings, fmt.Sprintf("queue %q keeps its history in database %s, which this host lacks; "+
 				"no job is copied there until a host has it under databases in its own config file", q.Name, database))
 		}
+		if database := q.ArchiveDatabase; database != "" && a.historyStores()[database] == nil {
+			warnings = append(warnings, fmt.Sprintf("queue %q keeps its archive in database %s, which this host lacks; "+
+				"it stays in Redis until a host has it under databases in its own config file", q.Name, database))
+		}
 	}
 	return warnings
 }

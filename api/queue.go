@@ -24,6 +24,8 @@ type Queue struct {
 	Counts         Counts               `json:"counts"`
 	Retention      bool                 `json:"retention"`
 	Archive        bool                 `json:"archive"`
+	KeepArchive    string               `json:"archive_retention,omitempty"`
+	ArchiveIn      string               `json:"archive_database,omitempty"`
 	Poison         PoisonHandling       `json:"poison_message_handling"`
 	MaxDelivery    int                  `json:"max_delivery_count"`
 	Retry          RetryPolicy          `json:"retry"`
@@ -142,6 +144,9 @@ func NewQueue(q *broker.QueueInfo) Queue {
 		Session: q.RequiresSession, Duplicates: q.DetectDuplicates, Window: q.DuplicateWindow.String(), ForwardTo: q.ForwardTo, ForwardDeadTo: q.ForwardDeadTo,
 		Acting: FirstFailureLimit(&q.QueueSettings), Services: append([]string{}, q.Services...), Readers: q.Readers, Bytes: q.Bytes,
 		EntriesLost: q.EntriesLost, Open: q.Open, Ended: q.Ended, Transmission: []TransmissionTarget{}, ParkedGroups: q.Parked, Parked: []ParkedGroup{},
+	}
+	if j.ArchiveIn = q.ArchiveDatabase; q.ArchiveRetention > 0 {
+		j.KeepArchive = q.ArchiveRetention.String()
 	}
 	if q.Subscription != nil {
 		j.Rules = []Rule{}

@@ -89,6 +89,12 @@ func CheckQueueSettings(q *QueueSettings) error {
 	if q.Durable < 0 {
 		errs = append(errs, bad("durable is the number of replicas that confirm, at least 0, not", q.Durable))
 	}
+	if q.ArchiveRetention != 0 && q.ArchiveRetention < time.Second {
+		errs = append(errs, bad("archive_retention is 1s or more, or 0s for the default, not", q.ArchiveRetention))
+	}
+	if archives := q.Retention && q.Archive; !archives && (q.ArchiveRetention != 0 || q.ArchiveDatabase != "") {
+		errs = append(errs, bad("archive_retention and archive_database need both retention and archive to be on, not", "off"))
+	}
 	if q.KeepDead != 0 && q.KeepDead < ShortestKeepDead {
 		errs = append(errs, bad("dead_letter_retention is 1m or more, or 0s to keep dead letters for ever, not", q.KeepDead))
 	}

@@ -55,6 +55,12 @@ type QueueSettings struct {
 
 	KeepDead time.Duration // dead_letter_retention: age at which dead letters are deleted; 0: never, else at least 1 min
 
+	// ArchiveRetention (archive_retention) is how long Redis keeps an archived conversation. 0: forever, or with ArchiveDatabase, until its copy.
+	ArchiveRetention time.Duration `json:",omitempty"`
+
+	// ArchiveDatabase (archive_database) is where hosts move archived conversations, instead of deleting them.
+	ArchiveDatabase string `json:",omitempty"`
+
 	// ExpireSessions (expire_whole_sessions) has all messages of a session expire when one of them does (TL-11).
 	ExpireSessions bool `json:",omitempty"`
 

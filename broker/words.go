@@ -44,6 +44,8 @@ func (q QueueSettings) Words() []Setting {
 		{"lock_duration", spanText(q.LockDuration)},
 		{"retention", OnOff(q.Retention)},
 		{"archive", OnOff(q.Archive)},
+		{"archive_retention", spanText(q.ArchiveRetention)},
+		{"archive_database", q.ArchiveDatabase},
 		{"max_message_size", sizeText(q.MaxMessageSize)},
 		{"max_size", sizeText(q.MaxSize)},
 		{"default_message_time_to_live", spanText(q.DefaultTTL)},

@@ -6,18 +6,21 @@ import (
 	"encoding/json"
 	"errors"
 	"log/slog"
+	"slices"
 	"time"
 
 	"parley/broker"
 	"parley/broker/redisbroker"
+	"parley/host/config"
 	"parley/host/postgres"
+	"parley/internal/dialogarchive"
 	"parley/internal/jobhistory"
 	"parley/internal/workflow/journal"
 )
 
 const (
 	copyInterval = 500 * time.Millisecond
-	// copyBackoff is longer than the lease in job_copy.lua, so that a host which cannot reach the database leaves the copy to others.
+	// copyBackoff is longer than the leases in job_copy.lua and archive_move.lua, so that a host which cannot reach the database leaves the copy to others.
 	copyBackoff = 3 * time.Second
 	// cleanupRounds is how many rounds of copying pass between two cleanups.
 	cleanupRounds = 10
@@ -25,11 +28,12 @@ const (
 	pagesPerRound = 20
 )
 
-// historyCopier copies the finished jobs of the queues whose history is in one database. Any number of hosts may run one.
+// historyCopier copies the finished jobs and moves the archived conversations that belong in one database. Any number of hosts may run one.
 type historyCopier struct {
 	broker        *redisbroker.Broker
 	database      string
 	store         jobhistory.Store
+	archive       dialogarchive.Store
 	name          string
 	log           *slog.Logger
 	redact        func(string) string
@@ -40,11 +44,16 @@ type historyCopier struct {
 func (s *Server) copyHistory(ctx context.Context, db *postgres.Database) error {
 	c := &historyCopier{broker: s.broker, name: rand.Text(), log: s.log, redact: s.opt.Redactor.Redact, recordedKeeps: map[string]time.Duration{}}
 	c.database, c.store = db.JobHistory()
+	c.archive = db.DialogArchive()
 	s.tasks = append(s.tasks, c.run)
 	if !s.opt.Config.HasHistoryIn(c.database) {
 		return nil
 	}
-	if err := c.store.Check(ctx); errors.Is(err, broker.ErrDatabaseSchema) {
+	check := c.store.Check
+	if slices.ContainsFunc(s.opt.Config.Queues, func(q config.Queue) bool { return q.ArchiveDatabase == c.database }) {
+		check = c.archive.Check // a migration of 0.6 has added only the tables of jobs
+	}
+	if err := check(ctx); errors.Is(err, broker.ErrDatabaseSchema) {
 		return err
 	}
 	return nil
@@ -63,7 +72,7 @@ func (c *historyCopier) run(ctx context.Context) {
 			return
 		case err != nil:
 			if wait = copyBackoff; !wasFailing {
-				c.log.Warn("copying the job history failed; finished jobs stay in Redis until it works again", "database", c.database, "error", c.redact(err.Error()))
+				c.log.Warn("copying the job history failed; finished jobs and archived conversations stay in Redis until it works again", "database", c.database, "error", c.redact(err.Error()))
 			}
 		case wasFailing:
 			c.log.Info("copying the job history works again", "database", c.database)
@@ -80,6 +89,7 @@ func (c *historyCopier) run(ctx context.Context) {
 }
 
 func (c *historyCopier) copyAll(ctx context.Context) (hasMore bool, failure error) {
+	var sources []func() (isBehind bool, err error)
 	for _, q := range c.broker.JobHistory().QueuesWithHistory(c.database) {
 		if keep := q.Jobs.History.Keep; c.recordedKeeps[q.Name] != keep { // before the first row, so that none lacks a keep
 			if err := c.store.SetKeep(ctx, q.Name, keep); err != nil {
@@ -90,8 +100,19 @@ func (c *historyCopier) copyAll(ctx context.Context) (hasMore bool, failure erro
 		save := func(readAt time.Time, jobs []*redisbroker.ArchivedJob) error {
 			return c.save(ctx, q.Name, readAt, jobs)
 		}
-		for page := 1; ; page++ {
+		sources = append(sources, func() (bool, error) {
 			_, isBehind, err := c.broker.JobHistory().CopyPage(ctx, &q, c.name, save)
+			return isBehind, err
+		})
+	}
+	for _, q := range c.broker.DialogArchive().Queues() {
+		if q.ArchiveDatabase == c.database {
+			sources = append(sources, func() (bool, error) { return c.broker.DialogArchive().MovePage(ctx, c.archive, &q, c.name) })
+		}
+	}
+	for _, copyPage := range sources {
+		for page := 1; ; page++ {
+			isBehind, err := copyPage()
 			if errors.Is(err, broker.ErrDatabaseUnreachable) {
 				return false, err
 			}
@@ -148,8 +169,9 @@ func timelineWithoutData(ctx context.Context, queue string, a *redisbroker.Archi
 // cleanUp deletes expired jobs, and repeats each recent forget in Redis, where a failover or a crash may have undone it.
 func (c *historyCopier) cleanUp(ctx context.Context) (hasMore bool, err error) {
 	queues := c.broker.JobHistory().QueuesWithHistory(c.database)
-	keeps, err := c.store.Keeps(ctx)    // it includes the queues that were deleted, or no longer have a history here
-	if err != nil && len(queues) == 0 { // the database's other tasks log an outage
+	keeps, err := c.store.Keeps(ctx) // it includes the queues that were deleted, or no longer have a history here
+	hasArchive := slices.ContainsFunc(c.broker.DialogArchive().Queues(), func(q broker.QueueSettings) bool { return q.ArchiveDatabase == c.database })
+	if err != nil && len(queues) == 0 && !hasArchive { // the database's other tasks log an outage
 		return false, nil
 	} else if err != nil {
 		return false, err

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"parley/broker/redisbroker/internal/access"
+	"parley/broker/redisbroker/internal/archive"
 	"parley/broker/redisbroker/internal/audit"
 	"parley/broker/redisbroker/internal/catalog"
 	"parley/broker/redisbroker/internal/conn"
@@ -51,6 +52,7 @@ type Broker struct {
 	messages      *inspect.Messages
 	queues        *inspect.Queues
 	conversations *inspect.Conversations
+	archive       *archive.Archive
 	deadletters   *deadletter.DeadLetters
 	jobs          *jobs.Jobs
 	events        *events.Events
@@ -99,6 +101,7 @@ func assemble(c *conn.Client) *Broker {
 	b.messages = inspect.NewMessages(c, b.dir, b.endpoints, b.promoter)
 	b.queues = inspect.NewQueues(c, b.dir, b.promoter, b.messages)
 	b.conversations = inspect.NewConversations(c, b.dir, b.endpoints, b.promoter, b.dialogs, b.messages)
+	b.archive = archive.New(c, b.dir)
 	b.deadletters = deadletter.New(c, b.dir, b.messages, b.topics)
 	b.jobs = jobs.New(c, b.dir, b.hub, b.replicas, b.deadletters)
 	b.events, b.hosts = events.New(b.hub, c, b.dir, events.NewTail()), hosts.New(c)
@@ -133,7 +136,7 @@ func (b *Broker) administer() {
 	b.conn.MakeRoom = reclaimer.MakeRoom
 	b.maintainer.SetNamespaceTasks(map[string]maintain.NamespaceTask{
 		"reconcile": reconciler, "migrate": b.migrator, "schedule changes": schedule.NewCompleter(b.registry),
-		"drop empty nodes": maintain.NewEmptyNodes(b.conn, b.dir), "evict finished jobs": reclaimer,
+		"drop empty nodes": maintain.NewEmptyNodes(b.conn, b.dir), "evict finished jobs": reclaimer, "maintain archives": b.archive,
 	})
 	b.readers.OnPublished(b.maintainer.Published)
 	b.sweeper = maintain.NewSweeper(b.conn)

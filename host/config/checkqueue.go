@@ -44,6 +44,10 @@ func (c *checker) settings(q *Queue, filled *broker.QueueSettings, at ...any) {
 	c.retry(q.Retry, to("retry")...)
 	c.flowControl(filled, at...)
 	c.jobs(q, filled, at...)
+	if q.ArchiveDatabase != "" {
+		_, err := c.f.FindDatabase(q.ArchiveDatabase)
+		c.refuse(err, to("archive_database")...)
+	}
 	c.refuse(broker.CheckQueueSettings(filled), at...) // whatever else the broker rejects, before anything is applied
 }
 

@@ -90,6 +90,8 @@ func (q *Queue) settings(serves bool) broker.QueueSettings {
 	s.Said = broker.QueueStatus(q.Status)
 	setSwitch(&s.Retention, q.Retention)
 	setSwitch(&s.Archive, q.Archive)
+	setDuration(&s.ArchiveRetention, q.ArchiveRetention)
+	s.ArchiveDatabase = q.ArchiveDatabase
 	setSwitch(&s.Poison.On, q.Poison.Status)
 	set(&s.Poison.Rollbacks, q.Poison.Rollbacks)
 	setText(&s.Poison.Scope, q.Poison.Scope)

@@ -103,6 +103,8 @@ type Queue struct {
 	Status         string    `yaml:"status"`
 
 	KeepDead         *Duration `yaml:"dead_letter_retention"`
+	ArchiveRetention *Duration `yaml:"archive_retention"`
+	ArchiveDatabase  string    `yaml:"archive_database"`
 	ValidateMessages *Switch   `yaml:"validate_messages"`
 	RequiresSession  *Switch   `yaml:"requires_session"`
 	DetectDuplicates *Switch   `yaml:"requires_duplicate_detection"`

@@ -24,10 +24,11 @@ type JobHistory struct {
 	Keep     *Duration `yaml:"keep"`
 }
 
-// HasHistoryIn reports whether a queue of f keeps its finished jobs in that database.
+// HasHistoryIn reports whether a queue of f keeps its finished jobs or its archive in that database.
 func (f *File) HasHistoryIn(database string) bool {
 	return slices.ContainsFunc(f.Queues, func(q Queue) bool {
-		return q.Jobs != nil && q.Jobs.History != nil && q.Jobs.History.Database == database
+		hasJobsThere := q.Jobs != nil && q.Jobs.History != nil && q.Jobs.History.Database == database
+		return hasJobsThere || database != "" && q.ArchiveDatabase == database
 	})
 }
 

@@ -119,6 +119,8 @@ queues:
     status: ""
     retention: off                 # Keep sent and received messages until their conversation ends. Default: off.
     archive: off                   # With retention, archive those messages when the conversation ends. Default: off.
+    archive_retention: 0s          # How long Redis keeps an archived conversation, at least 1s. Default: 0s (forever, or with archive_database, until its copy).
+    archive_database: ""           # One of databases. Hosts move the archive there instead of deleting it. See parley docs dialog-archive. Default: none.
     poison_message_handling:
       status: on                   # Turn the whole queue off after repeated rollbacks. Default: on for a service queue, else off.
       rollbacks: 5                 # Consecutive rollbacks that turn the queue off. Default: 5.

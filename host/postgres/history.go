@@ -19,13 +19,14 @@ import (
 // history implements jobhistory.Store with the functions of history.sql.
 type history struct {
 	*Database
+	subject      string        // what errors call it
 	calls, scans chan struct{} // semaphores: one connection stays free for recovery, and searches leave one for the copy and lookups
 
 	saidOnlyASCII sync.Once
 }
 
 func newHistory(d *Database) *history {
-	return &history{Database: d, calls: make(chan struct{}, maintenanceConnections-1), scans: make(chan struct{}, 1)}
+	return &history{Database: d, subject: "the job history", calls: make(chan struct{}, maintenanceConnections-1), scans: make(chan struct{}, 1)}
 }
 
 // JobHistory returns the database's name and its finished jobs, for the packages admin and server. The type of store is internal.
@@ -61,15 +62,15 @@ func (h *history) call(parent context.Context, timeout time.Duration, do func(co
 	case parent.Err() != nil:
 		return parent.Err()
 	case ctx.Err() != nil:
-		return broker.ErrDatabaseUnreachable.With("the job history in database %s did not answer within %v", h.opt.Name, timeout)
+		return broker.ErrDatabaseUnreachable.With("%s in database %s did not answer within %v", h.subject, h.opt.Name, timeout)
 	case isConnectionFailure(err): // its text has the address and the role, which a scoped token must not see
 		return broker.ErrDatabaseUnreachable.With("the connection to database %s failed", h.opt.Name).WithHint(": parley doctor -f FILE shows why")
 	case isAboutData(err):
-		return &rejectedData{broker.ErrInvalid.With("the job history in database %s rejects that value: %s", h.opt.Name, oneLine(err)), oneLine(err), sqlState(err)}
+		return &rejectedData{broker.ErrInvalid.With("%s in database %s rejects that value: %s", h.subject, h.opt.Name, oneLine(err)), oneLine(err), sqlState(err)}
 	case sqlState(err) == noFunction:
-		return broker.ErrDatabaseSchema.With("database %s has no tables for the job history", h.opt.Name).WithHint(": run parley database migrate")
+		return broker.ErrDatabaseSchema.With("database %s has no tables for %s", h.opt.Name, h.subject).WithHint(": run parley database migrate")
 	}
-	return broker.ErrDatabaseUnreachable.With("the job history in database %s: %s", h.opt.Name, oneLine(err))
+	return broker.ErrDatabaseUnreachable.With("%s in database %s: %s", h.subject, h.opt.Name, oneLine(err))
 }
 
 func isConnectionFailure(err error) bool {

@@ -105,7 +105,7 @@ func (h *history) saveAll(ctx context.Context, queue string, readAt time.Time, r
 		columnOf(rows, func(r *row) *[16]byte { return jobKey(queue, r.ID, r.Replaces) }))
 }
 
-func columnOf[T any](rows []jobhistory.Row, value func(*jobhistory.Row) T) []T {
+func columnOf[Row, T any](rows []Row, value func(*Row) T) []T {
 	column := make([]T, len(rows))
 	for i := range rows {
 		column[i] = value(&rows[i])

@@ -22,6 +22,9 @@ var schema2 string
 //go:embed history.sql
 var historySchema string
 
+//go:embed archive.sql
+var archiveSchema string
+
 // migrations[i] upgrades the schema from version i. A released one never changes, and a later one must keep the functions that hosts
 // of earlier releases call.
 var migrations = []string{schema1, schema2}
@@ -34,7 +37,7 @@ type Migration struct {
 	Namespace string // the only one that may use the database
 	Role      string // that hosts connect as
 	From      int    // the current version; 0 if there is no schema
-	History   bool   // it also adds the tables of the job history
+	History   bool   // it also adds the tables of the job history and the dialog archive
 	Warning   string // what is still wrong after it, with the remedy
 }
 
@@ -52,7 +55,7 @@ func (m Migration) script(s schema) string {
 		script.WriteString("\n" + s.in(step) + "\n")
 	}
 	if m.History {
-		script.WriteString("\n" + s.in(historySchema) + "\n")
+		script.WriteString("\n" + s.in(archiveSchema+"\n"+historySchema) + "\n")
 	}
 	if m.From < SchemaVersion {
 		fmt.Fprintf(&script, s.in("INSERT INTO parley.installation (version, namespace) VALUES (%d, %s)\n    ON CONFLICT (only_row) DO UPDATE SET version = excluded.version;\n"),
@@ -81,7 +84,7 @@ func Migrate(ctx context.Context, ownerURL, namespace, role string, dryRun bool)
 	return migrate(ctx, ownerURL, sharedSchema, Migration{Namespace: namespace, Role: role}, dryRun)
 }
 
-// MigrateWithHistory is Migrate for a database that a queue names in jobs.history. Its tables do not change the schema's version.
+// MigrateWithHistory is Migrate for a database that a queue names in jobs.history or archive_database. Its tables do not change the schema's version.
 func MigrateWithHistory(ctx context.Context, ownerURL, namespace, role string, dryRun bool) (Migration, error) {
 	return migrate(ctx, ownerURL, sharedSchema, Migration{Namespace: namespace, Role: role, History: true}, dryRun)
 }

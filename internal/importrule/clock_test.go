@@ -50,6 +50,7 @@ var timeOfDay = map[string]string{
 	"broker/redisbroker/internal/catalog/replicas.go":  "how often something is said",
 	"broker/redisbroker/internal/maintain/streams.go":  "how often streams are checked",
 	"broker/redisbroker/internal/reclaim/reclaim.go":   "how often memory is checked",
+	"broker/redisbroker/internal/archive/archive.go":   "how often archives are maintained",
 	"broker/redisbroker/internal/maintain/pass.go":     "how long ago every queue was looked at",
 	"broker/redisbroker/internal/turn/receive.go":      "how long a call may wait",
 	"broker/redisbroker/internal/turn/await.go":        "how long a call may wait",

@@ -32,6 +32,7 @@ var layers = append([]layer{
 	{"internal/bottleneck", []string{"broker", "internal/english"}, "a pure rule that use cases and metrics share"},
 	{"internal/fence", nil, "Redis and PostgreSQL share the scope of a database"},
 	{"internal/jobhistory", []string{"broker"}, "Redis and PostgreSQL share the rows of the history"},
+	{"internal/dialogarchive", nil, "Redis and PostgreSQL share the rows of the archive"},
 	{"internal/joboutput", []string{"broker"}, "hosts and clients write output alike"},
 	{"internal/jobview", []string{"api", "broker", "internal/english"}, "the CLI and the console show a job alike"},
 	{"internal/workflow/journal", []string{"api", "broker", "internal/english", "sdk"}, "the stored history knows nothing of the engine"},
@@ -40,7 +41,7 @@ var layers = append([]layer{
 	{"host/guest", []string{"broker", "host", "host/guest/meter", "host/guest/projection", "host/internal", "host/outbound", "host/redact", "internal/cgroup", "internal/logline", "internal/workflow", "sdk"}, "a runner of plugins is given to the host; the ABI is shared with the SDK"},
 	{"host/native", []string{"broker", "broker/sbxml", "host", "host/guest/projection", "host/postgres", "internal/workflow", "sdk"}, "a runner of Go functions; it links no WebAssembly runtime"},
 	{"host/outbound", []string{"broker", "host", "sdk"}, "every kind of runner makes its HTTP calls by the same rules"},
-	{"host/postgres", []string{"broker", "host", "internal/fence", "internal/jobhistory"}, "the protocol needs only the broker's interfaces"},
+	{"host/postgres", []string{"broker", "host", "internal/dialogarchive", "internal/fence", "internal/jobhistory"}, "the protocol needs only the broker's interfaces"},
 	{"host/push", []string{"broker", "host", "host/outbound"}, "a runner without WebAssembly"},
 	{"host/internal", nil, "formats that the build and the sandbox share"},
 	{"host/jsondiff", nil, "a pure comparison"},
@@ -102,7 +103,7 @@ func hostParts() []string {
 
 // uses returns the given layers and those that everything above the broker may import.
 func uses(layers ...[]string) []string {
-	return slices.Concat(brokerParts(), []string{"api", "internal/buildinfo", "internal/english", "internal/jobhistory", "internal/joboutput", "internal/jobview", "internal/workflow", "internal/workflow/journal"}, slices.Concat(layers...))
+	return slices.Concat(brokerParts(), []string{"api", "internal/buildinfo", "internal/dialogarchive", "internal/english", "internal/jobhistory", "internal/joboutput", "internal/jobview", "internal/workflow", "internal/workflow/journal"}, slices.Concat(layers...))
 }
 
 // testOnly are layers that no binary may contain.

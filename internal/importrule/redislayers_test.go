@@ -39,6 +39,7 @@ var redisOrder = []struct{ name, imports, reason string }{
 	{"events", "broker record server conn wake catalog inspect", "events tell what queues did; no queue needs them to work"},
 	{"audit", "broker broker/invariant layout record server conn catalog inspect", "an audit judges what is stored, not how it came there"},
 	{"jobs", "broker internal/jobhistory layout record conn catalog wake deadletter", "a retry is a resubmit, and waiters are notified"},
+	{"archive", "broker broker/sbxml internal/dialogarchive record conn catalog", "it decodes rows, and is given its database"},
 	{"schedule", "broker broker/near record server conn catalog promote effect", "a run-time schedule is checked like a send, and changes no definition"},
 	{"define", "schedule broker broker/filter broker/near layout record server conn wake hosts catalog promote dialog inspect deadletter", "a change of definitions looks at queues, and empties those that go"},
 	{"migrate", "broker record server conn hosts catalog define", "old data is converted in one place, so that the other packages know one form only"},

@@ -32,6 +32,9 @@ type UseCases struct {
 	PeekEach    func(context.Context, api.PeekRequest, func(api.Message) bool) (api.Skipped, error)
 	EditMessage func(context.Context, api.EditRequest) (api.Edited, error) `call:"changes"`
 
+	ArchivedDialogs func(context.Context, api.ArchiveRequest) ([]api.ArchivedDialog, string, error)
+	Transcript      func(context.Context, api.TranscriptRequest) (api.Transcript, error)
+
 	DeadLetter        func(context.Context, string, int64) (api.Message, error)
 	DeadLetterState   func(context.Context, *broker.Message) (broker.GroupState, error)
 	EachDeadLetter    func(context.Context, api.DeadLettersRequest, func(api.Message) bool) (api.Skipped, error)

@@ -61,6 +61,8 @@ type conversationPage struct {
 	Shown    []*api.DialogSide // those in the user's scope, the initiator first
 	Retained []api.RetainedMessage
 	Earlier  int // retained messages that are not shown
+
+	IsArchived bool
 }
 
 func showConversation(v *visit) error {
@@ -85,6 +87,7 @@ func showConversation(v *visit) error {
 		}
 		p.Earlier = max(len(retained)-maxRetainedShown, 0)
 		p.Retained = retained[p.Earlier:]
+		p.IsArchived = q.Archive && !dialog.ClosedTime.Time().IsZero()
 	}
 	return v.render("conversation", "conversations", "Conversation", p)
 }

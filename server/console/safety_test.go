@@ -277,6 +277,7 @@ func TestAScopeHidesAndProtectsOtherEntities(t *testing.T) {
 	for _, page := range []string{
 		"queue?name=secret-stock", "topic?name=secret-topic", "message?seq=1&path=secret-orders", "message/body?seq=1&path=secret-orders",
 		"conversation?handle=" + foreign.handle, "events?queue=secret-stock", "deadletters?queue=secret-orders",
+		"archive?queue=secret-stock", "archive/conversation?queue=secret-stock&handle=" + foreign.handle, "archive/body?queue=secret-stock&row=0&handle=" + foreign.handle,
 	} {
 		b.get(page).want(http.StatusForbidden)
 	}

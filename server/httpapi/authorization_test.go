@@ -39,7 +39,7 @@ var access = []struct {
 	{"read operate manage", rejectsForeign, "listJobs planRerun"},
 	{"listen manage", rejectsForeign, "completeJob reportProgress appendJobOutput"},
 	{"listen read operate manage", rejectsForeign, "peek listHistories getMessage listDeadLetters getDeadLetter"},
-	{"read operate manage", rejectsForeign, "getQueue getTopic listRules testRules groupDeadLetters listResubmitJobs listSessions getSessionState getDialog listRetained getSchedule getBulkAction"},
+	{"read operate manage", rejectsForeign, "getQueue getTopic listRules testRules groupDeadLetters listResubmitJobs listSessions getSessionState getDialog listRetained listArchive getTranscript getSchedule getBulkAction"},
 	{"read operate manage", filters, "listQueues listTopics listDialogs listSchedules listHosts listWorkers getTrace listEvents streamEvents searchDeadLetters searchJobs previewBulkJobs listBulkActions"},
 	{"read operate manage", rejectsForeign, "getPlugin listPluginLogs streamPluginLogs"},
 	{"read operate manage", needsUnscoped, "listDefinitions listDatabases getMemory audit"},

@@ -25,7 +25,7 @@ var commandRoles = map[string]string{
 	"send read operate":               "Job WatchJob JobOutput FollowJobOutput",
 	"send operate":                    "SignalJob CancelJob",
 	"read operate": "Queues Queue MemoryUsage DeadLetterState DeadLetterGroups SearchDeadLetters ResubmitJobs BulkActions BulkAction JobFailures Jobs " +
-		"JobWithSteps SearchJobs PreviewBulkJobs PlanRerun SchedulePage Schedule AllDefinitions Plugin PluginLogs Events Trace Workers",
+		"ArchivedDialogs Transcript JobWithSteps SearchJobs PreviewBulkJobs PlanRerun SchedulePage Schedule AllDefinitions Plugin PluginLogs Events Trace Workers",
 	"operate":             "Resubmit PlanResubmit RunResubmit StartBulkAction ResumeBulkAction CancelBulkAction RetryJob RerunJob",
 	"read operate deploy": "Plugins PluginVersions PluginTrial",
 	"deploy":              "CheckPluginName DeployPlugin PromotePlugin RollBackPlugin",

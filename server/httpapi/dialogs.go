@@ -62,6 +62,7 @@ func (h *Handler) dialogRoutes() {
 	}, h.call)
 	add(g, "POST /v1/dialogs", route{id: "beginDialog", summary: "Begin a dialog", need: api.PermissionSend, scope: scopeHandler, status: http.StatusCreated}, h.beginDialog)
 	add(g, "GET /v1/dialogs", route{id: "listDialogs", summary: "List conversation endpoints", need: api.PermissionRead, scope: scopeHandler}, h.listDialogs)
+	h.archiveRoutes(g)
 	const dialog = " /v1/dialogs/{handle}"
 	add(g, "GET"+dialog, route{id: "getDialog", summary: "Show both sides of a conversation", need: api.PermissionRead, scope: scopeDialog}, h.getDialog)
 	add(g, "GET"+dialog+"/messages", route{id: "listRetained", summary: "List the messages that a side retains", need: api.PermissionRead, scope: scopeDialog},

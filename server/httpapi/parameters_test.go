@@ -36,6 +36,7 @@ var unprobed = regexp.MustCompile(`^(deployPlugin|rollBackPlugin|promotePlugin|r
 	`|^(startJob|listJobs|getJob|waitForJob|streamJob|cancelJob|signalJob|startAndSignalJob|retryJob|supplyStepResult)\.` + // they need a job queue; queuejobs_test.go has them
 	`|^(searchJobs|previewBulkJobs|planRerun|rerunJob|forgetJob)\.` + // jobsearch_test.go has them
 	`|^(receiveTasks|listHistories)\.` + // tasks_test.go has them
+	`|^(listArchive|getTranscript)\.` + // archive_test.go has them
 	`|JobOutput\.` + // joboutput_test.go has them
 	`|\.Parley-Idempotency-Window$|^receive\.one_per_group$` + // workers_test.go has them
 	`|^cancelMessage\.Idempotency-Key$` + // cancel_test.go has it

@@ -480,6 +480,24 @@ tests:
       - {series: 'parley_queue_jobs_evicted_total{service_namespace="shop",messaging_destination_name="reports",parley_reason="maxmemory"}', values: '7x20'}
     alert_rule_test:
       - {eval_time: 8m, alertname: ParleyJobsEvicted, exp_alerts: []}
+  - name: ParleyMaintenanceBlocked fires
+    interval: 1m
+    input_series:
+      - {series: 'parley_queue_maintenance_blocked{service_namespace="shop",messaging_destination_name="inventory"}', values: '1x20'}
+    alert_rule_test:
+      - eval_time: 8m
+        alertname: ParleyMaintenanceBlocked
+        exp_alerts:
+          - exp_labels: {service_namespace: shop, messaging_destination_name: inventory, severity: warning}
+            exp_annotations:
+              summary: "Background work of queue inventory is blocked, such as the move of its archive, so it may fill Redis"
+              runbook: docs/operations/runbook.md#maintenance-is-blocked
+  - name: "ParleyMaintenanceBlocked is silent: it has resumed"
+    interval: 1m
+    input_series:
+      - {series: 'parley_queue_maintenance_blocked{service_namespace="shop",messaging_destination_name="inventory"}', values: '1x3 0x17'}
+    alert_rule_test:
+      - {eval_time: 8m, alertname: ParleyMaintenanceBlocked, exp_alerts: []}
   - name: ParleyRedisDown fires
     interval: 1m
     input_series:

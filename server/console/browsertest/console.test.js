@@ -26,10 +26,10 @@ async function newContext() {
   return context;
 }
 
-async function logIn(role) {
-  const [{ token }] = stack.parley("token", "create", role, "--role", role);
+async function logIn(role, name = role, url = "/") {
+  const [{ token }] = stack.parley("token", "create", name, "--role", role);
   const tab = await (await newContext()).newPage();
-  await tab.goto("/");
+  await tab.goto(url);
   await tab.getByLabel("Access token").fill(token);
   await tab.keyboard.press("Enter");
   await tab.getByRole("heading", { name: "Overview" }).waitFor();
@@ -488,6 +488,38 @@ test("an e-mail address finds a failed order that has left Redis, which is read,
   stack.parley("job", "forget", "purchases", "other", "--yes", "-f", "history.yaml");
   assert.deepEqual(stack.parley("job", "list", "purchases", "--search", "bob@", "-f", "history.yaml"), []);
   await page.close();
+  page = firstPage;
+});
+
+test("a conversation that was ended with error 127 is read in the archive", async () => {
+  const url = stack.historyUrl ?? (await stack.serveHistory());
+  const [{ conversation_handle: near }] = stack.parley("dialog", "begin", "--from", "//shop/Workstation", "--to", "//shop/Claims");
+  stack.parley("dialog", "send", near, "--body", '{"claim":7}');
+  const [{ conversation_handle: handle }] = stack.parley("dialog", "receive", "claims");
+  stack.parley("dialog", "send", handle, "--body", MARKUP);
+  stack.parley("dialog", "send", near, "--body", "unreadable");
+  stack.parley("receive", "claims", "--settle", "dead-letter", "--reason", "Unreadable");
+  stack.parley("deadletter", "purge", "claims", "--yes");
+
+  const firstPage = page;
+  page = await logIn("read", "auditor", url);
+  await link("Conversations", page.getByRole("navigation")).click();
+  await link("Archive").click();
+  await page.getByLabel("Service").fill("//shop/Other");
+  await button("Filter").click();
+  await shows("No archived conversations match");
+  await page.getByLabel("Service").fill("//shop/Claims");
+  await button("Filter").click();
+  await shows("ended with error");
+  await checkPage("archive");
+  await link("//shop/Claims with //shop/Workstation").click();
+  await shows("Received: DEFAULT");
+  await shows("127: a message of the conversation was dead-lettered");
+  assert.deepEqual(await page.locator("pre.body").allTextContents(), ['{\n  "claim": 7\n}', MARKUP]);
+  const download = await page.request.get(new URL(await link("Download").getAttribute("href"), page.url()).href);
+  assert.equal(await download.text(), '{"claim":7}');
+  await checkPage("transcript");
+  await page.context().close();
   page = firstPage;
 });
 

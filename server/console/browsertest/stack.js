@@ -121,11 +121,16 @@ export class Stack {
       name: "history",
       host: { api: { listen: "127.0.0.1:0" } },
       databases: [{ name: "shop", url: "file:database-url" }],
-      queues: [{ name: "purchases", jobs: { retention: "1s", history: { database: "shop" } } }],
+      queues: [
+        { name: "purchases", jobs: { retention: "1s", history: { database: "shop" } } },
+        { name: "claims", retention: true, archive: true, archive_database: "shop", on_dead_letter: "end" },
+      ],
+      services: [{ name: "//shop/Claims", queue: "claims", contracts: ["DEFAULT"] }],
     };
     writeFileSync(join(this.#dir, "history.yaml"), JSON.stringify(config));
     this.parley("database", "migrate", "-f", "history.yaml");
     const [, url] = await this.#spawn(this.#binary, ["serve", "-f", "history.yaml", "--log-format", "json"], /"api":"([^"]+)"/).match;
+    this.historyUrl = url;
     return url;
   }
 

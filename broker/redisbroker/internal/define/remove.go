@@ -1,6 +1,7 @@
 package define
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -93,6 +94,9 @@ func (rt *Retirer) retire(ctx context.Context, p *plan, retired map[string]broke
 		if err != nil {
 			return err
 		}
+		if err := rt.checkArchiveMoved(ctx, &q.QueueSettings); err != nil {
+			return err
+		}
 		if err := rt.retireOne(ctx, p, &q, r.Name, retired); err != nil {
 			return err
 		}
@@ -100,6 +104,21 @@ func (rt *Retirer) retire(ctx context.Context, p *plan, retired map[string]broke
 		p.weigh(r, q.Counts.Total)
 	}
 	return nil
+}
+
+// checkArchiveMoved rejects the deletion of a queue whose database lacks part of its archive.
+func (rt *Retirer) checkArchiveMoved(ctx context.Context, q *broker.QueueSettings) error {
+	if q.ArchiveDatabase == "" {
+		return nil
+	}
+	stream := rt.conn.Keys().Prefix(q.Name) + "archive"
+	rows, rowsErr := rt.conn.Redis().XLen(ctx, stream).Result()
+	endings, endingsErr := rt.conn.Redis().ZCard(ctx, stream+":order").Result()
+	if rows+endings == 0 {
+		return rt.conn.Fault("read the archive", cmp.Or(rowsErr, endingsErr))
+	}
+	return broker.ErrQueueInUse.With("part of the archive of queue %q is not yet in database %s; nothing was deleted. "+
+		"Let a host move it, with archive_retention at 0s, or remove archive_database to discard it", q.Name, q.ArchiveDatabase)
 }
 
 // weigh adds to the plan how many messages are deleted with each queue.

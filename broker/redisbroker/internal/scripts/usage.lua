@@ -5,6 +5,7 @@
 -- RETURNS the bytes of the backlog, of waiting workflows, of history, of dead letters and of logs. Or an empty list.
 local SAMPLES, MOST_TARGETS = 16, 32
 local MESSAGE_BYTES, SCHEDULED_BYTES = 100, 300 -- what Redis needs for one, beyond the body and the sender's properties
+local ARCHIVE_INDEX_BYTES = 550 -- for each conversation
 local record_bytes = tonumber(ARGV[2])
 local c = open(sub(KEYS[1], 1, -5))
 if not c then return {} end
@@ -64,6 +65,7 @@ for i, target in ipairs(call('HKEYS', P .. 'txs')) do
   backlog = backlog + stream_bytes(P .. 'tx:' .. target)
 end
 local history = (finished_bytes or 0) + (input_bytes or 0) + record_bytes * call('LLEN', P .. JOB_KEY.finished) + stream_bytes(P .. 'archive')
+history = history + ARCHIVE_INDEX_BYTES * call('ZCARD', P .. 'archive:order')
 local dead = message_bytes(open(P .. 'd:')) + message_bytes(open(P .. 't:')) + (c.jobs and record_bytes * call('ZCARD', P .. 'd:ix') or 0)
 local logs = stream_bytes(P .. 'events') + stream_bytes(P .. 'trail')
 return {int(floor(backlog)), int(floor(workflows)), int(history), int(dead), int(logs)}

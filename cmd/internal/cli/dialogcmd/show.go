@@ -126,24 +126,30 @@ func (g commands) retained() *cobra.Command {
 		Use:   "retained HANDLE",
 		Short: "Show the retained messages of a conversation, oldest first",
 		Long: `Show the retained messages of this side of a conversation, oldest first: received (status 0), waiting (1) and sent (3).
-They are deleted when this side ends the conversation.`,
+When this side ends the conversation they are deleted, or with archive: on, kept for parley dialog archive.`,
 		Args: cmdutil.Exactly("HANDLE"),
 		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, args []string) error {
 			rows, err := c.Admin.RetainedMessages(cmd.Context(), args[0])
 			if err != nil {
 				return err
 			}
-			p := g.Out.Rows(cmd, "STATUS", "SEQ", "MESSAGE", "TYPE", "ENQUEUED", "BODY")
+			p := g.Out.Rows(cmd, retainedColumns...)
 			for _, row := range rows {
-				m := row.Stored
-				p.Row(row, retainedText(row.Status), m.SequenceNumber, m.MessageSeq, term.ShortType(m.Type), m.EnqueuedAt, term.ByValidation(m))
+				p.Row(row, retainedCells(&row)...)
 			}
 			return p.End("nothing is kept of " + args[0])
 		}),
 	}
 }
 
-// retainedText is such a number with its meaning.
+var retainedColumns = []string{"STATUS", "SEQ", "MESSAGE", "TYPE", "ENQUEUED", "BODY"}
+
+func retainedCells(row *api.RetainedMessage) []any {
+	m := row.Stored
+	return []any{retainedText(row.Status), m.SequenceNumber, m.MessageSeq, term.ShortType(m.Type), m.EnqueuedAt, term.ByValidation(m)}
+}
+
+// retainedText is a status with its meaning.
 func retainedText(status int) string {
 	switch status {
 	case 0:

@@ -232,6 +232,12 @@ func queueDetail(q *broker.QueueInfo, state *api.QueueState) []any {
 		"durable", term.DurableText(q.Durable), "forwards to", q.ForwardTo, "forwards dead letters to", q.ForwardDeadTo,
 		"retention", broker.OnOff(q.Retention), "archive", broker.OnOff(q.Archive),
 	)
+	if q.ArchiveRetention > 0 {
+		pairs = append(pairs, "archive retention", q.ArchiveRetention)
+	}
+	if q.ArchiveDatabase != "" {
+		pairs = append(pairs, "archive database", q.ArchiveDatabase)
+	}
 	for _, r := range q.DeadReasons {
 		pairs = append(pairs, "  dead-letter "+r.Reason, fmt.Sprintf("%d, %d ever", r.Now, r.Ever))
 	}

@@ -189,6 +189,13 @@ groups:
         annotations:
           summary: "Redis is nearly full, so queue {{ $labels.messaging_destination_name }} loses finished jobs before their retention"
           runbook: docs/operations/runbook.md#redis-is-full
+      - alert: ParleyMaintenanceBlocked
+        expr: max by (service_namespace, messaging_destination_name) (parley_queue_maintenance_blocked) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Background work of queue {{ $labels.messaging_destination_name }} is blocked, such as the move of its archive, so it may fill Redis"
+          runbook: docs/operations/runbook.md#maintenance-is-blocked
       # Other programs export this standard metric too. Only ours has the label parley_plugin.
       - alert: ParleyCircuitOpen
         expr: sum by (service_namespace, parley_plugin, server_address) (rate(http_client_request_duration_seconds_count{parley_plugin!="",error_type="circuit_open"}[10m])) > 0

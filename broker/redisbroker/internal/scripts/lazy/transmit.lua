@@ -53,11 +53,34 @@ function send_on(c, now, ns, direct, h, conv, k, rest, body, code, text)
   return seq
 end
 
+-- list_in_archive records when and how h ended, followed by its value of ep if that is still there. See lib/archive.lua.
+function list_in_archive(c, h, ended, outcome)
+  local earlier = call('HGET', c.P .. 'archive:ends', h) -- a far side that lost its last writes can begin it again
+  if earlier then call('ZREM', c.P .. 'archive:order', fmt('%015d %s', tonumber(string.match(earlier, '^%d+')), h)) end
+  call('HSET', c.P .. 'archive:ends', h, int(ended) .. '|' .. outcome .. '|' .. (call('HGET', c.P .. 'ep', h) or ''))
+  call('ZADD', c.P .. 'archive:order', '0', fmt('%015d %s', ended, h))
+end
+
+local function archive_ending(c, now, h, conv, code, text, cleanup)
+  if not c.retention and call('EXISTS', c.P .. 'rt:' .. h) == 0 then return end
+  local outcome, error_message = conv.st == 'DI' and 'ended_by_far_side' or 'ended', nil
+  if conv.st == 'ER' then
+    local waiting = call('LINDEX', line(c, conv.g, h) .. 'e', '0') -- once it is received, the index finds it among the rows
+    outcome, error_message = 'received_error', waiting and select(2, read(c, waiting))
+  elseif code ~= '' then
+    outcome, error_message = 'ended_with_error', error_body(code, text)
+  end
+  list_in_archive(c, h, now, cleanup and 'cleaned_up' or outcome)
+  if error_message then call('HSET', c.P .. 'archive:ends', 'error ' .. h, error_message) end
+  charge(SINGLY, 0)
+end
+
 -- end_conversation is END CONVERSATION of the local side (EC). code '' is plain; text is the description; context is the trace context that the
 -- far side gets with it, as properties, or ''. With keeps_sent, an Error follows the messages in transmission instead of discarding them.
 function end_conversation(c, now, ns, direct, h, conv, code, text, cleanup, context, keeps_sent)
   local ep = ep_get(c, h)
   local st = conv.st
+  if c.archive then archive_ending(c, now, h, conv, code, text, cleanup) end
   if cleanup then
     if conv.txn > 0 then drop_waiting(c, h, conv, ep) end
     leave(c, h, conv)

@@ -1,0 +1,84 @@
+package console
+
+import (
+	"strconv"
+	"strings"
+
+	"parley/api"
+	"parley/broker"
+	"parley/server/console/internal/view"
+)
+
+const transcriptPageSize = 20
+
+type archivePage struct {
+	Queues  []string // that have an archive
+	Queue   string
+	Dialogs []api.ArchivedDialog
+	Next    string
+	Problem *problem
+}
+
+func showArchive(v *visit) error {
+	s, err := v.snapshot()
+	if err != nil {
+		return err
+	}
+	p := archivePage{Queue: v.Param("queue")}
+	for _, q := range v.visibleQueues(s) {
+		if q.Archive || q.Name == p.Queue {
+			p.Queues = append(p.Queues, q.Name)
+		}
+	}
+	if p.Queue == "" && len(p.Queues) > 0 {
+		p.Queue = p.Queues[0]
+	}
+	req := api.ArchiveRequest{Queue: p.Queue, Service: v.Param("service"), Cursor: v.Param("from"), Max: pageSize}
+	if req.Since, err = api.ParseTime("since", v.Param("since"), s.at.UTC()); err == nil {
+		req.Until, err = api.ParseTime("until", v.Param("until"), s.at.UTC())
+	}
+	if err == nil && p.Queue != "" {
+		p.Dialogs, p.Next, err = v.admin.ArchivedDialogs(v.ctx, req)
+	}
+	if broker.KindOf(err) == broker.ErrorForbidden {
+		return err
+	} else if err != nil { // the form stays, to correct a time or choose another queue
+		p.Problem = v.problem(err)
+	}
+	return v.render("archive", "conversations", "Archive", p)
+}
+
+type transcriptPage struct {
+	api.Transcript
+	Bodies []view.Body
+}
+
+func (v *visit) transcript() (api.Transcript, error) {
+	return v.admin.Transcript(v.ctx, api.TranscriptRequest{
+		Queue: v.Param("queue"), Handle: strings.TrimSpace(v.Param("handle")), Cursor: v.Param("after"), Max: transcriptPageSize,
+	})
+}
+
+func showTranscript(v *visit) error {
+	transcript, err := v.transcript()
+	if err != nil {
+		return err
+	}
+	p := transcriptPage{Transcript: transcript}
+	for _, m := range p.Messages {
+		p.Bodies = append(p.Bodies, view.NewBody(m.Stored.Body, v.Param("view")))
+	}
+	return v.render("transcript", "conversations", "Archived conversation", p)
+}
+
+func downloadArchivedBody(v *visit) error {
+	transcript, err := v.transcript()
+	if err != nil {
+		return err
+	}
+	row, err := strconv.Atoi(v.Param("row"))
+	if err != nil || row < 0 || row >= len(transcript.Messages) {
+		return broker.ErrUnknownMessage.With("this page of the conversation has no such message")
+	}
+	return v.attach("message.bin", transcript.Messages[row].Stored.Body)
+}

@@ -15,9 +15,14 @@ func (a *Admin) DeadLetterMessage(ctx context.Context, req api.DeadLetterMessage
 	if err := a.AuthorizeDeadLetter(ctx, principal(ctx), api.PermissionManage, req.Path); err != nil {
 		return api.MessageRemoved{}, err
 	}
-	err := retryWhileLocked(ctx, func() error {
-		return a.broker.DeadLetterMessage(ctx, req.Path, req.SequenceNumber, req.Reason, req.Description)
-	})
+	wanted := api.Settlement{Action: api.ActionDeadLetter, Reason: req.Reason, Description: req.Description}
+	if c := req.Changes; c != nil {
+		wanted.Properties, wanted.PropertyTypes, wanted.RemoveProperties = c.Properties, c.PropertyTypes, c.RemoveProperties
+	}
+	s, err := wanted.Broker(broker.ParsePath(req.Path).Entity) // the broker has its own error for a dead-letter queue
+	if err == nil {
+		err = retryWhileLocked(ctx, func() error { return a.broker.DeadLetterMessageWith(ctx, req.Path, req.SequenceNumber, &s) })
+	}
 	return api.MessageRemoved{Path: req.Path, SequenceNumber: req.SequenceNumber, Outcome: api.Outcome(broker.DeadLettered)}, err
 }
 

@@ -99,6 +99,14 @@ type DeadLetterMessageRequest struct {
 	Path                string
 	SequenceNumber      int64
 	Reason, Description string
+	Changes             *PropertyChanges // nil for none
+}
+
+// PropertyChanges are the properties to set on a message, and those to remove.
+type PropertyChanges struct {
+	Properties       map[string]string
+	PropertyTypes    map[string]broker.PropertyType // of the Properties that are not text
+	RemoveProperties []string
 }
 
 // BeginDialogRequest names the two services of a new conversation.

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/broker/redisbroker/internal/turn"
 )
 
 // URL returns the server's URL without credentials.
@@ -215,7 +216,15 @@ func (b *Broker) CancelWith(ctx context.Context, queue string, opt broker.Cancel
 
 // DeadLetterMessage implements broker.MessageAdmin.
 func (b *Broker) DeadLetterMessage(ctx context.Context, path string, seq int64, reason, description string) error {
-	return b.deadletters.DeadLetterMessage(ctx, path, seq, reason, description)
+	return b.DeadLetterMessageWith(ctx, path, seq, &broker.Settlement{Reason: reason, Description: description})
+}
+
+// DeadLetterMessageWith is DeadLetterMessage with the reason, description and property changes of s.
+func (b *Broker) DeadLetterMessageWith(ctx context.Context, path string, seq int64, s *broker.Settlement) error {
+	if err := turn.CheckChanges(s); err != nil {
+		return err
+	}
+	return b.deadletters.DeadLetterMessage(ctx, path, seq, s)
 }
 
 // DeleteMessage implements broker.MessageAdmin.

@@ -44,6 +44,7 @@ func (t *taskRound) consequenceOf(r *TaskResult, count int) consequence {
 // recordFailure adds a failed attempt and its consequence to the journal.
 func (t *taskRound) recordFailure(r *TaskResult, own *backoff) {
 	j, f := t.journal, r.Failure
+	t.checkProperties(f)
 	step, earlierFailures := *j.Command(r.Call), j.Failures[r.Call]
 	count, reason := earlierFailures.Counted+1, cmp.Or(f.Reason, broker.ReasonHandlerError)
 	message, cause := f.Message, broker.BoundCause(f.Cause)
@@ -68,7 +69,9 @@ func (t *taskRound) recordFailure(r *TaskResult, own *backoff) {
 			reason = broker.ReasonFatalError
 		}
 	case next.parkReason != "":
-		e.Text = next.parkReason
+		if e.Text = next.parkReason; f.Properties != "" {
+			e.Name = causeWithProperties(cause, f.Properties)
+		}
 	case j.Bytes > broker.MaxJournalBytes:
 		e.Text, e.Data = broker.ReasonJournalLimit, []byte("its failed attempts do not fit in the journal; the last: "+message)
 	default:

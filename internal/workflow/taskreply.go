@@ -54,6 +54,9 @@ func (f *TaskFailure) check(ownKinds ...string) error {
 	if f.Delay != nil && *f.Delay < 0 {
 		return broker.ErrInvalid.With("the delay must not be negative, got %d", *f.Delay)
 	}
+	if f.Properties != "" && f.Kind != failedDead {
+		return broker.ErrInvalid.With("properties are only valid with the kind dead-letter")
+	}
 	if f.Kind == failedPostponed {
 		f.Message = cmp.Or(f.Message, "it asked to be postponed")
 	}

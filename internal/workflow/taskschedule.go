@@ -183,7 +183,9 @@ func (t *taskRound) park(failure *journal.Entry) *broker.Settlement {
 		return t.rollback
 	}
 	s := t.deadLetter(&brokenRule{failure.ParkReason(), fmt.Sprintf("%s: %s", t.journal.Command(failure.Command), failure.Data)})
-	s.Cause = failure.Name
+	cause, properties := splitCause(failure.Name)
+	s.Cause = cause
+	t.setProperties(&s, properties)
 	return &s
 }
 
@@ -195,7 +197,9 @@ func (t *taskRound) settleFailure(f *TaskFailure) *broker.Settlement {
 	case failedMismatch:
 		s = t.settleMismatch(f)
 	case failedDead:
+		t.checkProperties(f)
 		s = t.deadLetter(&brokenRule{f.Reason, f.Message})
+		t.setProperties(&s, f.Properties)
 	case failedInvalid:
 		s = t.deadLetter(&brokenRule{cmp.Or(f.Reason, broker.ReasonInvalidWorkflow), place + ": " + f.Message})
 	default:

@@ -110,6 +110,8 @@ type TaskFailure struct {
 	Reason  string `json:"reason,omitempty"`
 	Cause   string `json:"cause,omitempty" doc:"The error as JSON"`
 	Delay   *int64 `json:"delay,omitempty" doc:"Replaces the backoff; with mismatch, the grace period"`
+
+	Properties string `json:"properties,omitempty" doc:"With dead-letter: the properties to set, as a JSON object"`
 }
 
 // Kinds of TaskFailure.

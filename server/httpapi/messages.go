@@ -52,8 +52,13 @@ func (h *Handler) messageRoutes() {
 	}, h.cancel)
 	add(g, "POST"+message+"/dead-letter", route{id: "deadLetterMessage", summary: "Dead-letter a waiting message", need: api.PermissionManage, scope: scopeDeadLetter},
 		func(ctx context.Context, c *call, in *optionalBody[deadLetterRequest]) (api.MessageRemoved, error) {
+			var changed api.Outgoing
+			if err := addProperties(&changed, in.value().Properties); err != nil {
+				return api.MessageRemoved{}, err
+			}
 			return h.admin.DeadLetterMessage(ctx, api.DeadLetterMessageRequest{
 				Path: c.entity(), SequenceNumber: c.sequenceNumber(), Reason: in.value().Reason, Description: in.value().Description,
+				Changes: &api.PropertyChanges{Properties: changed.Properties, PropertyTypes: changed.PropertyTypes, RemoveProperties: in.value().RemoveProperties},
 			})
 		})
 	add(g, "POST"+message+"/edit", route{id: "editMessage", summary: "Replace a waiting message", description: editDescription, need: api.PermissionManage, scope: scopeEntity},

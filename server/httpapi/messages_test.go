@@ -122,6 +122,10 @@ func TestReceiveAndSettle(t *testing.T) {
 	receive("", "1")
 	settle("dead-letter", `{"properties":{"line":7}}`, "dead_lettered")
 	x.equal("the dead letter's properties", x.want(200, "GET /v1/queues/shop/deadletters", "").column("properties"), `{"line":7}`)
+
+	number := x.want(201, "POST /v1/queues/shop/messages", "waits", `Parley-Properties: {"old":1}`).get("sequence_number")
+	x.want(200, "POST /v1/queues/shop/messages/"+number+"/dead-letter", `{"properties":{"line":8},"remove_properties":["old"]}`)
+	x.equal("those of one that waited", x.want(200, "GET /v1/queues/shop/deadletters", "").get("items", 1, "properties"), `{"line":8}`)
 }
 
 func TestListsPageByCursor(t *testing.T) {

@@ -94,6 +94,34 @@ func TestAFailedDeliveryCostsEachRunningStepAnAttempt(t *testing.T) {
 	}
 }
 
+func TestAWorkflowsDeadLetterTakesProperties(t *testing.T) {
+	x := newTaskRig(t, 4)
+	failure := func(properties string) string {
+		return fmt.Sprintf(`"failure":{"kind":"dead-letter","reason":"Fraud","properties":%q}`, properties)
+	}
+	inFirstStep := func(properties string) []string {
+		return []string{twoSteps, `"result":{"call":1,"attempt":1,"time":1,` + failure(properties) + "}", `"result":{"call":2,"attempt":1,"time":1}`}
+	}
+	for i, c := range []struct {
+		replies     []string
+		field, want string
+	}{
+		{[]string{failure(`{"line":7}`)}, "properties", `"line":7`},
+		{inFirstStep(`{"field":"<größe>"}`), "properties", "größe"},
+		{inFirstStep(`{"parley.job":"x"}`), "description", "its properties were not set"},
+		{[]string{failure(`[`)}, "description", "must be a JSON object"},
+	} {
+		task := x.want(200, "POST /v1/queues/shop-flows/tasks", "")
+		stamp := task.get("items", 0, "stamp")
+		for _, reply := range c.replies {
+			stamp = x.want(200, "POST /v1/queues/shop-flows/tasks/"+task.get("items", 0, "lock_token"), replyWith(stamp, reply)).get("stamp")
+		}
+		if got := x.want(200, "GET /v1/queues/shop-flows/deadletters", "").get("items", i, c.field); !strings.Contains(got, c.want) {
+			t.Errorf("dead letter %d has the %s %s, want %s", i, c.field, got, c.want)
+		}
+	}
+}
+
 func TestHistoriesComeInPages(t *testing.T) {
 	x := newTaskRig(t, 14)
 	x.want(200, "POST /v1/queues/shop-flows/tasks?max=12", "")

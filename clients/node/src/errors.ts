@@ -59,15 +59,14 @@ function settleAs(error: Error, settlement: Settlement, failure: wire.TaskFailur
 export class DeadLetter extends Error {
   override readonly name = "DeadLetter";
 
-  /** `properties` are set on the dead letter. That of a workflow takes none, and its description says so. */
+  /** `properties` are set on the dead letter. */
   constructor(reason: string, description = "", options: { properties?: Properties | undefined } = {}) {
     super(description ? `${reason}: ${description}` : reason);
     const settlement: Settlement = { action: "dead-letter", reason: clip(String(reason)), description: clip(String(description)) };
     const failure: wire.TaskFailure = { kind: "dead-letter" };
     if (options?.properties) {
-      stringify(options.properties); // so that a bad value fails the handler, and not its batch of settlements
+      failure.properties = stringify(options.properties); // here a bad value fails the handler, and not its batch of settlements
       settlement.properties = { ...options.properties };
-      failure.message = `${settlement.description} (a workflow's dead letter takes no properties)`;
     }
     settleAs(this, settlement, failure);
   }

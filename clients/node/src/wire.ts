@@ -418,6 +418,8 @@ export interface TaskFailure {
   delay?: number;
   kind: "error" | "fatal" | "invalid" | "dead-letter" | "postpone" | "mismatch" | "skipped" | (string & {});
   message?: string;
+  /** With dead-letter: the properties to set, as a JSON object */
+  properties?: string;
   reason?: string;
 }
 

@@ -260,6 +260,15 @@ describe("workflows", { concurrency: 4, timeout: 120_000 }, () => {
   }
 });
 
+test("a workflow's dead letter has the properties of its error", async (t) => {
+  await api("POST", "apply", "queues: [{name: marking, jobs: {}}]");
+  const fraud = new DeadLetter("Fraud", "why", { properties: { line: 7n } });
+  const worker = parley.workflow("marking", (w: Workflow) => w.step("s", () => Promise.reject(fraud)), quiet);
+  t.after(() => worker.close());
+  await assert.rejects((await parley.startJob("marking", null)).result(), /Fraud/);
+  assert.match(JSON.stringify(await api("GET", "queues/marking/deadletters")), /"line":7/);
+});
+
 test("a step that outlasts its process uses no attempt", async (t) => {
   await api("POST", "apply", "queues: [{name: outlasting, jobs: {}}]");
   const job = await parley.startJob("outlasting", null);

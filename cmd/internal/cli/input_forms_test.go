@@ -3,6 +3,7 @@ package cli
 import (
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -105,4 +106,19 @@ func TestDeadLetteringSetsProperties(t *testing.T) {
 	if out := s.text("peek", "q/$DeadLetterQueue", "--where", "a IS NULL AND line = 7"); !strings.Contains(out, "kept") {
 		t.Errorf("the dead letter has other properties:\n%s", out)
 	}
+}
+
+func TestDeadLetteringByNumberSetsProperties(t *testing.T) {
+	t.Parallel()
+	s := newCLI(t)
+	s.apply("queues: [{name: q}]")
+	large := strings.Repeat("x", 25_000)
+	for i, flags := range []string{"--body ready", "--body scheduled --delay 1h"} {
+		s.must(words("send q --prop a=" + large + " --prop b=" + large + " " + flags)...)
+		deadLetter := "message dead-letter q " + strconv.Itoa(i+1)
+		wantContains(t, s.run(words(deadLetter+" --prop c="+large)...).err, "HeaderSizeExceeded")
+		wantContains(t, s.run(words(deadLetter+" --prop-remove parley.uid")...).err, "parley.uid")
+		s.must(words(deadLetter + " --prop line:=7 --prop-remove a")...)
+	}
+	wantContains(t, s.text("peek", "q/$DeadLetterQueue", "--where", "a IS NULL AND b IS NOT NULL AND line = 7"), "ready", "scheduled")
 }

@@ -39,7 +39,7 @@ func (d *DeadLetters) EditMessage(ctx context.Context, path string, seq int64, m
 	}
 	if list[0].Dead == nil {
 		why := "parley message edit took it out of its queue; edit it here, or resubmit it as it is"
-		if err := d.takeOut(ctx, path, seq, deadLetter, broker.ReasonBeingEdited, why); err != nil {
+		if err := d.takeOut(ctx, path, seq, deadLetter, &broker.Settlement{Reason: broker.ReasonBeingEdited, Description: why}); err != nil {
 			return broker.Receipt{}, err
 		}
 	}

@@ -17,16 +17,16 @@ const (
 )
 
 // DeadLetterMessage implements broker.MessageAdmin.
-func (d *DeadLetters) DeadLetterMessage(ctx context.Context, path string, seq int64, reason, description string) error {
+func (d *DeadLetters) DeadLetterMessage(ctx context.Context, path string, seq int64, s *broker.Settlement) error {
 	if broker.ParsePath(path).Sub != broker.SubNone {
 		return broker.ErrDeadLetterAgain.With("%s keeps message %d until it is resubmitted, settled or deleted", path, seq)
 	}
-	return d.takeOut(ctx, path, seq, deadLetter, reason, description)
+	return d.takeOut(ctx, path, seq, deadLetter, s)
 }
 
 // DeleteMessage implements broker.MessageAdmin.
 func (d *DeadLetters) DeleteMessage(ctx context.Context, path string, seq int64) error {
-	return d.takeOut(ctx, path, seq, nothing, "", "")
+	return d.takeOut(ctx, path, seq, nothing, &broker.Settlement{})
 }
 
 // maxCancel is how many messages one call cancels, so that it does not hold the server for long.
@@ -66,19 +66,22 @@ func (d *DeadLetters) Cancel(ctx context.Context, queue string, opt broker.Cance
 }
 
 // takeOut calls the takeout script. After a lost reply it repeats the call, which then returns the earlier result.
-func (d *DeadLetters) takeOut(ctx context.Context, path string, seq int64, becomes, reason, description string) error {
+func (d *DeadLetters) takeOut(ctx context.Context, path string, seq int64, becomes string, s *broker.Settlement) error {
 	prefix, queue := d.conn.Keys().PathPrefix(path)
 	if _, err := d.dir.QueueEntry(ctx, queue); err != nil {
 		return err
 	}
 	a, err := d.conn.RepeatStrings(ctx, "takeout", prefix+"meta", d.conn.Now(), d.conn.Direct(), d.conn.CallNumber(), seq, becomes,
-		record.EscapeReason(reason), record.EscapeReason(description), record.Escape(path), record.Escape(d.conn.Actor(ctx)))
+		record.EscapeReason(s.Reason), record.EscapeReason(s.Description), record.Escape(path), record.Escape(d.conn.Actor(ctx)),
+		record.Changes(&broker.Outgoing{Properties: s.Properties, PropertyTypes: s.PropertyTypes}, s.Removed), broker.MaxHeaderSize)
 	if err != nil {
 		return err
 	}
 	switch a[0] {
 	case "OK":
 		return nil
+	case "LARGE":
+		return broker.ErrHeaderSize.With("with these changes, message %d of %s would have more than %d bytes of them", seq, path, broker.MaxHeaderSize)
 	case "HELD":
 		return heldError(path, seq, a[1:])
 	case "SEQUENCE":

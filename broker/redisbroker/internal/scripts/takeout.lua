@@ -4,16 +4,18 @@
 -- lib: names base history entry lock stored foreign waits notify park attempt dead giveback lists dialog transmit gate scheduled fairindex
 -- KEYS 1: meta of the queue or sub-queue.
 -- ARGV 1: now in ms, '' for the server's  2: flags (d direct writes)  3: number of this call, never the same twice  4: sequence number  5: what
---   becomes of it: X nothing, D a dead letter  6: reason  7: description  8: for the event: the path  9: who asked.
+--   becomes of it: X nothing, D a dead letter  6: reason  7: description  8: for the event: the path  9: who asked
+--   10: changed properties of the dead letter  11: the limit of its properties, in bytes.
 -- RETURNS OK, the same again when the call is repeated within a minute; GONE when no such message is there; HELD when somebody has it, or has the
 --   group that its dead letter would end or park, with the reader's name, the end of its lease and its record in win; SEQUENCE, of what must not be
---   deleted, with the conversation; EARLIER with the conversation, the place in it and the place that comes next; NOENT.
+--   deleted, with the conversation; EARLIER with the conversation, the place in it and the place that comes next; LARGE past that limit; NOENT.
 local now = clock(ARGV[1])
 local c = open(sub(KEYS[1], 1, -5))
 if not c then return {'NOENT'} end
 c.direct = find(ARGV[2], 'd', 1, true) ~= nil
 local P, number, buries = c.P, ARGV[4], ARGV[5] == 'D'
 local done = P .. 'done:' .. ARGV[3]
+local changes = ARGV[10] or ''
 if call('EXISTS', done) == 1 then return {'OK'} end
 if is_fenced(c) then return fence_error(c) end
 
@@ -100,9 +102,22 @@ local function scheduled()
   return {ref = number .. '-0', h = header_of(owner, #body, '', ttl ~= '' and int(now + ttl) or '', int(now), 'S', rest), b = body, g = ''}
 end
 
+-- outgrows_header reports whether the changes make the properties too large. m is nil for a scheduled message.
+local function outgrows_header(m)
+  local properties, earlier_changes, _ = '', '', nil
+  if m then
+    properties = fields(m.h)[9]
+    _, _, _, earlier_changes = att_parse(call('HGET', P .. 'att', m.ref), c.epoch)
+  else
+    properties = string.match(call('HGET', P .. 'schm', number) or '', '^[^\n]*\n[^\n]*\n[^|]*|[^|]*|([^\n]*)')
+  end
+  return bytes_of('||' .. put_over(properties or '', put_over(earlier_changes, changes)), '') > tonumber(ARGV[11])
+end
+
 local m = look()
 local no = m and refused(m)
 if no then return no end
+if changes ~= '' and outgrows_header(m) then return {'LARGE'} end
 call('HDEL', P .. 'meta', '_') -- also of a full Redis
 if c.jobs then notice_rewind(c) end
 local d, p, last, _ = 0, 0, '', nil
@@ -122,7 +137,7 @@ end
 local queue = c.kind == 'q' and c or open(sub(P, 1, -3))
 local id = string.match(fields(m.h)[7] or '', '^[^,]*')
 if buries then
-  bury(c, now, m.ref, m.h, m.b, ARGV[6], ARGV[7], d, p, last, m.g)
+  bury(c, now, m.ref, with_changes(m.h, changes), m.b, ARGV[6], ARGV[7], d, p, last, m.g)
   if m.dialog then after_bury(c, now, m.owner, m.h) end
   if m.g ~= '' and c.odl == 'park' then park().hold(c, now, m.g, m.owner, m.ref) end
   event(queue, now, 'message_dead_lettered', 'sequence_number', number, 'message_id', id, 'reason', ARGV[6], 'client', ARGV[9])

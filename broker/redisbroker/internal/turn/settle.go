@@ -82,16 +82,21 @@ func checkSettlement(path string, s *broker.Settlement) error {
 	case dead && changes:
 		return broker.ErrInvalid.With("%s keeps its messages as they died: their properties cannot be changed", path)
 	case changes:
-		names := make(map[string]string, len(s.Removed))
-		for _, name := range s.Removed {
-			names[name] = ""
-		}
-		return cmp.Or(
-			broker.CheckOutgoing(&broker.Outgoing{Properties: s.Properties, PropertyTypes: s.PropertyTypes}, math.MaxInt),
-			broker.CheckOutgoing(&broker.Outgoing{Properties: names}, math.MaxInt),
-		)
+		return CheckChanges(s)
 	}
 	return nil
+}
+
+// CheckChanges rejects property changes that a sender could not make.
+func CheckChanges(s *broker.Settlement) error {
+	names := make(map[string]string, len(s.Removed))
+	for _, name := range s.Removed {
+		names[name] = ""
+	}
+	return cmp.Or(
+		broker.CheckOutgoing(&broker.Outgoing{Properties: s.Properties, PropertyTypes: s.PropertyTypes}, math.MaxInt),
+		broker.CheckOutgoing(&broker.Outgoing{Properties: names}, math.MaxInt),
+	)
 }
 
 func isOfWorkflow(e broker.Effect) bool {

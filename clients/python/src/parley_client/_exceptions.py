@@ -22,7 +22,7 @@ class ParleyError(Exception):
 class DeadLetter(Exception):
     """Raise it in a handler to move the message to the dead-letter queue, without a retry.
 
-    properties are set on the dead letter. That of a workflow takes none, and its description says so.
+    properties are set on the dead letter.
     """
 
     _properties: dict[str, object] | None = None

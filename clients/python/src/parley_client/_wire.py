@@ -369,6 +369,7 @@ TaskFailure = TypedDict("TaskFailure", {
     "delay": NotRequired['int'],
     "kind": 'str',
     "message": NotRequired['str'],
+    "properties": NotRequired['str'],
     "reason": NotRequired['str'],
 })
 

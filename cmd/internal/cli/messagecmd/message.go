@@ -35,6 +35,7 @@ func (g commands) show() *cobra.Command {
 func (g commands) deadLetter() *cobra.Command {
 	var seq int64
 	var reason, description string
+	var props, removedProps []string
 	cmd := &cobra.Command{
 		Use:   "dead-letter QUEUE SEQ [--reason R] [--description D]",
 		Short: "Move a waiting message to the dead-letter queue",
@@ -46,7 +47,14 @@ conversation. An event records who ran the command.`,
 		Args:    cmdutil.Exactly("QUEUE", "SEQ"),
 		PreRunE: cmdutil.ParseSequenceArg(&seq),
 		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, args []string) error {
-			removed, err := c.Admin.DeadLetterMessage(cmd.Context(), api.DeadLetterMessageRequest{Path: args[0], SequenceNumber: seq, Reason: reason, Description: description})
+			var changed api.Outgoing
+			if err := cmdutil.SetProperties(&changed, props); err != nil {
+				return err
+			}
+			removed, err := c.Admin.DeadLetterMessage(cmd.Context(), api.DeadLetterMessageRequest{
+				Path: args[0], SequenceNumber: seq, Reason: reason, Description: description,
+				Changes: &api.PropertyChanges{Properties: changed.Properties, PropertyTypes: changed.PropertyTypes, RemoveProperties: removedProps},
+			})
 			if err != nil {
 				return err
 			}
@@ -55,6 +63,8 @@ conversation. An event records who ran the command.`,
 	}
 	cmd.Flags().StringVar(&reason, "reason", "", "dead-letter reason")
 	cmd.Flags().StringVar(&description, "description", "", "dead-letter description")
+	cmd.Flags().StringArrayVar(&props, "prop", nil, "a property to set or replace; same format as for send")
+	cmd.Flags().StringArrayVar(&removedProps, "prop-remove", nil, "the name of a property to remove")
 	return cmd
 }
 

@@ -48,8 +48,10 @@ def failure_of(error: BaseException, in_step: bool, within: BaseException | None
         failure["cause"] = to_json(cause_with_stack(error, within))
     for leaf in leaves(error):
         if isinstance(leaf, DeadLetter):
-            note = " (a workflow's dead letter takes no properties)" if leaf._properties else ""
-            return {"kind": "dead-letter", "reason": clip(leaf.reason), "message": clip(leaf.description) + note}
+            failure = {"kind": "dead-letter", "reason": clip(leaf.reason), "message": clip(leaf.description)}
+            if leaf._properties:
+                failure["properties"] = to_json(leaf._properties)
+            return failure
         if isinstance(leaf, Postpone):
             failure = {"kind": "postpone", "message": clip(leaf.description)}
         if isinstance(leaf, RetryAfter) or (isinstance(leaf, Postpone) and leaf.delay):

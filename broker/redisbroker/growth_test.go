@@ -24,6 +24,8 @@ type growthRow struct {
 var growthRows = []growthRow{
 	{"end filed", 100_000, 3000, endFiled},
 	{"end archived", 100_000, 5000, endArchived},
+	{"expire archive", 100_000, 3000, readAndRemoveArchive("")},
+	{"move archive", 100_000, 3000, readAndRemoveArchive("shop")},
 	{"due large", 500, 50, dueLarge},
 	{"purge large", 500, 50, purgeLarge},
 	{"plain large", 320, 32, func(x *rig, n int) func() { return drainLarge(x, n, false) }},

@@ -45,7 +45,7 @@ func TestThePageNamesEveryKey(t *testing.T) {
 func keyStem(key string) string {
 	key, _, _ = strings.Cut(key, "<")
 	key, _, _ = strings.Cut(key, "…")
-	if family, _, _ := strings.Cut(key, ":"); key != family && (family == "fair" || family == "jobs" || family == "early") {
+	if family, _, _ := strings.Cut(key, ":"); key != family && (family == "fair" || family == "jobs" || family == "early" || family == "archive") {
 		return family + ":"
 	}
 	return key

@@ -48,6 +48,9 @@ func (p *plan) config(at site) []byte {
 			sections["plugins"] = append(sections["plugins"], p.pluginConfig(e, i, at))
 		}
 	}
+	if p.has["archive"] {
+		p.addAuditedQueue(sections)
+	}
 	if p.has["outage"] {
 		sections["queues"] = append(sections["queues"], map[string]any{"name": bystander})
 	}

@@ -16,6 +16,7 @@ func (w *world) checkLeftovers() []string {
 	if problems := slices.Concat(w.reportedFaults(), w.checkJournals(), w.eventually(w.checkPoisonEvents), w.eventually(w.checkJobHistory), w.eventually(w.audit), w.loadSnapshots()); len(problems) > 0 {
 		return problems
 	}
+	retained := w.retainedDialogs()
 	for _, handle := range w.dialogs {
 		w.insist("end a dialog", func() error {
 			if err := w.broker.End(w.ctx, handle, broker.Ending{}, time.Second); !errors.Is(err, broker.ErrUnknownConversation) {
@@ -46,7 +47,8 @@ func (w *world) checkLeftovers() []string {
 	}
 	w.configMu.Unlock()
 	w.insist("shorten the retention", w.apply)
-	return slices.Concat(w.eventually(w.leftovers), w.eventually(w.audit), w.loadSnapshots())
+	checkArchives := func() ([]string, error) { return w.checkArchives(retained) }
+	return slices.Concat(w.eventually(checkArchives), w.eventually(w.leftovers), w.eventually(w.audit), w.loadSnapshots())
 }
 
 // checkJournals reads the journal of each workflow, as job show does. A host that has one in memory would not notice that it is damaged.
@@ -91,7 +93,7 @@ func (w *world) audit() (problems []string, err error) {
 // minutes or hours to recognize a repeat.
 var lastingKeys = regexp.MustCompile(`^\{[^}]*\}:(s/[^:]*:)?(d:|t:)?(` +
 	`meta|migration|s:\w+|rd|win|lr|sl|wt|svc|pr|tx:.*|txe|hw|skip|cursors|` +
-	`events|reasons|rl|archive|st:s:.*|` +
+	`events|reasons|rl|archive(:\w+)?|st:s:.*|` +
 	`pc|rs|dd|ad|ap:\w+|ep|ed|cl)$`)
 
 func (w *world) leftovers() (problems []string, err error) {

@@ -56,7 +56,9 @@ func quick(p *plan, _ *entity) bool { return !p.has["slow"] }
 // settings are drawn in this order. A draw returns nil where its setting does not fit. The plan itself sets forward_to, jobs, rules and the like.
 var settings = []setting{
 	{key: "retention", of: messageQueue, percent: 30, draw: when(isService, "on")},
-	{key: "archive", of: messageQueue, percent: 50, draw: when(with("retention"), "on")},
+	{key: "archive", of: messageQueue, draw: when(with("retention"), "on")},
+	{key: archiveKey, of: messageQueue, draw: when(with("archive"), "app")},
+	{key: "archive_retention", of: messageQueue, percent: 40, draw: drawArchiveRetention},
 	{key: "auto_end", of: messageQueue, percent: 30, draw: when(isService, "off")},
 	{key: "poison_message_handling.status", of: worker, percent: 30, draw: oneOf("on")},
 	{key: "poison_message_handling.rollbacks", of: worker, draw: oneOf(2, 3, 5, 1000)},

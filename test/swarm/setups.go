@@ -24,6 +24,8 @@ var setupFeatures = []feature{
 	{name: "forget", percent: 50},                                  // all completed jobs, at the end
 	{name: "idle-database", percent: 50, needs: needs("database")}, // a second one, which has no handlers and is always down
 	{name: historyKey, percent: 40, needs: needs("database")},
+	{name: "archive", percent: 50},
+	{name: archiveKey, percent: 75, needs: needs("database", "archive")},
 }
 
 // fitSetup changes the drawn queues and programs as the set-up requires.
@@ -42,4 +44,4 @@ func (p *plan) fitSetup() {
 const lastRelease = "3539b80c"
 
 // notWithRelease are the features that lastRelease lacks, and one-host, because it runs as the second host.
-var notWithRelease = []string{"one-host", "no-info", "idle-database"}
+var notWithRelease = []string{"one-host", "no-info", "idle-database", archiveKey, "archive_retention"}

@@ -189,7 +189,7 @@ func (w *world) startPostgres() {
 	}
 	w.database = w.postgres.NewDatabase(w.t, "CREATE TABLE marks (serial bigserial, mark text)")
 	migrate := postgres.Migrate
-	if w.has["plugin"] || w.has[historyKey] { // a host of the last release must not mind the tables
+	if w.has["plugin"] || w.has[historyKey] || w.has[archiveKey] { // a host of the last release must not mind the tables
 		migrate = postgres.MigrateWithHistory
 	}
 	_, err := migrate(w.ctx, w.database.OwnerURL, w.namespace, w.database.Name, false)
@@ -289,6 +289,9 @@ func (w *world) play() {
 		w.spawn(&actors, func() { w.operate(o) })
 	}
 	w.startScenes(&actors, senders)
+	if w.has["archive"] {
+		w.spawn(&actors, func() { w.runAuditedDialogs(senders) })
+	}
 	w.spawn(&actors, w.injectFaults)
 	if w.has["small-memory"] {
 		w.spawn(&actors, w.squeezeMemory)

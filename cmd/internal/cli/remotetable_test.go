@@ -28,6 +28,8 @@ var sameEverywhere = strings.Split(`0 apply -f DIR/more.yaml --dry-run
 0 peek plain --max 1
 0 peek plain --where n=1 -o json
 0 queue show plain
+0 dialog archive plain --since 1h
+4 dialog archive plain --conversation absent
 0 queue disable plain doomed
 3 send plain --body x
 0 queue enable plain
@@ -112,7 +114,8 @@ var sameOnOneNamespace = []string{"queue memory", "plugin show shop"}
 
 // The reasons why a command has no row. A group stands for all its commands.
 var (
-	needsRedis = strings.Split("serve, upgrade-format, token, database, namespace, console, monitor, audit, doctor, receive, settle, session, topic, rule, dialog, "+
+	needsRedis = strings.Split("serve, upgrade-format, token, database, namespace, console, monitor, audit, doctor, receive, settle, session, topic, rule, "+
+		"dialog begin, dialog send, dialog receive, dialog end, dialog timer, dialog move, dialog list, dialog show, dialog retained, "+
 		"service, contract, type, priority, notification, message show, message dead-letter, message delete, message cancel", ", ")
 	needsNoBroker = strings.Split("init, dev, demo, sdk, sample-config, docs, version, plugin new, plugin sdk, plugin test, plugin build, plugin inspect, plugin push, "+
 		"plugin pull, plugin sign, plugin verify, plugin signing-key", ", ")

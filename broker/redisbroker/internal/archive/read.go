@@ -8,8 +8,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/redis/go-redis/v9"
-
 	"parley/broker"
 	"parley/broker/redisbroker/internal/record"
 	"parley/internal/dialogarchive"
@@ -96,12 +94,12 @@ func (a *Archive) listInRedis(ctx context.Context, q dialogarchive.Query) (found
 	if err := a.updateIndex(ctx, q.Queue, ""); err != nil {
 		return nil, err
 	}
-	bounds := redis.ZRangeBy{Min: "[" + entryOf(q.Since, ""), Max: "+", Count: indexPage}
+	newest, oldest := "+", "["+entryOf(q.Since, "")
 	if !q.Until.IsZero() {
-		bounds.Max = "(" + entryOf(q.Until, q.UntilHandle)
+		newest = "(" + entryOf(q.Until, q.UntilHandle)
 	}
 	for len(found) < q.Limit {
-		entries, err := a.conn.Redis().ZRevRangeByLex(ctx, a.key(q.Queue, "archive:order"), &bounds).Result()
+		entries, err := a.conn.Redis().Do(ctx, "zrange", a.key(q.Queue, "archive:order"), newest, oldest, "bylex", "rev", "limit", 0, indexPage).StringSlice()
 		if err != nil || len(entries) == 0 {
 			return found, a.conn.Fault(reading, err)
 		}
@@ -114,7 +112,7 @@ func (a *Archive) listInRedis(ctx context.Context, q dialogarchive.Query) (found
 			return nil, err
 		}
 		isOfOtherService := func(c dialogarchive.Conversation) bool { return q.Service != "" && string(c.Service) != q.Service }
-		found, bounds.Max = append(found, slices.DeleteFunc(rows, isOfOtherService)...), "("+entries[len(entries)-1]
+		found, newest = append(found, slices.DeleteFunc(rows, isOfOtherService)...), "("+entries[len(entries)-1]
 	}
 	return found, nil
 }
@@ -184,8 +182,8 @@ func (a *Archive) readInRedis(ctx context.Context, queue, handle string, page *m
 		return nil, err
 	}
 	conversation := &found[0]
-	for bounds := (redis.ZRangeBy{Min: "[" + handle, Max: "(" + handle + "!", Count: indexPage}); ; {
-		members, err := a.conn.Redis().ZRangeByLex(ctx, a.key(queue, "archive:spans"), &bounds).Result()
+	for from := "[" + handle; ; {
+		members, err := a.conn.Redis().Do(ctx, "zrange", a.key(queue, "archive:spans"), from, "("+handle+"!", "bylex", "limit", 0, indexPage).StringSlice()
 		for _, member := range members {
 			s := parseSpan(conversation, member)
 			if page.end != "" && s.earliest > page.end {
@@ -202,7 +200,7 @@ func (a *Archive) readInRedis(ctx context.Context, queue, handle string, page *m
 		if len(members) < indexPage {
 			return conversation, a.conn.Fault(reading, err)
 		}
-		bounds.Min = "(" + members[indexPage-1]
+		from = "(" + members[indexPage-1]
 	}
 }
 

@@ -1,5 +1,5 @@
 -- archive_move: list the oldest part of the archive for its copy to the database, or delete a part whose copy has committed. A repeat changes nothing.
--- lib: names base entry lock stored scheduled foreign waits notify park giveback dialog transmit tasks archive
+-- lib: names base transmit archive
 -- KEYS 1: meta of the queue.
 -- ARGV 1: now in ms, '' for the server's  2: archive_retention in ms  3: the host that copies  4: to delete, the number of spans; these follow,
 --   and then entries of archive:order.
@@ -26,7 +26,7 @@ local lease_left = holder and holder ~= host and tonumber(held_until) - now or 0
 if lease_left > 0 and lease_left <= LEASE then return {'DONE'} end -- a longer one is from before the clock was set back
 if not index_archive(c) then return {'MORE'} end
 local newest = retention > 0 and fmt('(%015d', math.max(now - retention + 1, 0)) or '+'
-local entries = call('ZRANGEBYLEX', c.P .. 'archive:order', '-', newest, 'LIMIT', '0', int(PAGE_CONVERSATIONS))
+local entries = call('ZRANGE', c.P .. 'archive:order', '-', newest, 'BYLEX', 'LIMIT', '0', int(PAGE_CONVERSATIONS))
 local reply = {#entries == PAGE_CONVERSATIONS and 'MORE' or 'DONE'}
 for _, entry in ipairs(entries) do
   local handle, spans = string.match(entry, ' (.*)'), {}

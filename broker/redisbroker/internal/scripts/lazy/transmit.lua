@@ -66,7 +66,11 @@ local function archive_ending(c, now, h, conv, code, text, cleanup)
   local outcome, error_message = conv.st == 'DI' and 'ended_by_far_side' or 'ended', nil
   if conv.st == 'ER' then
     local waiting = call('LINDEX', line(c, conv.g, h) .. 'e', '0') -- once it is received, the index finds it among the rows
-    outcome, error_message = 'received_error', waiting and select(2, read(c, waiting))
+    outcome = 'received_error'
+    if waiting then
+      local _, body = read(c, waiting)
+      error_message = body
+    end
   elseif code ~= '' then
     outcome, error_message = 'ended_with_error', error_body(code, text)
   end

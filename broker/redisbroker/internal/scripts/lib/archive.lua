@@ -10,7 +10,7 @@ local function parse_span(span)
 end
 
 local function spans_of(c, handle, most)
-  return call('ZRANGEBYLEX', c.P .. 'archive:spans', '[' .. handle, '(' .. handle .. '!', 'LIMIT', '0', int(most))
+  return call('ZRANGE', c.P .. 'archive:spans', '[' .. handle, '(' .. handle .. '!', 'BYLEX', 'LIMIT', '0', int(most))
 end
 
 local function store_span(c, span)

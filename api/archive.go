@@ -37,6 +37,6 @@ type TranscriptRequest struct {
 // Transcript is an archived conversation with one page of its messages, oldest first.
 type Transcript struct {
 	ArchivedDialog
-	Messages []RetainedMessage `json:"messages"`
+	Messages []RetainedMessage `json:"retained_messages"`
 	Next     string            `json:"next_cursor,omitempty"` // "" after the last page, which may have no messages
 }

@@ -60,7 +60,7 @@ var timeOfDay = map[string]string{
 	"broker/redisbroker/internal/send/sender.go":       "how long a call without an answer is repeated",
 	"broker/redisbroker/internal/maintain/sweep.go":    "how long a node is passed over that did not answer",
 	"cmd/internal/cli/jobcmd/search.go":                "--since and --until can be durations before now",
-	"cmd/internal/cli/dialogcmd/archive.go": "what --since and --until mean",
+	"cmd/internal/cli/dialogcmd/archive.go":            "what --since and --until mean",
 	"cmd/internal/cli/cmdutil/deadletterfilter.go":     "which instant somebody means who says how long ago",
 	"cmd/internal/cli/hostcmd/devbuild.go":             "how long a build takes, to be shown",
 	"cmd/internal/cli/hostcmd/devclock.go":             "what the embedded server's clock shows, which is the broker's",

@@ -27,7 +27,7 @@ func TestTheArchiveIsListedAndReadInPages(t *testing.T) {
 	}
 	first = x.want(200, archive+"/"+handle+"?limit=1", "")
 	second := x.want(200, archive+"/"+handle+"?cursor="+first.get("next_cursor"), "")
-	x.equal("the pages", first.get("messages", 0, "body")+" "+second.get("messages", 0, "body"), "one two")
+	x.equal("the pages", first.get("retained_messages", 0, "body")+" "+second.get("retained_messages", 0, "body"), "one two")
 	x.rejects(422, "InvalidValue", "cursor", archive+"/"+handle+"?cursor=x", "")
 	x.rejects(422, "InvalidValue", "range is empty", archive+"?since=1h&until=2h", "")
 	x.want(404, "GET /v1/queues/shop/archive/"+handle, "")

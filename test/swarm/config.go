@@ -53,6 +53,9 @@ func (p *plan) config(at site) []byte {
 			sections["queues"] = append(sections["queues"], p.crashQueueConfig(name))
 		}
 	}
+	if p.has["archive"] {
+		p.addAuditedQueue(sections)
+	}
 	if p.has["outage"] {
 		sections["queues"] = append(sections["queues"], map[string]any{"name": bystander})
 	}

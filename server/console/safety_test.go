@@ -143,11 +143,27 @@ func (s *site) dump() string {
 	return maintenanceFields.ReplaceAllString(redistest.Dump(s.t, client, keys), "")
 }
 
+// addArchive ends a conversation on a queue with an archive, and indexes it as a host would.
+func (s *site) addArchive(label string) {
+	b, q := s.admin.Client().Broker(), broker.DefaultQueue(label+"audited", true)
+	q.Retention, q.Archive = true, true
+	desk := broker.Service{Name: label + "desk", Queue: q.Name, Contracts: []string{broker.ContractDefault}}
+	_, err := b.Apply(s.ctx, broker.Definitions{Queues: []broker.QueueSettings{q}, Services: []broker.Service{desk}}, false)
+	s.ok(err)
+	side, err := b.Begin(s.ctx, broker.Dialog{From: desk.Name, To: desk.Name})
+	s.ok(err)
+	_, err = b.SendOn(s.ctx, side.Handle, broker.Outgoing{MessageID: label, Body: []byte(label)})
+	s.ok(err)
+	s.ok(b.End(s.ctx, side.Handle, broker.Ending{Code: 1, Text: label}, 0))
+	s.ok(b.DialogArchive().Run(s.ctx))
+}
+
 func TestMarkupStaysTextAndViewingChangesNothing(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
 	s := withQueues(t)
 	shop := s.addShop(markup)
+	s.addArchive(markup)
 	b := s.login(api.RoleManage)
 	before, visited := s.dump(), map[string]bool{}
 	inline := regexp.MustCompile(`<xss|<style|<script>|<[^>]* (style|on[a-z]+)="|ZgotmplZ`)

@@ -15,11 +15,14 @@
 (global $cell (mut i32) (i32.const 0))    ;; 128 bytes for out parameters
 (global $scratch (mut i32) (i32.const 0)) ;; for short values from the host
 (global $length (mut i32) (i32.const 0))  ;; the second result of $bytesOf and $part
+(global $deepStack (mut i32) (i32.const 0))  ;; see $onDeepStack
+(global $DEEP_STACK i32 (i32.const 2097152))
+(global $STACK_RESERVE i32 (i32.const 131072))
 (global $SCRATCH i32 (i32.const 2048))
 (global $UNDEFINED i64 (i64.const 0x300000000))
 (global $EXCEPTION i64 (i64.const 0x600000000))
 
-;; The engine's imports, in its order, and then $growOrTrap: engine.mjs counts on these being the first functions.
+;; The engine's imports, in its order, and then $growOrTrap and $onDeepStack: engine.mjs counts on these being the first functions.
 ;; The time zone is UTC, and the adapter enables none of the other callbacks.
 (func $env.host_get_timezone_offset (param i32 i32) (result i32) (i32.const 0))
 (func $env.host_interrupt (result i32) (i32.const 0))
@@ -33,6 +36,21 @@
   (local.set $pages (memory.grow (local.get $pages)))
   (if (i32.eq (local.get $pages) (i32.const -1)) (then (unreachable)))
   (local.get $pages))
+
+;; The engine's own stack is enough for about 3,000 calls. When it runs low, the interpreter goes on here with a larger one from the heap,
+;; which costs the instances that never get this far nothing. Global 0 is the stack pointer.
+(func $onDeepStack (param i32 i64 i64 i64 i32 i32 i32) (result i64) (local $before i32)
+  (if (i32.eqz (global.get $deepStack)) (then (global.set $deepStack (call $malloc (global.get $DEEP_STACK)))))
+  (local.set $before (global.get 0))
+  (call $useStack (i32.and (i32.add (global.get $deepStack) (global.get $DEEP_STACK)) (i32.const -16)))
+  (call $interpreter (local.get 0) (local.get 1) (local.get 2) (local.get 3) (local.get 4) (local.get 5) (local.get 6))
+  (call $useStack (global.get $STACK_TOP))
+  (global.set 0 (local.get $before)))
+
+(func $useStack (param $top i32)
+  (global.set 0 (local.get $top))
+  (call $JS_UpdateStackTop (global.get $rt))
+  (call $limitStack))
 
 (func $tagOf (param $value i64) (result i32) (i32.wrap_i64 (i64.shr_s (local.get $value) (i64.const 32))))
 (func $integer (param $n i32) (result i64) (i64.extend_i32_u (local.get $n)))
@@ -181,6 +199,17 @@
 
 (func $native.memoryPages (param i32 i64 i32 i32) (result i64) (call $integer (memory.size)))
 
+;; Collects cycles if the heap is larger than a size. Returns its size afterwards, or 0 if it was not larger. The engine has no quick way to
+;; ask for the size, but it compares that with the threshold for each new object, and after a collection sets it to 1.5 times the size.
+(func $native.collectAbove (param i32 i64 i32) (param $argv i32) (result i64) (local $size i32) (local $usual i32) (local $next i32)
+  (local.set $usual (call $JS_GetGCThreshold (global.get $rt)))
+  (call $JS_SetGCThreshold (global.get $rt) (local.tee $size (i32.wrap_i64 (call $int64Of (i64.load (local.get $argv))))))
+  (call $JS_FreeValue (global.get $ctx) (call $JS_NewObject (global.get $ctx)))
+  (if (i32.eq (local.tee $next (call $JS_GetGCThreshold (global.get $rt))) (local.get $size)) (then
+    (call $JS_SetGCThreshold (global.get $rt) (local.get $usual))
+    (return (call $integer (i32.const 0)))))
+  (call $integer (i32.shl (i32.div_u (local.get $next) (i32.const 3)) (i32.const 1))))
+
 (func $native.addressOf (param i32 i64 i32) (param $argv i32) (result i64) (call $integer (call $bytesOf (i64.load (local.get $argv)))))
 
 ;; wasi.mjs generates $callWasi.
@@ -202,8 +231,11 @@
   (drop (call $callWith (global.get $onRejection) (i32.const 3)))
   (call $limitStack))
 
-;; The engine has 1 MiB of stack. It throws a RangeError at this depth, which leaves room to build the error.
-(func $limitStack (call $JS_SetMaxStackSize (global.get $rt) (i32.const 917504)))
+;; The engine throws a RangeError when only the reserve is left of the stack in use, which leaves room to build the error.
+(func $limitStack
+  (call $JS_SetMaxStackSize (global.get $rt) (i32.sub
+    (select (global.get $DEEP_STACK) (global.get $STACK_TOP) (i32.gt_u (global.get 0) (global.get $STACK_TOP)))
+    (global.get $STACK_RESERVE))))
 
 ;; Runs only at build time, in snapshot.mjs.
 (func $prepare (local $natives i64) (local $hooks i64) (local $i i32)

@@ -8,7 +8,7 @@ import { buildEngine, nativeNames, toBytecode } from "./engine.mjs";
 import { timerPrelude } from "./globals.mjs";
 import { listInputs } from "./inputs.mjs";
 import { localeData, needsIntl } from "./intl/index.mjs";
-import { namesParseArgs, needsGlobal, usedMembers } from "./modules.mjs";
+import { namesParseArgs, usedMembers } from "./modules.mjs";
 import { withPayload } from "./payload.mjs";
 import { functionSources } from "./sources.mjs";
 import { TELEMETRY_FUNCTIONS, usesOpenTelemetry } from "./telemetry.mjs";
@@ -26,17 +26,21 @@ const ofWorkflows = { workflow_next: WORKFLOW_CALL, workflow_do: WORKFLOW_CALL }
 /** Hosts of earlier releases lack this import. A variable named output does not need it. */
 const ofOutput = { job_output: /[."'`]output\b/ };
 
+/** @param {string} code */
+const namesProcess = (code) => /\bprocess\b/.test(code);
+
 /**
- * Polyfills that a module has only if its code needs them. They are large, or packages take their globals as a sign of a browser or of Node.
+ * Polyfills that a module has only if its code needs them. They are large, or packages take their globals as a sign of a browser.
  * Those with a remedy can be reached without a global, by a name that is computed at run time.
- * @type {Record<string, {isNeeded: (code: string) => boolean, globals: string[], remedy?: string, define?: Record<string, string>} | undefined>}
+ * @type {Record<string, {isNeeded: (code: string) => boolean, globals: string[], remedy?: string} | undefined>}
  */
 const onDemand = {
-  args: { isNeeded: namesParseArgs, globals: [], remedy: "write util.parseArgs somewhere in the plugin", define: { global: "globalThis" } },
-  buffer: { isNeeded: (code) => needsGlobal(code, "Buffer"), globals: ["Buffer"] },
+  args: { isNeeded: namesParseArgs, globals: [], remedy: "write util.parseArgs somewhere in the plugin" },
+  buffer: { isNeeded: (code) => /\bBuffer\b/.test(code), globals: ["Buffer"] },
   compression: { isNeeded: (code) => /\b(?:C|Dec)ompressionStream\b/.test(code), globals: ["CompressionStream", "DecompressionStream"] },
   dom: { isNeeded: (code) => /\bnew (?:(?:globalThis|self)\.)?DOMParser\b/.test(code), globals: ["DOMParser", "Node"] },
   intl: { isNeeded: needsIntl, globals: ["Intl"], remedy: 'add import "parley/intl/en-US"' },
+  process: { isNeeded: namesProcess, globals: ["process"] },
   subtle: { isNeeded: (code) => /\b(?:subtle|SubtleCrypto|CryptoKey)\b/.test(code), globals: ["SubtleCrypto", "CryptoKey"], remedy: "write crypto.subtle somewhere in the plugin" },
 };
 
@@ -46,7 +50,7 @@ async function compileRuntime() {
 }
 
 /** @param {string} name */
-const compilePolyfill = async (name) => toBytecode(await bundleSdk(`web/${name}.ts`, onDemand[name]?.define), "parley", "script");
+const compilePolyfill = async (name) => toBytecode(await bundleSdk(`web/${name}.ts`), "parley", "script");
 
 /**
  * @param {string} name
@@ -61,7 +65,7 @@ try {
   if (warning) writeFileSync(`${out}.warning`, warning);
   const hasFiles = bundle.includes("parley/web/fs/system.ts");
   /** @type {Record<string, boolean | undefined>} Polyfills that other code loads, whether or not they have a global. */
-  const loadedByCode = { buffer: hasFiles, environment: environment !== "" || namesParseArgs(bundle), process: environment.includes('"process"') };
+  const loadedByCode = { buffer: hasFiles, environment: environment !== "" || namesParseArgs(bundle) || namesProcess(bundle) };
   const polyfills = [];
   let prelude = `${BRIDGE}.usedMembers = ${JSON.stringify(usedMembers(bundle))};${timerPrelude(bundle)}${environment}`; // it shares the bundle's first line, which has no source position
   for (const name of Object.keys(JSON.parse(readFileSync(new URL("../web/globals.json", import.meta.url), "utf8")))) {

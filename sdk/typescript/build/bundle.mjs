@@ -1,5 +1,4 @@
 // Bundles a plugin, the runtime and the polyfills with esbuild.
-import { isBuiltin } from "node:module";
 import { fileURLToPath } from "node:url";
 import { decode } from "@jridgewell/sourcemap-codec";
 import { build } from "esbuild";
@@ -7,15 +6,17 @@ import { assets } from "./assets.mjs";
 import { prepareAwaits } from "./awaits.mjs";
 import { exactTransport, hostChecksums } from "./aws.mjs";
 import { rewriteFiles } from "./chunks.mjs";
-import { ENVIRONMENT, environmentPrelude, hideProcess, PRODUCTION, productionPackages, readsEnvironment } from "./environment.mjs";
-import { GLOBAL_MARK, withGlobal } from "./globals.mjs";
+import { ENVIRONMENT, environmentPrelude, PRODUCTION, productionPackages } from "./environment.mjs";
+import { withNodeVersion } from "./globals.mjs";
+import { manifestOf } from "./graph.mjs";
 import { recordInputs } from "./inputs.mjs";
 import { checkLocale, LOCALE_MARK } from "./intl/index.mjs";
 import { LOCATION_MARKS, withLocation } from "./locations.mjs";
-import { preferSources } from "./minified.mjs";
-import { needsGlobal, nodeModules } from "./modules.mjs";
-import { browserWarnings, missingInPackages, stubsFor, warningsAbout } from "./stubs.mjs";
+import { nodeModules } from "./modules.mjs";
+import { withNodeErrors } from "./requires.mjs";
+import { absentMember, browserWarnings, isOfNode, missingInPackages, stubsFor, USE_A_WORKER, warningsAbout } from "./stubs.mjs";
 import { openTelemetry } from "./telemetry.mjs";
+import { nodeVariants } from "./variants.mjs";
 
 /** @satisfies {import("esbuild").BuildOptions} */
 const common = {
@@ -83,17 +84,31 @@ export class BuildError extends Error {}
 /** @param {import("esbuild").Message} error */
 function explain({ text, location }) {
   const place = location ? `${location.file}:${location.line}:${location.column + 1}: ` : "";
-  const [, module, member] = /^No matching export in "parley-node:.*\/([\w-]+)\.ts" for import "(.*)"/.exec(text) ?? [];
-  if (member) return `${place}imports ${member} from the Node module "${module.replace("-streams", "").replace("-", "/")}", of which plugins have only a part: use ${module === "crypto" ? "crypto.subtle" : "a web API"}, or a package that supports browsers or workers`;
+  const { module, member } = absentMember(text) ?? {};
+  if (member) return `${place}imports ${member} from the Node module "${module}", of which plugins have only a part: use ${module === "crypto" ? "crypto.subtle" : "a web API"}, or ${USE_A_WORKER}`;
+  const binary = /^No loader is configured for "\.(node|wasm)"/.exec(text)?.[1];
+  if (binary) return `${place}imports ${binary === "node" ? "a native addon" : "WebAssembly"}, which plugins cannot load: ${USE_A_WORKER}`;
   if (text.startsWith("No loader is configured") || text.startsWith("Do not know how to load")) {
     return `${place}cannot import ${text.slice(text.indexOf(": ") + 2)} as code: add with { type: "text" } or with { type: "bytes" } to the import`;
   }
   const missing = /^Could not resolve "(.*)"/.exec(text)?.[1];
   if (missing === undefined || missing.startsWith(".")) return place + text;
-  if (isBuiltin(missing) || missing.startsWith("node:")) {
-    return `${place}imports the Node module "${missing}", which plugins do not have: use a web API, or a package that supports browsers or workers`;
+  if (isOfNode(missing)) {
+    return `${place}imports the Node module "${missing}", which plugins do not have: use a web API such as fetch, or ${USE_A_WORKER}`;
   }
   return `${place}cannot find the package "${missing}": run npm install in the plugin folder, or build the package if its main file is missing`;
+}
+
+/**
+ * Returns the builds that the plugin's package.json chooses.
+ * @param {string} dir
+ */
+function chosenBuilds(dir) {
+  const builds = manifestOf(dir).parley?.builds ?? {};
+  if (typeof builds !== "object" || Array.isArray(builds) || Object.values(builds).some((value) => value !== "browser" && value !== "node")) {
+    throw new BuildError('package.json: parley.builds must map the names of packages to "browser" or "node"');
+  }
+  return builds;
 }
 
 /**
@@ -103,46 +118,36 @@ function explain({ text, location }) {
  * @param {string} entry
  */
 export async function bundlePlugin(dir, entry) {
-  const sources = preferSources((file, external) => build({ ...common, absWorkingDir: dir, entryPoints: [file], external, format: "esm", plugins: [nodeModules] }));
+  const stdin = { contents: `import * as plugin from ${JSON.stringify(`./${entry}`)}; ${BRIDGE}.register(plugin);`, resolveDir: dir, sourcefile: "parley:entry" };
+  const options = { ...common, absWorkingDir: dir, stdin, format: /** @type {const} */ ("esm"), outfile: "bundle.js" };
+  const variants = await nodeVariants(options, chosenBuilds(dir));
   /** @type {Set<string>} */
   const inProduction = new Set();
-  const attempt = (/** @type {import("esbuild").Plugin[]} */ ...more) =>
+  /** @type {import("./stubs.mjs").Missing[]} */
+  const missing = [];
+  /** @returns {Promise<import("esbuild").BuildResult<{write: false, metafile: true}>>} */
+  const attempt = () =>
     build({
-      ...common,
-      absWorkingDir: dir,
-      stdin: { contents: `import * as plugin from ${JSON.stringify(`./${entry}`)}; ${BRIDGE}.register(plugin);`, resolveDir: dir, sourcefile: "parley:entry" },
-      format: "esm",
+      ...options,
       keepNames: true, // or a class would report the name that the bundler gave it, such as _NotFound
-      outfile: "bundle.js",
       sourcemap: "external",
       sourcesContent: false,
       metafile: true,
-      define: { ...LOCATION_MARKS, global: GLOBAL_MARK, "process.env.NODE_ENV": `${ENVIRONMENT}.env.NODE_ENV` },
-      plugins: [recordInputs, assets, sdkModule, openTelemetry, nodeModules, hostChecksums, exactTransport, productionPackages(inProduction), ...more, sources],
+      define: { ...LOCATION_MARKS, "process.env.NODE_ENV": `${ENVIRONMENT}.env.NODE_ENV` },
+      plugins: [recordInputs, assets, sdkModule, openTelemetry, stubsFor(missing, dir), variants, nodeModules, hostChecksums, exactTransport, productionPackages(inProduction)],
+    }).catch((/** @type {import("esbuild").BuildFailure} */ failure) => {
+      if (!failure.errors) throw failure;
+      const found = missingInPackages(failure.errors).filter((each) => !missing.some(({ module, importer }) => module === each.module && importer === each.importer));
+      if (found.length === 0) throw new BuildError(failure.errors.map(explain).join("\n"));
+      missing.push(...found);
+      return attempt();
     });
-  /** @type {string[]} */
-  const notes = [];
-  const { outputFiles, warnings, metafile } = await attempt()
-    .catch((/** @type {import("esbuild").BuildFailure} */ failure) => {
-      const missing = missingInPackages(failure.errors ?? []);
-      if (missing.length === 0) throw failure;
-      notes.push(...warningsAbout(missing));
-      return attempt(stubsFor(missing, dir));
-    })
-    .catch((/** @type {import("esbuild").BuildFailure} */ failure) => {
-      throw failure.errors ? new BuildError(failure.errors.map(explain).join("\n")) : failure;
-    });
+  const { outputFiles, warnings, metafile } = await attempt();
   const [bundleMap, marked] = [".map", ".js"].map((suffix) => outputFiles.find((file) => file.path.endsWith(suffix))?.text ?? "");
-  let asksForEnvironment = false;
-  let bundle = rewriteFiles(marked, metafile.inputs, (text, file) => {
-    asksForEnvironment ||= readsEnvironment(text);
-    return withLocation(withGlobal(text), file);
-  });
-  const needsProcess = needsGlobal(bundle, "process");
-  if (asksForEnvironment && !needsProcess) bundle = rewriteFiles(bundle, metafile.inputs, hideProcess);
-  const environment = environmentPrelude({ needsProcess, asksForEnvironment, inProduction, readsNodeEnv: bundle.includes(ENVIRONMENT) }, BRIDGE);
+  const bundle = rewriteFiles(withNodeErrors(withNodeVersion(marked)), metafile.inputs, withLocation);
+  const environment = environmentPrelude({ inProduction, readsNodeEnv: bundle.includes(ENVIRONMENT) }, BRIDGE);
   // The bundler warns only of the plugin's own code, as for a key that an object has twice.
-  const warning = [...warnings.slice(0, MAX_WARNINGS).map(explain), ...notes, ...browserWarnings(bundle)].join("; ");
+  const warning = [...warnings.slice(0, MAX_WARNINGS).map(explain), ...warningsAbout(missing, bundle), ...browserWarnings(bundle)].join("; ");
   const { code, map } = await prepareAwaits(bundle, bundleMap, BRIDGE);
   const { sources: files, mappings } = JSON.parse(map);
   return { code, bundle, environment, warning, files: Buffer.from(JSON.stringify(files)), lines: lineTable(mappings) };

@@ -7,6 +7,12 @@ export const isOfPackage = (file) => /(?:^|[\\/:])node_modules[\\/]/.test(file);
 export const packageOf = (file) => file.replaceAll("\\", "/").replace(/.*node_modules\/((?:@[^/]+\/)?[^/]+).*/, "$1");
 
 /**
+ * Returns the folder of a file's package.
+ * @param {string} file
+ */
+export const rootOf = (file) => /^.*node_modules[\\/](?:@[^\\/]+[\\/])?[^\\/]+/.exec(file)?.[0] ?? "";
+
+/**
  * @param {string} bundle in which a comment with its name precedes each file
  * @param {Record<string, unknown>} inputs by name, to tell those comments from lines of a template string
  * @param {(code: string, file: string) => string} rewrite must keep the lines, which the source map refers to

@@ -6,7 +6,7 @@ import { bindingOf, importOf, placeholderOf } from "./bindings.mjs";
 import { withPayload } from "./payload.mjs";
 import { takeSnapshot } from "./snapshot.mjs";
 import { wasiBindings } from "./wasi.mjs";
-import { activeSegment, leb128, Module, Reader, relocate, SECTION, sized } from "./wasm.mjs";
+import { activeSegment, leb128, Module, Reader, relocate, SECTION, sized, withStackCheck } from "./wasm.mjs";
 
 const library = readFileSync(createRequire(import.meta.url).resolve("quickjs-wasi/quickjs.wasm"));
 const adapter = readFileSync(new URL("adapter.wat", import.meta.url), "utf8");
@@ -20,6 +20,10 @@ export const nativeNames = [...abi.map((f) => f.Name), ...Array.from(adapter.mat
 /** @type {Record<number, string>} */
 const VALUE_TYPES = { 127: "i32", 126: "i64", 125: "f32", 124: "f64" };
 const EMPTY_PASSIVE_SEGMENT = Buffer.from([1, 0]);
+
+/** With fewer bytes of stack left, the interpreter calls $onDeepStack. */
+const LOW_STACK = 256 << 10;
+const INTERPRETER_PARAMS = 7;
 
 /** @param {Module} engine */
 function declarationsOf(engine) {
@@ -90,6 +94,10 @@ async function link(omitted, snapshot) {
     return index < imports.length ? index - callbacks.length : index - imports.length + newImports.length;
   };
   const exported = new Map(exports.filter((e) => e.kind === 0).map((e) => [e.name, renumber(e.index)]));
+  const code = engine.section(SECTION.code).vector((r) => r.sized());
+  // JS_CallInternal is not exported, but it is by far the longest function.
+  const interpreter = code.reduce((longest, body, i) => (body.length > code[longest].length ? i : longest), 0);
+  exported.set("interpreter", newImports.length + interpreter);
   const fields = [
     ...types,
     ...newImports,
@@ -98,6 +106,7 @@ async function link(omitted, snapshot) {
     `(elem (i32.const ${firstElement}) func ${elements.map(renumber).join(" ")})`,
     `(elem (i32.const ${tableSize}) func ${nativeNames.map((name) => `$native.${name}`).join(" ")} $trackRejection)`,
     `(global $FIRST_NATIVE i32 (i32.const ${tableSize})) (global $NATIVES i32 (i32.const ${nativeNames.length}))`,
+    `(global $STACK_TOP i32 (i32.const ${stackTop}))`,
     '(data "")'.repeat(segmentCount),
     adapterFor(snapshot),
     ...abi.filter((f) => omitted.includes(f.Name)).map(placeholderOf),
@@ -111,7 +120,8 @@ async function link(omitted, snapshot) {
 
   const bodies = linked.section(SECTION.code).vector((r) => r.sized());
   const growOrTrap = firstOfAdapter + callbacks.length;
-  bodies.splice(0, functions.length, ...engine.section(SECTION.code).vector((r) => relocate(r.sized(), renumber, growOrTrap)));
+  bodies.splice(0, functions.length, ...code.map((body) => relocate(body, renumber, growOrTrap)));
+  bodies[interpreter] = withStackCheck(bodies[interpreter], INTERPRETER_PARAMS, LOW_STACK, growOrTrap + 1);
   linked.sections.set(SECTION.code, Buffer.concat([leb128(bodies.length), ...bodies.map(sized)]));
   linked.sections.set(SECTION.data, Buffer.concat([leb128(segmentCount + 1), ...segments, EMPTY_PASSIVE_SEGMENT]));
   return linked.toBuffer();

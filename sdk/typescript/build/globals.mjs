@@ -1,14 +1,10 @@
-// Supplies Node's `global` and the methods of its timers to code that takes them for granted. Code that tests for them works without them,
-// and might take them as a sign of Node.
+// Supplies what code for Node takes for granted of its globals, where supplying it to all code would mislead the code that tests for it.
 
-/** The bundler knows which uses are not of a local variable, and puts this mark in their place. */
-export const GLOBAL_MARK = "__parleyGlobal";
-
-/** @param {string} code of one file */
-export function withGlobal(code) {
-  const isTestedOrAssigned = new RegExp(`typeof ${GLOBAL_MARK}(?![.[])|${GLOBAL_MARK} [|?]*= `).test(code);
-  return code.replaceAll(GLOBAL_MARK, isTestedOrAssigned ? "global" : "globalThis");
-}
+/**
+ * Packages take process.versions.node as the sign that they have sockets and addons, so it is undefined. Code that parses it gets a version.
+ * @param {string} code
+ */
+export const withNodeVersion = (code) => code.replace(/(?<![\w$.])process\.versions\.node(?=\.(?:split|match|replace|slice|startsWith)\()/g, "process.version.slice(1)");
 
 const UNSUPPORTED_METHODS = { refresh: "clear the timer and set a new one", hasRef: "no timer keeps an attempt running, so leave the check out" };
 

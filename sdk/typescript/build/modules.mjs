@@ -6,7 +6,9 @@ import { isOfPackage } from "./chunks.mjs";
 
 const NAMESPACE = "parley-node";
 export const ROOT = fileURLToPath(new URL("..", import.meta.url));
-const MODULE = /^(?:node:)?(buffer|crypto|events|os|path|path\/posix|process|querystring|stream|stream\/promises|string_decoder|timers|url|util|zlib)$/;
+const NAMES = `assert buffer constants crypto events module os path path/posix perf_hooks process punycode querystring readline stream
+  stream/consumers stream/promises stream/web string_decoder timers timers/promises tty url util util/types zlib`.split(/\s+/);
+const MODULE = new RegExp(`^(?:node:)?(${NAMES.join("|")})$`);
 export const FS_MODULE = /^(?:node:)?fs(?:\/promises)?$/;
 
 /**
@@ -28,13 +30,21 @@ export function resolveModule(name, kind) {
   return locate(join(ROOT, "web", "node", `${name.replace("/posix", "").replace("/", "-")}.ts`));
 }
 
+/** @param {string} specifier */
+export const isSupplied = (specifier) => MODULE.test(specifier) || FS_MODULE.test(specifier);
+
+const FILE_STREAMS = /(?:Read|Write)Stream\b|export \* from ["'](?:node:)?fs/;
+
+/** @type {Record<string, RegExp | undefined>} */
+const STREAMS_OF = { fs: FILE_STREAMS, "fs/promises": FILE_STREAMS, zlib: /(?:Gzip|Gunzip|Unzip|Deflate|Inflate)(?:Raw)?\b|zlib\w*\[|export \* from ["'](?:node:)?zlib/ };
+
 /**
- * Returns the variant of fs or fs/promises for a file. Streams are large, so only a file that names them gets them.
+ * Returns the variant of a module for a file. Streams are large, so only a file that names them gets them.
  * @param {import("esbuild").OnResolveArgs} args
  */
-export function fsModuleFor({ path, importer }) {
+export function variantFor({ path, importer }) {
   const name = path.replace("node:", "");
-  return /(?:Read|Write)Stream\b|export \* from ["'](?:node:)?fs/.test(readFileSync(importer, "utf8")) ? `${name}-streams` : name;
+  return STREAMS_OF[name]?.test(readFileSync(importer, "utf8")) ? `${name}-streams` : name;
 }
 
 /** @type {import("esbuild").Plugin} */
@@ -47,12 +57,14 @@ export const nodeModules = {
     bundler.onResolve({ filter: MODULE, namespace: "file" }, async (args) => {
       // A package of that name, or the importer's own replacement for browsers, comes first.
       if (args.pluginData === NAMESPACE || (await resolveAsUsual(args)).errors.length === 0) return undefined;
-      return resolveModule(args.path.replace("node:", ""), args.kind);
+      return resolveModule(variantFor(args), args.kind);
     });
-    // A package gets these from stubs.mjs, and only if it cannot do without.
+    bundler.onLoad({ filter: /node_modules[\\/]form-data[\\/]lib[\\/]browser\.js$/, namespace: "file" }, () => ({ contents: 'module.exports = require("parley:form-data");' }));
+    bundler.onResolve({ filter: /^parley:form-data$/ }, ({ kind }) => resolveModule("form-data", kind));
+    // A package gets these from stubs.mjs.
     bundler.onResolve({ filter: FS_MODULE, namespace: "file" }, async (args) => {
       if (args.pluginData === NAMESPACE || isOfPackage(args.importer) || (await resolveAsUsual(args)).errors.length === 0) return undefined;
-      return resolveModule(fsModuleFor(args), args.kind);
+      return resolveModule(variantFor(args), args.kind);
     });
     bundler.onResolve({ filter: /^/, namespace: NAMESPACE }, async (args) => {
       const name = MODULE.exec(args.path.replace(/^process\/$/, "process"))?.[1];
@@ -80,13 +92,13 @@ export const nodeModules = {
 export function usedMembers(bundle) {
   /** @type {Record<string, string[]>} */
   const used = {};
-  for (const module of ["crypto", "fs", "os", "process", "timers", "url", "util", "zlib"]) {
+  for (const module of ["assert", "crypto", "fs", "os", "process", "readline", "timers", "url", "util", "zlib"]) {
     if (!bundle.includes(`parley/web/node/${module}`)) continue;
     // esbuild names an import after its module, as in zlib_default and import_node_zlib2.default.
     const usesOf = (/** @type {string} */ name, /** @type {string} */ code) => [...code.matchAll(new RegExp(`\\b${name}\\.(\\w+)([(.]?)`, "gi"))];
     const uses = usesOf(`(?:import_(?:node_)?)?${module}(?:_promises)?(?:_streams)?\\d*(?:_default\\d*|\\.default)?(?:\\.promises)?`, bundle);
     // CommonJS chooses its own name for the module, or destructures it.
-    const required = new RegExp(`(?:\\b(\\w+)|\\{([^{}]*)\\}) = (?:__import\\w+\\()?require_${module}\\d*\\(\\)`, "g");
+    const required = new RegExp(`(?:\\b(\\w+)|\\{([^{}]*)\\}) = (?:__import\\w+\\()?require_${module}(?:_streams)?\\d*\\(\\)`, "g");
     for (const file of bundle.split(/^\/\/ .*$/m).filter((code) => code.includes(`require_${module}`))) {
       for (const [, alias, members = ""] of file.matchAll(required)) {
         if (alias) uses.push(...usesOf(`${alias}(?:\\.default)?`, file));
@@ -100,19 +112,6 @@ export function usedMembers(bundle) {
     used[module] = [...new Set(uses.flatMap(([, name]) => (tested.has(name) ? [] : [name])))];
   }
   return used;
-}
-
-/**
- * Reports whether a bundle needs one of Node's globals: whether it has the module of that name, or a file that uses the global without asking
- * whether it exists. A package that asks works without it, and might take it as a sign of Node.
- * @param {string} bundle
- * @param {"Buffer" | "process"} name
- */
-export function needsGlobal(bundle, name) {
-  if (bundle.includes(`parley/web/node/${name.toLowerCase()}.ts`)) return true;
-  const use = new RegExp(`(?<![\\w$./"'\`-])(?:${name}\\.[a-z]|(?:new|instanceof) ${name}\\b|\\} = ${name};)`);
-  const question = new RegExp(`typeof (?:\\w+\\.)?${name}\\b`);
-  return bundle.split(/^\/\/ .*$/m).some((file) => use.test(file) && !question.test(file));
 }
 
 /** @param {string} bundle */

@@ -1,19 +1,44 @@
-// Lets a package build that imports a missing Node module for one of its features, such as proxies. Of fs and constants, only the missing members
-// are stubs.
+// Lets a package build that imports something missing for one of its features: a Node module or a member of one, an addon, or an optional
+// dependency. Using it throws.
 //
-// The stubs are for a second attempt, and only for the imports that failed the first: a package that requires a module inside `try` must go on
+// The stubs are for a further attempt, and only for the imports that failed: a package that requires a module inside `try` must go on
 // finding that there is none.
 import { isBuiltin } from "node:module";
 import { relative } from "node:path";
-import { packageOf } from "./chunks.mjs";
-import { FS_MODULE, fsModuleFor, resolveModule } from "./modules.mjs";
+import { isOfPackage, packageOf } from "./chunks.mjs";
+import { manifestFor } from "./graph.mjs";
+import { isSupplied, resolveModule, variantFor } from "./modules.mjs";
+import { throwNotFound } from "./requires.mjs";
 
 /** @typedef {{module: string, importer: string}} Missing */
+
+export const USE_A_WORKER = "run that work in a Node worker (parley docs tutorials/node)";
+
+/** What no plugin can have, and the code that asks for it. */
+export const NEEDS = {
+  "a native addon": /\.node["'`]\)|\bprocess\.dlopen\(|require(?:\(["']|_)(?:bindings|node.gyp.build)\b/,
+  WebAssembly: /\bWebAssembly\.(?:compile|instantiate|Instance|Module)\w*\(/,
+  "a socket": /\bnew WebSocket\(|ws does not work in the browser/,
+};
+
+const SOCKET_MODULE = /^(?:dgram|dns|dns\/promises|http|http2|https|net|tls)$/;
 
 const NAMESPACE = "parley-stub";
 
 /** What version 2 of the package has for browsers. */
 const NODE_FETCH = "export default (...args) => fetch(...args); export const { Blob, File, FormData, Headers, Request, Response } = globalThis;";
+
+/** @param {string} module */
+export const isOfNode = (module) => isBuiltin(module) || module.startsWith("node:");
+
+/**
+ * Returns the module and member that an error is about, if plugins have only a part of that module.
+ * @param {string} text
+ */
+export function absentMember(text) {
+  const [, file, member] = /^No matching export in "parley-node:.*\/([\w-]+)\.ts" for import "(.*)"/.exec(text) ?? [];
+  return member ? { module: file.replace("-streams", "").replace("-", "/"), member } : undefined;
+}
 
 /**
  * @param {import("esbuild").Message[]} errors
@@ -21,19 +46,32 @@ const NODE_FETCH = "export default (...args) => fetch(...args); export const { B
  */
 export function missingInPackages(errors) {
   return errors.flatMap(({ text, location }) => {
-    const module = /^Could not resolve "(.*)"/.exec(text)?.[1] ?? "";
-    const isOfNode = isBuiltin(module) || module.startsWith("node:");
-    return isOfNode && location?.file.includes("node_modules/") ? [{ module, importer: location.file }] : [];
+    const module = /^Could not resolve "(.*)"/.exec(text)?.[1] ?? absentMember(text)?.module;
+    return module && location && isOfPackage(location.file) ? [{ module, importer: location.file }] : [];
   });
 }
 
-/** @param {Missing[]} imports */
-export function warningsAbout(imports) {
-  const missing = imports.filter(({ module }) => !FS_MODULE.test(module));
-  if (missing.length === 0) return [];
-  const list = (/** @type {string[]} */ names) => [...new Set(names)].sort().join(", ");
-  const modules = list(missing.map(({ module }) => module.replace("node:", "")));
-  return [`packages (${list(missing.map(({ importer }) => packageOf(importer)))}) import Node modules that plugins do not have (${modules}); a feature that calls one throws`];
+/** @param {string[]} names */
+const list = (names) => [...new Set(names)].sort().join(", ");
+
+/**
+ * @param {Missing[]} imports
+ * @param {string} bundle
+ */
+export function warningsAbout(imports, bundle) {
+  const warnings = [];
+  const missing = imports.filter(({ module }) => isOfNode(module) && !isSupplied(module));
+  if (missing.length > 0) {
+    const modules = missing.map(({ module }) => module.replace("node:", ""));
+    const reason = modules.some((module) => SOCKET_MODULE.test(module)) ? ", and a plugin cannot open a socket" : "";
+    warnings.push(`packages (${list(missing.map(({ importer }) => packageOf(importer)))}) import Node modules that plugins do not have (${list(modules)})${reason}`);
+  }
+  const files = bundle.split(/^\/\/ (?=\S+$)/m);
+  for (const [need, pattern] of Object.entries(NEEDS)) {
+    const users = files.filter((code) => pattern.test(code)).map((code) => packageOf(code.split("\n", 1)[0]));
+    if (users.length > 0) warnings.push(`code in ${list(users)} uses ${need}, which plugins do not have`);
+  }
+  return warnings.length > 0 ? [...warnings, `a feature that depends on this throws: if you need it, ${USE_A_WORKER}`] : [];
 }
 
 /**
@@ -63,6 +101,33 @@ function pinoWarnings(bundle) {
 }
 
 /**
+ * @param {string} file
+ * @param {string} dir
+ */
+const nameOf = (file, dir) => relative(dir, file).replaceAll("\\", "/");
+
+/**
+ * Resolves a package's import of a Node module to the members that plugins have, and stubs for the others.
+ * @param {import("esbuild").OnResolveArgs} args
+ * @param {string} dir
+ */
+export function resolveStub(args, dir) {
+  const [module, file] = [args.path.replace("node:", ""), nameOf(args.importer, dir)];
+  const stub = `require("stub").stubOf(...${JSON.stringify([module, file])})`;
+  const value = isSupplied(module) ? `require("stub").withFallback(require("${variantFor(args)}").default, ${stub})` : stub;
+  return { namespace: NAMESPACE, path: `${file}/${module}`, pluginData: `module.exports = ${value};` };
+}
+
+/**
+ * Node would not even load a file whose import statement fails, and a missing regular dependency means that npm install has not run.
+ * @param {import("esbuild").OnResolveArgs} args
+ */
+function isOptional({ path, kind, importer }) {
+  const { dependencies, optionalDependencies } = manifestFor(importer);
+  return kind !== "import-statement" && (!dependencies?.[path] || Boolean(optionalDependencies?.[path]));
+}
+
+/**
  * @param {Missing[]} missing
  * @param {string} dir
  * @returns {import("esbuild").Plugin}
@@ -75,18 +140,21 @@ export function stubsFor(missing, dir) {
         bundler.onResolve({ filter: /^node-fetch$/ }, ({ path }) => ({ namespace: `${NAMESPACE}-fetch`, path }));
         bundler.onLoad({ filter: /^/, namespace: `${NAMESPACE}-fetch` }, () => ({ contents: NODE_FETCH }));
       }
-      bundler.onResolve({ filter: /^[a-z_]/, namespace: "file" }, (args) => {
-        const file = relative(dir, args.importer).replaceAll("\\", "/");
-        if (!missing.some(({ module, importer }) => module === args.path && importer === file)) return undefined;
-        const module = args.path.replace("node:", "");
-        const stub = `require("stub").stubOf(...${JSON.stringify([module, file])})`;
-        const partial = FS_MODULE.test(module) ? fsModuleFor(args) : module === "constants" && module;
-        const value = partial ? `require("stub").withFallback(require("${partial}").default, ${stub})` : stub;
-        return { namespace: NAMESPACE, path: `${file}/${module}`, pluginData: value };
-      });
-      bundler.onLoad({ filter: /^/, namespace: NAMESPACE }, ({ pluginData }) => ({
-        contents: `module.exports = ${pluginData};`,
+      if (missing.length > 0) {
+        bundler.onResolve({ filter: /^/, namespace: "file" }, (args) => {
+          const candidates = missing.filter(({ module }) => module === args.path || `node:${module}` === args.path);
+          const file = candidates.find(({ importer }) => importer === nameOf(args.importer, dir))?.importer;
+          if (!file) return undefined;
+          if (isOfNode(args.path)) return resolveStub(args, dir);
+          if (!isOptional(args)) return undefined;
+          if (args.kind !== "dynamic-import") return { external: true }; // see withNodeErrors
+          return { namespace: NAMESPACE, path: `${file}/${args.path}`, pluginData: throwNotFound(JSON.stringify(args.path), "ERR_MODULE_NOT_FOUND") };
+        });
+      }
+      bundler.onLoad({ filter: /node_modules[\\/].*\.node$/, namespace: "file" }, ({ path }) => ({
+        contents: `process.dlopen(module, ${JSON.stringify(nameOf(path, dir))});`,
       }));
+      bundler.onLoad({ filter: /^/, namespace: NAMESPACE }, ({ pluginData }) => ({ contents: pluginData }));
       bundler.onResolve({ filter: /^/, namespace: NAMESPACE }, ({ path }) => resolveModule(path, "import-statement"));
     },
   };

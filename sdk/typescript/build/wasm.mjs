@@ -15,15 +15,22 @@ export function leb128(n) {
 export const sized = (content) => Buffer.concat([leb128(content.length), content]);
 
 /**
+ * Returns an i32.const. It takes a signed LEB128, so one more byte keeps the number positive.
+ * @param {number} n
+ */
+function constant(n) {
+  const digits = leb128(n);
+  digits[digits.length - 1] |= 128;
+  return [0x41, ...digits, 0];
+}
+
+/**
  * Returns a data segment that is placed at an address.
  * @param {number} at
  * @param {Buffer} content
  */
 export function activeSegment(at, content) {
-  const address = leb128(at);
-  // i32.const takes a signed LEB128, so one more byte keeps the address positive.
-  address[address.length - 1] |= 128;
-  return Buffer.concat([Buffer.from([0, 0x41, ...address, 0, 0x0b]), sized(content)]);
+  return Buffer.concat([Buffer.from([0, ...constant(at), 0x0b]), sized(content)]);
 }
 
 export class Reader {
@@ -147,4 +154,20 @@ export function relocate(body, renumber, grow) {
     }
   }
   return Buffer.concat([...pieces, body.subarray(copied)]);
+}
+
+/**
+ * Returns a function body that leaves its work to another function if the stack pointer, which is global 0, is below an address.
+ * @param {Buffer} body
+ * @param {number} params how many both take
+ * @param {number} lowest
+ * @param {number} other
+ */
+export function withStackCheck(body, params, lowest, other) {
+  const [IF, NO_RESULT, END, RETURN, LOCAL_GET, GLOBAL_GET, LESS_UNSIGNED] = [0x04, 0x40, 0x0b, 0x0f, 0x20, 0x23, 0x49];
+  const reader = new Reader(body);
+  reader.vector(() => [reader.number(), reader.byte()]); // locals
+  const args = Array.from({ length: params }, (_, i) => [LOCAL_GET, i]).flat();
+  const check = [GLOBAL_GET, 0, ...constant(lowest), LESS_UNSIGNED, IF, NO_RESULT, ...args, CALL, ...leb128(other), RETURN, END];
+  return Buffer.concat([body.subarray(0, reader.at), Buffer.from(check), reader.rest()]);
 }

@@ -1,27 +1,11 @@
-// The body of a Request or Response. That of a request is collected before it is sent.
+// The body of a Request or Response.
+import { Blobs, encodeMultipart } from "./blobs";
 import { decode, encode, viewOf } from "./bytes";
 import { Chunks, chunksOf } from "./chunks";
-import { concat } from "./concat";
 import type { Bytes } from "./host";
 import { helper } from "./parts";
 
-/** A body, or a function that collects one from a Blob or FormData. */
-export type Content = string | Uint8Array | Chunks | (() => Promise<Uint8Array>) | null;
-
-async function encodeMultipart(form: FormData, boundary: string): Promise<Bytes> {
-  const quoted = (name: string) => `"${name.replace(/["\r\n]/g, encodeURIComponent)}"`;
-  const parts: Uint8Array[] = [];
-  for (const [name, value] of form) {
-    const head = `--${boundary}\r\nContent-Disposition: form-data; name=${quoted(name.replace(/\r\n?|\n/g, "\r\n"))}`;
-    if (typeof value === "string") {
-      parts.push(encode(`${head}\r\n\r\n${value.replace(/\r\n?|\n/g, "\r\n")}\r\n`));
-    } else {
-      parts.push(encode(`${head}; filename=${quoted(value.name)}\r\nContent-Type: ${value.type || "application/octet-stream"}\r\n\r\n`));
-      parts.push(new Uint8Array(await value.arrayBuffer()), encode("\r\n"));
-    }
-  }
-  return concat([...parts, encode(`--${boundary}--\r\n`)]);
-}
+export type Content = string | Uint8Array | Chunks | Blobs | null;
 
 /** A body's content and its default Content-Type. */
 export interface Extracted {
@@ -37,22 +21,24 @@ export function extractBody(body: unknown): Extracted {
   if (bytes) return { content: new Uint8Array(bytes) };
   const tag = Object(body)[Symbol.toStringTag];
   if (tag === "URLSearchParams") return { content: String(body), type: "application/x-www-form-urlencoded;charset=UTF-8" };
-  if (tag === "Blob" || tag === "File") return { content: async () => new Uint8Array(await (body as Blob).arrayBuffer()), type: (body as Blob).type };
+  if (tag === "Blob" || tag === "File") return { content: new Blobs([body as Blob]), type: (body as Blob).type };
   if (tag === "FormData") {
     const boundary = `parley-${Math.random().toString(36).slice(2)}${Math.random().toString(36).slice(2)}`;
-    return { content: () => encodeMultipart(body as FormData, boundary), type: `multipart/form-data; boundary=${boundary}` };
+    return { content: encodeMultipart(body as FormData, boundary), type: `multipart/form-data; boundary=${boundary}` };
   }
-  if (body instanceof Chunks) return { content: body };
+  if (isPending(body)) return { content: body };
   if (Symbol.asyncIterator in Object(body)) return { content: chunksOf(body as AsyncIterable<unknown>) };
   return extractBody(String(body));
 }
 
-export const isPending = (content: Content) => typeof content === "function" || content instanceof Chunks;
+export const isPending = (content: unknown) => content instanceof Chunks || content instanceof Blobs;
+
+export const opened = <Other>(content: Other | Blobs): Other | Chunks => (content instanceof Blobs ? content.open() : content);
 
 export async function bytesOf(content: Content): Promise<Bytes> {
-  if (content instanceof Chunks) return content.readAll();
+  if (isPending(content)) return opened(content).readAll();
   if (typeof content === "string") return encode(content);
-  return new Uint8Array(typeof content === "function" ? await content() : (content ?? []));
+  return new Uint8Array(content ?? []);
 }
 
 /** Marks a body as used and returns it. */
@@ -64,7 +50,7 @@ export let shareContent: (body: Body) => Content;
 /** Returns an unused body in a form that a constructor accepts. */
 export function cloneContent(body: Body): BodyInit | null {
   const content = shareContent(body);
-  return (typeof content === "function" ? (async function* () { yield await content(); })() : typeof content === "string" ? encode(content) : content) as BodyInit | null;
+  return (typeof content === "string" ? encode(content) : content) as BodyInit | null;
 }
 
 export function headersWith(init: HeadersInit | undefined, type: string | undefined): Headers {
@@ -105,7 +91,8 @@ export abstract class Body {
   }
 
   get body() {
-    const content = this.#content;
+    if (this.#stream) return this.#stream;
+    const content = opened(this.#content);
     if (content === null) return null;
     let started = false;
     const pull = async (controller: ReadableStreamDefaultController<Bytes>) => {
@@ -124,7 +111,7 @@ export abstract class Body {
       this.#used = true;
       if (content instanceof Chunks && !isReadElsewhere) await content.cancel(reason);
     };
-    this.#stream ??= new ReadableStream<Bytes>({ pull, cancel }, { highWaterMark: 0 });
+    this.#stream = new ReadableStream<Bytes>({ pull, cancel }, { highWaterMark: 0 });
     return this.#stream;
   }
 

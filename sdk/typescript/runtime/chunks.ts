@@ -2,8 +2,11 @@
 import { encode, viewOf } from "./bytes";
 import { concat } from "./concat";
 import type { Bytes } from "./host";
+import { LENGTH } from "./pieces";
 
 export interface Source {
+  /** In bytes, if it is known in advance. */
+  readonly length?: number;
   /** Resolves to undefined at the end. It is not called again before it has settled. */
   read(): Promise<Bytes | undefined>;
   cancel(reason: unknown): unknown;
@@ -21,6 +24,10 @@ export class Chunks {
     private readonly shared: { source: Source; readers: number },
     private position: Link = {},
   ) {}
+
+  get length(): number | undefined {
+    return this.shared.source.length;
+  }
 
   async read(): Promise<Bytes | undefined> {
     this.position.next ??= this.shared.source.read().then((bytes) => ({ bytes }));
@@ -50,9 +57,10 @@ function iterate(body: AsyncIterable<unknown>): { next(): Promise<{ done?: boole
   return reader ? { next: () => reader.read(), return: (reason) => reader.cancel(reason) } : body[Symbol.asyncIterator]();
 }
 
-export function chunksOf(body: AsyncIterable<unknown>): Chunks {
+export function chunksOf(body: AsyncIterable<unknown>, length: number | undefined = Reflect.get(body, LENGTH)): Chunks {
   let iterator: ReturnType<typeof iterate> | undefined;
   const source: Source = {
+    length,
     async read() {
       iterator ??= iterate(body);
       const { done, value } = await iterator.next();

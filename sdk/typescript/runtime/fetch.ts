@@ -84,7 +84,8 @@ function contentOf(received: Received, { method, headers }: Outgoing): Content {
   const encoding = host.contains(received.headerList, "Content-Encoding") ? received.header("content-encoding") : undefined;
   const isEmpty = received.body instanceof Uint8Array && received.body.length === 0;
   if (encoding === undefined || isEmpty || headers.includes(AS_STORED) || !/\b(?:br|deflate|gzip|zstd)\b/i.test(encoding)) return received.body;
-  return () => Promise.reject(unsupported(`Reading this body with the Content-Encoding ${encoding}`, "have the server send gzip or deflate, and request no Range"));
+  const read = () => Promise.reject(unsupported(`Reading this body with the Content-Encoding ${encoding}`, "have the server send gzip or deflate, and request no Range"));
+  return new Chunks({ source: { read, cancel() {} }, readers: 1 });
 }
 
 function fetchData(url: string): Response {

@@ -6,7 +6,7 @@ import { TextDecoder, TextEncoder } from "./encoding";
 import { checked } from "./errors";
 import { fetch } from "./fetch";
 import { host } from "./host";
-import { clearTimeout, setInterval, setTimeout } from "./loop";
+import { clearTimeout, setImmediate, setInterval, setTimeout } from "./loop";
 import { helper } from "./parts";
 import { Request } from "./request";
 import { Response } from "./response";
@@ -58,7 +58,7 @@ const crypto = {
 };
 
 export function installGlobals(): void {
-  const timers = { setTimeout, setInterval, clearTimeout, clearInterval: clearTimeout };
-  Object.assign(globalThis, timers, { self: globalThis, navigator: { userAgent: "Parley" }, console, crypto, fetch, Request, Response, TextEncoder, TextDecoder });
+  const timers = { setTimeout, setInterval, setImmediate, clearTimeout, clearInterval: clearTimeout, clearImmediate: clearTimeout };
+  Object.assign(globalThis, timers, { self: globalThis, global: globalThis, navigator: { userAgent: "Parley" }, console, crypto, fetch, Request, Response, TextEncoder, TextDecoder });
   for (const [polyfill, names] of Object.entries(polyfills)) defineLazily(names, polyfill);
 }

@@ -89,6 +89,7 @@ interface Host {
   runJobs(): void;
   sleep(ms: number): void;
   memoryPages(): number;
+  collectAbove(heapBytes: number): number;
   addressOf(bytes: Uint8Array): number;
   /** See web/wasi.ts. */
   wasi(number: number, args: Uint8Array): number;

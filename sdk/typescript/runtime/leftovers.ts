@@ -54,8 +54,14 @@ export function dropLeftovers(): void {
   byId.clear();
 }
 
-/** Runs a timer and the promise callbacks that follow from it. */
-export function runLeftover(timer: Timer): void {
+let mayBeAwaited = false;
+
+/** Reports whether the running code is an earlier attempt's, and not the handler's that such a timer has resumed. */
+export const isStray = (): boolean => isDetached() && !mayBeAwaited;
+
+/** Runs a timer and the promise callbacks that follow from it. A handler is idle if it has no timer or call of its own to wait for. */
+export function runLeftover(timer: Timer, isHandlerIdle: boolean): void {
+  mayBeAwaited = isHandlerIdle;
   clearLeftover(timer.id);
   if (timer.interval !== undefined) {
     timer.due = performance.now() + timer.interval;
@@ -96,7 +102,7 @@ function report(timer: Timer, thrown: unknown): void {
 /** Runs the timers that came due while the instance was idle. */
 export function runOverdue(): void {
   const now = performance.now();
-  while (leftovers.length > 0 && leftovers[0].due < now) runLeftover(leftovers[0]);
+  while (leftovers.length > 0 && leftovers[0].due < now) runLeftover(leftovers[0], false);
 }
 
 let mostTimers = 0;

@@ -67,6 +67,7 @@ function addTimer(repeats: boolean, callback: unknown, delay: unknown, args: unk
 
 export const setTimeout = (callback: unknown, delay?: number, ...args: unknown[]) => addTimer(false, callback, delay, args);
 export const setInterval = (callback: unknown, delay?: number, ...args: unknown[]) => addTimer(true, callback, delay, args);
+export const setImmediate = (callback: unknown, ...args: unknown[]) => addTimer(false, callback, 0, args);
 
 export function clearTimeout(id: number): void {
   if (!timers.delete(Number(id))) clearLeftover(Number(id));
@@ -128,7 +129,7 @@ export function runNextEvent(): boolean {
     host.sleep(wait);
   }
   if (timer === leftovers[0]) {
-    runLeftover(timer);
+    runLeftover(timer, timers.size === 0 && calls.size === 0);
     return true;
   }
   if (timer.interval === undefined) timers.delete(timer.id);

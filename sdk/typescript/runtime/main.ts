@@ -4,9 +4,10 @@ import * as api from "./api";
 import { currentAttempt, endAttempt } from "./attempt";
 import { replaceBuiltins, replacePerformance } from "./builtins";
 import { carryScopes, currentScope, runAsyncInScope, within } from "./context";
+import { collectGarbage } from "./garbage";
 import { defineLazily, installGlobals } from "./globals";
 import { host, PART_PLUGIN } from "./host";
-import { leftovers, runOverdue } from "./leftovers";
+import { isStray, leftovers, runOverdue } from "./leftovers";
 import { hasHadEvents } from "./loop";
 import { COMMIT, crash, outcomeOf, ROLLBACK } from "./outcome";
 import { helper, readLocaleData } from "./parts";
@@ -35,6 +36,7 @@ const bridge = {
   api: api satisfies Omit<typeof declared, "HostError" | "SqlError">,
   host: { addressOf, compute_read, compute_run, packList, readPart, transcode, wasi },
   defineLazily,
+  isStray,
   makeGlobalsReplayable,
   trackPromises,
   runAsync,
@@ -108,6 +110,7 @@ function resultOf(ending: Ending): number {
 }
 
 function handle(): number {
+  collectGarbage();
   if (leftovers.length > 0) runOverdue();
   const ending = settle(dispatch(new Unit()));
   if (hasHadEvents) {

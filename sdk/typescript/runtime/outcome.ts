@@ -18,8 +18,7 @@ const REMEDIES: Record<string, string | undefined> = {
   "Worker is not defined": "a plugin has one thread, so use the package's synchronous API",
   "WebSocket is not defined": "a plugin connects only with fetch",
   "XMLHttpRequest is not defined": "a plugin connects only with fetch",
-  "global is not defined": "set globalThis.global = globalThis in a file that you import first",
-  "setImmediate is not defined": 'import it from "node:timers"',
+  "WebAssembly is not defined": "a plugin cannot load it, so run that work in a Node worker",
 };
 
 /** An error and its causes, outermost first. */

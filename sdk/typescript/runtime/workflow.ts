@@ -4,6 +4,7 @@ import { isDetached } from "./attempt";
 import { decode, decodeStrictly } from "./bytes";
 import { type Command, checkNoOptions, childCommand, decodeInput, misencodedJson, NO_TIMEOUT, signalCommand, sleepCommand, sleepUntilCommand, stepCommand } from "../../../clients/node/src/shared/calls";
 import { checked, DeadLetter, Fatal, HostError, Postpone, required } from "./errors";
+import { collectGarbage } from "./garbage";
 import { host } from "./host";
 import type { Interest } from "../../../clients/node/src/shared/interest";
 import { NotJson } from "./json";
@@ -241,6 +242,7 @@ class Run implements Timeline {
   }
 
   runStep({ command, text: key }: Instruction): void {
+    collectGarbage();
     const ending = settle(resultOf(this.bodies.get(command), key, this.pending.get(command)?.name));
     if (ending.state === "stuck") throw new Error("the step's promise never settles: no timer or fetch is left that could resolve it");
     if (ending.state === "rejected" || unhandled.size > 0) {

@@ -1,35 +1,37 @@
-// Blob, File and FormData, in memory. The polyfills on npm reorder the entries of a form and drop options.
+// Blob, File and FormData. The polyfills on npm reorder the entries of a form and drop options.
+import { concat } from "../runtime/concat";
+import { CHUNK_BYTES, CHUNKS, LENGTH, PIECES, type Piece } from "../runtime/pieces";
 
-const contents = new WeakMap<object, Uint8Array<ArrayBuffer>>();
-const contentOf = (blob: Blob) => contents.get(blob) as Uint8Array<ArrayBuffer>;
-
-function bytesOf(part: unknown, endings: EndingType): Uint8Array {
-  if (part instanceof Blob) return contentOf(part);
-  if (part instanceof ArrayBuffer) return new Uint8Array(part);
-  if (ArrayBuffer.isView(part)) return new Uint8Array(part.buffer, part.byteOffset, part.byteLength);
-  return new TextEncoder().encode(endings === "native" ? `${part}`.replaceAll("\r\n", "\n") : `${part}`);
+function piecesOf(part: unknown, endings: EndingType): Piece[] {
+  if (part instanceof ArrayBuffer) return [new Uint8Array(part).slice()];
+  if (ArrayBuffer.isView(part)) return [new Uint8Array(part.buffer, part.byteOffset, part.byteLength).slice()];
+  return Object(part)[PIECES] ?? [new TextEncoder().encode(endings === "native" ? `${part}`.replaceAll("\r\n", "\n") : `${part}`)];
 }
 
 export class Blob {
+  readonly #pieces: Piece[];
   readonly #type: string;
 
   constructor(parts: Iterable<unknown> = [], options?: BlobPropertyBag) {
     const { type = "", endings = "transparent" } = options ?? {};
     if (typeof parts !== "object") throw new TypeError("the parts of a Blob must be a list");
     if (endings !== "transparent" && endings !== "native") throw new TypeError('endings must be "transparent" or "native"');
-    const chunks = [...parts].map((part) => bytesOf(part, endings));
-    const all = new Uint8Array(chunks.reduce((size, chunk) => size + chunk.length, 0));
-    let at = 0;
-    for (const chunk of chunks) {
-      all.set(chunk, at);
-      at += chunk.length;
-    }
-    contents.set(this, all);
+    this.#pieces = [...parts].flatMap((part) => piecesOf(part, endings));
     this.#type = /[^ -~]/.test(type) ? "" : `${type}`.toLowerCase();
   }
 
+  get [PIECES]() {
+    return this.#pieces;
+  }
+
+  async *[CHUNKS](): AsyncGenerator<Uint8Array> {
+    for (const piece of this.#pieces) {
+      for (let at = 0; at < piece.length; at += CHUNK_BYTES) yield piece.subarray(at, at + CHUNK_BYTES).slice();
+    }
+  }
+
   get size() {
-    return contentOf(this).length;
+    return this.#pieces.reduce((size, piece) => size + piece.length, 0);
   }
 
   get type() {
@@ -40,28 +42,38 @@ export class Blob {
     return "Blob";
   }
 
-  slice(start?: number, end?: number, type?: string) {
-    return new Blob([contentOf(this).subarray(start, end)], { type });
+  slice(start = 0, end = this.size, type?: string) {
+    let [from, to] = [start, end].map((given) => Math.trunc(given) || 0).map((at) => (at < 0 ? this.size + at : at));
+    const pieces: Piece[] = [];
+    for (const piece of this[PIECES]) {
+      const first = Math.max(from, 0);
+      if (first < Math.min(to, piece.length)) pieces.push(piece.subarray(first, to));
+      from -= piece.length;
+      to -= piece.length;
+    }
+    return new Blob([{ [PIECES]: pieces }], { type });
   }
 
   async bytes() {
-    return contentOf(this).slice();
+    const pieces = this[PIECES];
+    return pieces.length === 1 ? pieces[0].slice() : concat(pieces.map((piece) => (piece instanceof Uint8Array ? piece : piece.slice())));
   }
 
   async arrayBuffer() {
-    return contentOf(this).slice().buffer;
+    return (await this.bytes()).buffer;
   }
 
   async text() {
-    return new TextDecoder().decode(contentOf(this));
+    return new TextDecoder().decode(await this.bytes());
   }
 
   stream() {
-    const bytes = contentOf(this).slice();
+    const chunks = this[CHUNKS]();
     return new ReadableStream({
-      start(controller) {
-        if (bytes.length > 0) controller.enqueue(bytes);
-        controller.close();
+      async pull(controller) {
+        const { done, value } = await chunks.next();
+        if (done) controller.close();
+        else controller.enqueue(value);
       },
     });
   }
@@ -91,11 +103,40 @@ export class File extends Blob {
   }
 }
 
+type NodeStream = AsyncIterable<Uint8Array> & { path?: string; [LENGTH]?: number; on(event: string, listener: () => void): void };
+
+/** On Node, clients such as axios put a stream into a form of the package form-data. Their builds for browsers put it into this one. */
+class StreamedFile extends File {
+  #stream: NodeStream | undefined;
+
+  constructor(stream: NodeStream, name: unknown, type: unknown) {
+    super([], `${name ?? stream.path?.split("/").pop() ?? "blob"}`, { type: type as string });
+    this.#stream = stream;
+    stream.on("error", () => {}); // reading it throws the error
+  }
+
+  override get size() {
+    return this.#stream?.[LENGTH] ?? Number.NaN;
+  }
+
+  override get [PIECES](): Piece[] {
+    throw new TypeError(`${this.name} is a stream, which can only be sent: use fs.openAsBlob`);
+  }
+
+  override async *[CHUNKS]() {
+    const stream = this.#stream;
+    if (!stream) throw new TypeError(`${this.name} is a stream, which can be sent only once: use fs.openAsBlob`);
+    this.#stream = undefined;
+    yield* stream;
+  }
+}
+
 type Entry = [name: string, value: string | File];
 
 function entryOf(args: unknown[]): Entry {
   if (args.length < 2) throw new TypeError("an entry of a form needs a name and a value");
   const [name, value, filename] = [`${args[0]}`.toWellFormed(), args[1], args[2]];
+  if (typeof Object(value).pipe === "function") return [name, new StreamedFile(value as NodeStream, filename, args[3])];
   if (!(value instanceof Blob)) {
     if (filename !== undefined) throw new TypeError("only a Blob or File can have a file name");
     return [name, `${value}`.toWellFormed()];

@@ -12,13 +12,24 @@ function fromBase64(text: string): Uint8Array {
 
 const utf8 = { read: (bytes: Uint8Array) => new TextDecoder("utf-8", { ignoreBOM: true }).decode(bytes), parse: (text: string) => new TextEncoder().encode(text) };
 
+function lowBytesOf(text: string): Uint8Array {
+  try {
+    return fromLatin1(text);
+  } catch {
+    return new Uint8Array(text.length).map((_, i) => text.charCodeAt(i)); // it has a character above U+00FF
+  }
+}
+
+const latin1 = { read: toLatin1, parse: lowBytesOf };
+
 const CODECS = new Map<string, { read(bytes: Uint8Array): string; parse?(text: string): Uint8Array }>([
   ["utf8", utf8],
   ["utf-8", utf8],
   ["base64", { read: (bytes) => bytes.toBase64(), parse: fromBase64 }],
   ["base64url", { read: (bytes) => bytes.toBase64({ alphabet: "base64url", omitPadding: true }), parse: fromBase64 }],
   ["hex", { read: (bytes) => bytes.toHex(), parse: (text) => Uint8Array.fromHex(/^(?:[\da-f]{2})*/i.exec(text)?.[0] ?? "") }],
-  ["latin1", { read: toLatin1 }],
+  ["latin1", latin1],
+  ["binary", latin1],
 ]);
 
 const codecOf = (encoding: unknown) => CODECS.get(typeof encoding === "string" && encoding ? encoding.toLowerCase() : "utf8");

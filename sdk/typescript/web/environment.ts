@@ -21,8 +21,6 @@ for (const variable of variables) {
   env[variable.slice(0, at)] = variable.slice(at + 1);
 }
 
-export const isConfigured = variables.length > 0 || argv.length > 2;
-
 export function warnUnlessProduction(packages: string): void {
   if (env.NODE_ENV === "production") return;
   // The timer fires in the first attempt. There is no log before that.

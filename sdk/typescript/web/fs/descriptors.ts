@@ -1,11 +1,12 @@
 // Opens, reads and writes by file descriptor.
+import { bridge } from "../bridge";
 import { addressOf } from "../wasi";
 import { constants } from "./constants";
 import { bytesOf } from "./encoding";
 import { integerUpTo, invalidType, invalidValue } from "./errors";
 import { type PathLike, pathOf } from "./paths";
 import { fstatSync } from "./stats";
-import { descriptorCall, pathCall } from "./system";
+import { descriptorCall, pathCall, rejectStray, strayDescriptors } from "./system";
 
 type Position = number | bigint | null | undefined;
 type Range = { offset?: number | null; length?: number | null; position?: Position };
@@ -30,8 +31,11 @@ export function openFor(syscall: string, path: PathLike, given: string | number)
   const flags = typeof given === "number" ? given : parseFlags(given);
   const openFlags = OPEN_FLAGS.reduce((bits, flag, i) => (flags & flag ? bits | (1 << i) : bits), 0);
   const rights = (flags & O_WRONLY ? 0 : RIGHT_TO_READ) | (flags & (O_WRONLY | O_RDWR) ? RIGHT_TO_WRITE : 0);
+  if (flags & (O_WRONLY | O_RDWR | O_CREAT | O_TRUNC)) rejectStray(syscall, pathOf(path));
   const fd = new Uint32Array(1);
   pathCall(syscall, "path_open", 0, pathOf(path), openFlags, rights, 0, flags & O_APPEND ? 1 : 0, fd);
+  if (bridge.isStray()) strayDescriptors.add(fd[0]);
+  else strayDescriptors.delete(fd[0]);
   return fd[0];
 }
 

@@ -1,6 +1,6 @@
 // The options and encodings that the calls share.
 import { bridge } from "../bridge";
-import { invalidType, invalidValue, withCode } from "./errors";
+import { abortError, invalidType, invalidValue } from "./errors";
 
 export type Options<More = object> = string | null | undefined | (Common & More);
 
@@ -20,7 +20,7 @@ export function optionsOf<More>(given: Options<More>): Common & Partial<More> {
   const { encoding, signal } = options;
   const isKnown = !encoding || encoding === "buffer" || isUtf8(encoding) || bufferClass().isEncoding(encoding);
   if (!isKnown) throw invalidValue(`there is no encoding "${encoding}"`);
-  if (signal?.aborted) throw withCode("ABORT_ERR", Object.assign(new Error("The operation was aborted", { cause: signal.reason }), { name: "AbortError" }));
+  if (signal?.aborted) throw abortError(signal);
   return options;
 }
 

@@ -34,6 +34,8 @@ export function systemError(code: Code, syscall: string, ...paths: string[]): Er
 
 export const withCode = (code: string, error: Error): Error => Object.assign(error, { code });
 
+export const abortError = (signal: AbortSignal): Error => withCode("ABORT_ERR", Object.assign(new Error("The operation was aborted", { cause: signal.reason }), { name: "AbortError" }));
+
 export const invalidType = (text: string): Error => withCode("ERR_INVALID_ARG_TYPE", new TypeError(text));
 
 export const invalidValue = (text: string): Error => withCode("ERR_INVALID_ARG_VALUE", new TypeError(text));

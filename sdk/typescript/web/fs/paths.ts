@@ -1,4 +1,4 @@
-// Paths and file URLs. It does not use node:path, which would define process for all packages.
+// Paths and file URLs. It does not use node:path, which would make each plugin with files larger.
 import { invalidType, invalidValue, withCode } from "./errors";
 
 export type PathLike = string | Uint8Array | URL;

@@ -1,4 +1,5 @@
 // File streams. Their constructors are functions, as on Node, so that they can be called without new by a subclass.
+import { CHUNK_BYTES, LENGTH } from "../../runtime/pieces";
 import { unsupported } from "../../runtime/unsupported";
 import { Readable, Writable } from "../node/stream";
 import { closeSync, openSync, transfer, writeAll } from "./descriptors";
@@ -6,12 +7,11 @@ import { bytesOf, type Options, optionsOf, toBuffer } from "./encoding";
 import { integerUpTo } from "./errors";
 import { FileHandle } from "./handle";
 import { type PathLike, pathOf } from "./paths";
+import { existsSync, statSync } from "./stats";
 
 type StreamOptions = Options<{ fd?: number | FileHandle; flags?: string; start?: number; end?: number; autoClose?: boolean; fs?: unknown }>;
 type Done = (error?: unknown) => void;
 type FileStream = InstanceType<typeof Readable>;
-
-const CHUNK_BYTES = 65536;
 
 /** Returns the options for the base class. */
 function initialize(stream: FileStream, path: PathLike, given: StreamOptions, defaultFlags: string) {
@@ -74,6 +74,13 @@ Object.assign(Object.setPrototypeOf(ReadStream.prototype, Readable.prototype), l
     this.bytesRead += count;
     // Pushing at once would join the chunks that are read ahead.
     queueMicrotask(() => this.push(count === 0 ? null : toBuffer(count === chunk.length ? chunk : chunk.slice(0, count))));
+  },
+});
+
+Object.defineProperty(ReadStream.prototype, LENGTH, {
+  get(this: FileStream) {
+    if (this.readableDidRead || this.readableEncoding || !existsSync(this.path)) return undefined;
+    return Math.max(Math.min(statSync(this.path)?.size ?? 0, this.end + 1) - (this.start ?? 0), 0);
   },
 });
 

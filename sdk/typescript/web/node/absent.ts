@@ -6,9 +6,9 @@ export function withAbsent<Members extends object>(module: string, members: Memb
   for (const name of bridge.usedMembers[module] ?? []) {
     if (name in members) continue;
     const reject = () => {
-      throw unsupported(`${name} of the Node module "${module}"`, `use ${alternative}, or a package that supports browsers or workers`);
+      throw unsupported(`${name} of the Node module "${module}"`, `use ${alternative}, or run that work in a Node worker`);
     };
-    Object.defineProperty(members, name, { value: new Proxy(class {}, { apply: reject, construct: reject, get: reject }), writable: true });
+    Object.defineProperty(members, name, { value: new Proxy(class {}, { apply: reject, construct: reject, get: reject }), writable: true, configurable: true });
   }
   return members;
 }

@@ -105,6 +105,15 @@ export const randomBytes = withOptionalCallback((size: number) => {
   return toBuffer(bytes);
 });
 
+export function randomFillSync(target: ArrayBufferView | ArrayBuffer, offset = 0, size?: number) {
+  const bytes = bytesOf(target);
+  const unit = (target as Uint8Array).BYTES_PER_ELEMENT ?? 1;
+  const [start, end] = [unit * offset, size === undefined ? bytes.length : unit * (offset + size)];
+  if (!(start >= 0 && start <= end && end <= bytes.length)) throw new RangeError("the offset and size must be within the buffer");
+  fillRandomly(bytes.subarray(start, end));
+  return target;
+}
+
 const RANDOM_INT_RANGE = 2 ** 48;
 
 export const randomInt = withOptionalCallback((first: number, second?: number) => {
@@ -131,5 +140,5 @@ export const { getRandomValues, randomUUID, subtle } = crypto;
 export default withAbsent("crypto", {
   ...{ createHash, createHmac, getHashes, hash, hkdf, hkdfSync, pbkdf2, pbkdf2Sync, timingSafeEqual },
   ...{ constants, createPrivateKey, createPublicKey, createSecretKey, createSign, createVerify, KeyObject, sign, verify },
-  ...{ getRandomValues, randomBytes, randomInt, randomUUID, subtle, webcrypto },
+  ...{ getRandomValues, randomBytes, randomFillSync, randomInt, randomUUID, subtle, webcrypto },
 }, "crypto.subtle");

@@ -3,8 +3,15 @@ import { withAbsent } from "./absent";
 
 export const EOL = "\n";
 export const arch = () => "wasm32";
+export const availableParallelism = () => 1;
+export const cpus = () => [];
+export const endianness = () => "LE";
+export const homedir = () => "/";
+export const hostname = () => "localhost";
+export const networkInterfaces = () => ({});
 export const platform = () => "wasi";
 export const release = () => "";
 export const tmpdir = () => "/tmp";
+export const type = () => "WASI";
 
-export default withAbsent("os", { EOL, arch, platform, release, tmpdir });
+export default withAbsent("os", { EOL, arch, availableParallelism, cpus, endianness, homedir, hostname, networkInterfaces, platform, release, tmpdir, type });

@@ -1,12 +1,6 @@
 import stream from "readable-stream/lib/stream.js";
-import { unsupported } from "../../runtime/unsupported";
+import "./conversions";
 
-export const { Stream, Readable, Writable, Duplex, Transform, PassThrough, addAbortSignal, compose, finished, pipeline, promises } = stream;
-
-function rejectConversion(): never {
-  throw unsupported("fromWeb or toWeb", "use Readable.from or ReadableStream.from");
-}
-
-for (const type of [Readable, Writable, Duplex]) Object.assign(type, { fromWeb: rejectConversion, toWeb: rejectConversion });
+export const { Stream, Readable, Writable, Duplex, Transform, PassThrough, addAbortSignal, compose, finished, isErrored, isReadable, pipeline, promises } = stream;
 
 export default stream;

@@ -5,7 +5,7 @@ const POOL_OPTION = /^(?:keepAlive|keepAliveMsecs|max\w*Sockets|scheduling|timeo
 
 /** What a package gets for a missing Node module: every member is a function or class that throws when it is called. */
 export function stubOf(module: string, importer: string): object {
-  const remedy = "avoid that feature, or use a package that supports browsers or workers";
+  const remedy = "avoid that feature, or run it in a Node worker";
   const reject = (path: string) => {
     throw unsupported(`${path}, which ${importer} calls,`, remedy);
   };
@@ -36,4 +36,4 @@ export function stubOf(module: string, importer: string): object {
 
 /** What a package gets for a module of which plugins have a part. */
 export const withFallback = (members: object, stub: object): object =>
-  Object.setPrototypeOf({ ...members }, new Proxy({}, { get: (_, name) => (name === "__esModule" || name === "default" ? undefined : (Reflect.get({}, name) ?? Reflect.get(stub, name))) }));
+  Object.setPrototypeOf(typeof members === "function" ? Object.assign(members.bind(undefined), members) : { ...members }, new Proxy({}, { get: (_, name) => (name === "__esModule" || name === "default" ? undefined : (Reflect.get({}, name) ?? Reflect.get(stub, name))) }));

@@ -1,8 +1,6 @@
 import { withAbsent } from "./absent";
 
-export const { setTimeout, clearTimeout, setInterval, clearInterval } = globalThis;
-
-export const setImmediate = (callback: () => void, ...args: unknown[]) => setTimeout(callback, 0, ...args);
+export const { setTimeout, clearTimeout, setInterval, clearInterval, setImmediate } = globalThis as unknown as typeof import("../../runtime/loop") & typeof globalThis;
 
 export const clearImmediate = clearTimeout;
 

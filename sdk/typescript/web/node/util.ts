@@ -1,15 +1,17 @@
 import { bridge } from "../bridge";
 import { withAbsent } from "./absent";
 import { format, formatWithOptions, inspect, stripVTControlCharacters } from "./inspect";
+import types from "./util-types";
 
 type Callable = (this: unknown, ...args: unknown[]) => unknown;
 
-export { format, formatWithOptions, inspect, stripVTControlCharacters };
+export { format, formatWithOptions, inspect, stripVTControlCharacters, types };
 export const { TextDecoder, TextEncoder } = globalThis;
 
 export function promisify(original: Callable): Callable {
   if (typeof original !== "function") throw new TypeError("promisify needs a function");
   if (original === setTimeout) return (delay, value) => new Promise((resolve) => setTimeout(resolve, delay as number, value));
+  if (original === Reflect.get(globalThis, "setImmediate")) return (value) => promisify(setTimeout as Callable)(0, value);
   return (
     Reflect.get(original, promisify.custom) ??
     function (this: unknown, ...args: unknown[]) {
@@ -18,6 +20,13 @@ export function promisify(original: Callable): Callable {
   );
 }
 promisify.custom = Symbol.for("nodejs.util.promisify.custom");
+
+export const callbackify = (original: Callable): Callable =>
+  function (this: unknown, ...args: unknown[]) {
+    const callback = args.pop() as Callable;
+    const report = (...results: unknown[]) => queueMicrotask(() => callback.apply(this, results));
+    (original.apply(this, args) as Promise<unknown>).then((value) => report(null, value), (error) => report(error || new Error("Promise was rejected with falsy value")));
+  };
 
 export function inherits(child: Callable, parent: Callable): void {
   Object.defineProperty(child, "super_", { value: parent, writable: true, configurable: true });
@@ -32,4 +41,4 @@ export const deprecate = (original: Callable) => original;
 /** As without NODE_DEBUG. */
 export const debuglog = () => Object.assign(() => {}, { enabled: false });
 
-export default withAbsent("util", { debuglog, deprecate, format, formatWithOptions, inherits, inspect, parseArgs, promisify, stripVTControlCharacters, TextDecoder, TextEncoder });
+export default withAbsent("util", { callbackify, debuglog, deprecate, format, formatWithOptions, inherits, inspect, parseArgs, promisify, stripVTControlCharacters, TextDecoder, TextEncoder, types });

@@ -1,0 +1,107 @@
+// Finds out which files a plugin would consist of for browsers, and which for Node.
+import { existsSync, readFileSync } from "node:fs";
+import { createRequire, isBuiltin } from "node:module";
+import { join, resolve } from "node:path";
+import { build } from "esbuild";
+import { assets } from "./assets.mjs";
+import { isOfPackage, packageOf, rootOf } from "./chunks.mjs";
+
+/** @typedef {{specifier: string, kind: string, file: string | undefined}} Import It has no file if it is a Node module, or was not found. */
+/** @typedef {Map<string, Import[]>} Graph by absolute path */
+
+/** @type {Map<string, Record<string, any>>} */
+const manifests = new Map();
+
+/**
+ * Returns the package.json of a folder. The bundler reports one that it needs and cannot read.
+ * @param {string} folder
+ */
+export function manifestOf(folder) {
+  try {
+    if (!manifests.has(folder)) manifests.set(folder, JSON.parse(readFileSync(join(folder, "package.json"), "utf8")));
+  } catch {
+    manifests.set(folder, {});
+  }
+  return manifests.get(folder) ?? {};
+}
+
+/** @param {string} file */
+export const manifestFor = (file) => (isOfPackage(file) ? manifestOf(rootOf(file)) : {});
+
+/** @type {import("esbuild").Plugin} For browsers the bundler does this itself: import takes a package's `module`, and require its `main`. */
+const requireMain = {
+  name: "main",
+  setup(bundler) {
+    bundler.onResolve({ filter: /^(?:@[^/]+\/)?[^./#][^/:]*$/, namespace: "file" }, async ({ path, kind, importer }) => {
+      if (kind !== "require-call") return undefined;
+      const root = createRequire(importer).resolve.paths(path)?.map((modules) => join(modules, path)).find(existsSync);
+      const { module, exports, main = "index.js" } = root ? manifestOf(root) : {};
+      if (!module || exports) return undefined;
+      return { path: (await bundler.resolve(`./${main}`, { kind, resolveDir: root })).path };
+    });
+  },
+};
+
+/**
+ * @param {import("esbuild").Metafile} metafile
+ * @param {string} dir
+ * @returns {Graph}
+ */
+function graphOf({ inputs }, dir) {
+  const entries = Object.entries(inputs).map(([name, { imports }]) => {
+    const list = imports.map(({ path, original = path, kind, external }) => ({ specifier: original, kind, file: external ? undefined : resolve(dir, path) }));
+    return /** @type {const} */ ([resolve(dir, name), list]);
+  });
+  return new Map(entries);
+}
+
+/**
+ * Leaves out what cannot be resolved, and packages that do not build, which it returns as `broken`. After any other error the graph is empty.
+ * @param {import("esbuild").BuildOptions & {absWorkingDir: string}} options
+ * @returns {Promise<{graph: Graph, broken: Set<string>}>}
+ */
+export async function survey(options) {
+  /** @type {Set<string>} */
+  const external = new Set();
+  /** @type {Set<string>} */
+  const broken = new Set();
+  /** @type {import("esbuild").Plugin} */
+  const skipped = {
+    name: "skipped",
+    setup(bundler) {
+      const filter = [...external].some((path) => path.startsWith(".")) ? /^/ : /^[^.]/;
+      bundler.onResolve({ filter }, ({ path }) => (isBuiltin(path) || external.has(path) ? { external: true } : undefined));
+    },
+  };
+  const forNode = options.platform === "node" && { mainFields: ["module", "main"], plugins: [assets, skipped, requireMain] };
+  for (let known = -1; known < external.size + broken.size; ) {
+    known = external.size + broken.size;
+    try {
+      const packages = ["parley", "node:*", "*.node", "*.wasm", ...broken];
+      const { metafile } = await build({ ...options, plugins: [assets, skipped], ...forNode, external: packages, metafile: true });
+      return { graph: graphOf(metafile, options.absWorkingDir), broken };
+    } catch (failure) {
+      for (const { text, location } of /** @type {import("esbuild").BuildFailure} */ (failure).errors) {
+        const unresolved = /^Could not resolve "(.*)"/.exec(text)?.[1];
+        const culprit = /^No matching export in "(.*)" for/.exec(text)?.[1] ?? location?.file ?? "";
+        if (unresolved) external.add(unresolved);
+        else if (isOfPackage(culprit)) broken.add(packageOf(culprit));
+      }
+    }
+  }
+  return { graph: new Map(), broken };
+}
+
+/**
+ * Returns the files that some files lead to, themselves included.
+ * @param {Graph} graph
+ * @param {string[]} starts
+ * @param {Graph} [except] files that are neither returned nor followed
+ */
+export function reachable(graph, starts, except) {
+  const found = new Set(starts.filter((file) => !except?.has(file)));
+  for (const importer of found) {
+    for (const { file } of graph.get(importer) ?? []) if (file && !except?.has(file)) found.add(file);
+  }
+  return [...found];
+}

@@ -1,0 +1,118 @@
+// Chooses between a package's build for Node and its build for browsers. The latter has features cut out, and can give other results
+// without an error: Joi's accepts any top-level domain. So a package gets it only if its build for Node cannot run in a plugin.
+import { existsSync, readFileSync } from "node:fs";
+import { isBuiltin } from "node:module";
+import { isOfPackage, packageOf, rootOf } from "./chunks.mjs";
+import { manifestFor, manifestOf, reachable, survey } from "./graph.mjs";
+import { FS_MODULE, isSupplied, resolveModule, variantFor } from "./modules.mjs";
+import { NEEDS, resolveStub } from "./stubs.mjs";
+
+/** A package's data files are not packed. Its build for browsers has them built in. */
+const READS_OWN_FILES = /\b__dirname\b|\breadFile(?:Sync)?\(.*(?:import\.meta|require\.resolve)|fileURLToPath\(.*import\.meta/;
+
+/** @type {Record<string, RegExp | undefined>} What plugins lack of the modules that they have. */
+const ABSENT_MEMBERS = {
+  crypto: /\b(?:create(?:Cipher|Decipher|ECDH|DiffieHellman)|diffieHellman|generateKey(?:Pair|Sync)|publicEncrypt|privateDecrypt|scrypt|X509Certificate)/,
+  zlib: /(?:brotli|zstd)(?:de)?compress/i,
+};
+
+/** @type {Record<string, RegExp | undefined>} What a plugin's code contains if it was written for an API that only the build for browsers has. */
+const BROWSER_APIS = {
+  mammoth: /[{,]\s*["']?arrayBuffer["']?\s*[:,}]/,
+  pdfkit: /\bregisterStdFonts\b/,
+  pdfmake: /\bvfs(?:_fonts)?\b|\baddVirtualFileSystem\b|\baddFontContainer\b/,
+};
+
+/** @param {string} file */
+const sourceOf = (file) => (/\.[cm]?[jt]sx?$/.test(file) && existsSync(file) ? readFileSync(file, "utf8") : "");
+
+/**
+ * @template Value
+ * @param {(key: string) => Value} compute
+ * @returns {(key: string) => Value}
+ */
+function memoized(compute) {
+  const known = new Map();
+  return (key) => (known.has(key) ? known : known.set(key, compute(key))).get(key);
+}
+
+const hasVariantsIn = memoized((root) => {
+  const { browser, exports, imports } = manifestOf(root);
+  return Boolean(browser) || /"(?:browser|node)":/.test(JSON.stringify([exports, imports]));
+});
+
+/** @param {string} file */
+const hasVariants = (file) => isOfPackage(file) && hasVariantsIn(rootOf(file));
+
+/**
+ * @param {string} file
+ * @param {Awaited<ReturnType<typeof survey>>} node
+ */
+function cannotRun(file, { graph, broken }) {
+  const source = sourceOf(file);
+  if ([READS_OWN_FILES, ...Object.values(NEEDS)].some((pattern) => pattern.test(source))) return true;
+  return (graph.get(file) ?? []).some(({ specifier, kind, file: found }) => {
+    if (found || specifier === "<runtime>") return false;
+    if (isSupplied(specifier)) return ABSENT_MEMBERS[specifier.replace("node:", "")]?.test(source);
+    return isBuiltin(specifier) || broken.has(specifier) || kind === "import-statement";
+  });
+}
+
+/**
+ * Returns the folders of the packages that get their build for browsers.
+ * @param {import("./graph.mjs").Graph} browser
+ * @param {Awaited<ReturnType<typeof survey>>} node
+ * @param {Record<string, string | undefined>} chosen
+ */
+function packagesForBrowsers(browser, node, chosen) {
+  const files = [...new Set([...browser.keys(), ...node.graph.keys()])];
+  const ownCode = files.filter((file) => !isOfPackage(file)).map(sourceOf).join("\n");
+  const isObstacle = memoized((file) => cannotRun(file, node));
+  const candidates = files.filter(hasVariants);
+  const unfit = [...new Set(candidates.map(rootOf))].flatMap((root) => {
+    const name = packageOf(root);
+    const own = candidates.filter((file) => file.startsWith(root) && rootOf(file) === root);
+    if (chosen[name]) return chosen[name] === "browser" ? own : [];
+    const isUnfit = node.broken.has(name) || BROWSER_APIS[name]?.test(ownCode) || reachable(node.graph, own, browser).some(isObstacle);
+    return isUnfit ? own : [];
+  });
+  // A build for browsers expects the same of its dependencies.
+  return new Set(reachable(browser, unfit).filter((file) => hasVariants(file) && chosen[packageOf(file)] !== "node").map(rootOf));
+}
+
+/**
+ * Returns a plugin for a build for browsers, which redirects imports to the files that Node would load.
+ * @param {import("esbuild").BuildOptions & {absWorkingDir: string}} options
+ * @param {Record<string, string | undefined>} chosen "browser" or "node", by the name of a package
+ * @returns {Promise<import("esbuild").Plugin>}
+ */
+export async function nodeVariants(options, chosen) {
+  const surveyed = await survey(options);
+  const browser = surveyed.graph;
+  const mayDiffer = surveyed.broken.size > 0 || [...browser].some(([file, imports]) => hasVariants(file) || imports.some(isUnresolved));
+  const node = mayDiffer ? await survey({ ...options, platform: "node" }) : surveyed;
+  const forBrowsers = packagesForBrowsers(browser, node, chosen);
+
+  /** @param {import("esbuild").OnResolveArgs} args */
+  function redirect(args) {
+    const { path, kind, importer } = args;
+    if (args.pluginData || forBrowsers.has(rootOf(importer))) return undefined;
+    const replacements = manifestFor(importer).browser;
+    if (isSupplied(path)) {
+      if (!isOfPackage(importer)) return undefined;
+      if (FS_MODULE.test(path)) return READS_OWN_FILES.test(sourceOf(importer)) && chosen[packageOf(importer)] !== "node" ? undefined : resolveStub(args, options.absWorkingDir);
+      // An installed copy of these two would differ from the globals.
+      const skipsSubstitute = replacements?.[path] !== undefined || path === "buffer" || path === "process";
+      return skipsSubstitute ? resolveModule(variantFor(args), kind) : undefined;
+    }
+    const [file, usual] = [node.graph, browser].map((graph) => graph.get(importer)?.find((each) => each.specifier === path && each.kind === kind)?.file);
+    if (!file || file === usual || !isOfPackage(file) || forBrowsers.has(rootOf(file))) return undefined;
+    const dependsOnPlatform = path.startsWith(".") ? typeof replacements === "object" : hasVariants(file) || path.startsWith("#") || replacements?.[path] !== undefined;
+    const isReplacedByPlugin = !isOfPackage(importer) && manifestOf(options.absWorkingDir).browser?.[path] !== undefined;
+    return dependsOnPlatform && !isReplacedByPlugin ? { path: file, sideEffects: manifestFor(file).sideEffects !== false } : undefined;
+  }
+  return { name: "variants", setup: (bundler) => bundler.onResolve({ filter: /^/, namespace: "file" }, redirect) };
+}
+
+/** @param {import("./graph.mjs").Import} each */
+const isUnresolved = ({ specifier, file }) => !file && !isBuiltin(specifier) && !/^(?:parley\b|<runtime>)/.test(specifier);

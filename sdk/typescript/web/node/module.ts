@@ -1,0 +1,6 @@
+// A bundle has no loader. build/requires.mjs bundles what a package names in a string literal.
+declare const require: unknown;
+
+export const createRequire = () => require;
+
+export default { createRequire };

@@ -1,0 +1,3 @@
+export const isatty = () => false;
+
+export default { isatty };

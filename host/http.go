@@ -12,7 +12,7 @@ type HTTPRequest struct {
 	Method string
 	URL    *url.URL
 	Header http.Header
-	Body   []byte
+	Body   []byte // of a streamed body above 1 MiB, only that much and one byte
 }
 
 // HTTPResponse is a complete response.
@@ -21,7 +21,8 @@ type HTTPResponse struct {
 	Header http.Header
 	Body   []byte
 	// Offset counts the bytes before Body, which the handler has streamed and the host no longer keeps. It is 0 within limits.http_response.
-	Offset int
+	Offset  int
+	Trailer http.Header // set when the body has ended
 }
 
 // HTTPTransport performs one request. It runs on a goroutine of its own and must return soon after ctx ends. Its errors wrap those of package outbound.
@@ -39,8 +40,9 @@ type HTTPCall struct {
 	Status               int    // 0 without a response
 	ErrorType            string // why there is no response, such as timeout; "" with one
 	Start, End           time.Time
-	SpanID               [8]byte // sent in traceparent; zero when tracing is off
-	Span                 int     // the GuestSpan that was active, from 1; 0: none
+	SpanID               [8]byte       // sent in traceparent; zero when tracing is off
+	Span                 int           // the GuestSpan that was active, from 1; 0: none
+	Timed                time.Duration // how much of limits.http_time it used; 0: from Start to End
 }
 
 // Caller is implemented by a Runner that may make network calls. Any attempt of such a plugin can be slow, so its workers prefetch nothing.

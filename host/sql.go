@@ -21,6 +21,8 @@ type SQLStatement struct {
 	Params []SQLValue
 	Redact func(string) string // removes the plugin's secrets from Text before it is traced; may be nil
 	Span   int                 // for its SQLCall
+	// Overflow, if set, lifts MaxSQLResult: it gets the rows after the first MiB, which the result then lacks. It must copy them. An error ends the attempt.
+	Overflow func(ctx context.Context, row [][]byte) error
 }
 
 // SQLValue is a parameter in PostgreSQL's text form. A nil Data is NULL.
@@ -44,8 +46,11 @@ type SQLColumn struct {
 	Type uint32 // PostgreSQL's type OID
 }
 
-// MaxSQLResult is the limit on the bytes of one result, and of one statement with its parameters.
+// MaxSQLResult is the limit on the bytes of a result without SQLStatement.Overflow.
 const MaxSQLResult = 4 << 20
+
+// MaxSQLRow is the limit on the bytes of one row of a plugin's result, and of one statement with its parameters.
+const MaxSQLRow = 64 << 20
 
 // SQLError is a statement that the database rejected, or did not answer.
 type SQLError struct {

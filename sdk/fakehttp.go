@@ -22,7 +22,12 @@ type fakeCall struct {
 	err  error
 }
 
-func (f fakeHTTP) httpStart(req *Request, _ []byte) int32 {
+func (f fakeHTTP) httpStart(req *Request, headers []byte) int32 {
+	uploads := false
+	abi.ParseProperties(headers, func(name, _ []byte) { uploads = uploads || string(name) == abi.HeaderUpload })
+	if uploads { // a fake request is whole
+		return int32(abi.ErrInvalid)
+	}
 	f.staged.Calls = append(f.staged.Calls, *req)
 	c := fakeCall{err: &HTTPError{abi.ErrDenied, "the handler called " + req.URL + ", but Fake.HTTP is not set"}}
 	if f.HTTP != nil {
@@ -45,7 +50,7 @@ func (f fakeHTTP) httpWait(call int32, _ int64) int32 {
 }
 
 func (f fakeHTTP) httpRead(call int32, part uint32, buf []byte) int32 {
-	if part == abi.PartChunk { // a fake response is whole
+	if part >= abi.PartChunk || call == 0 { // a fake response is whole
 		return int32(abi.ErrField)
 	}
 	c := f.calls[call-1]

@@ -29,7 +29,7 @@ type Request struct {
 	URL     string
 	Header  Header
 	Body    []byte
-	Timeout time.Duration   // shortens the plugin's limits.http_time; 0: that limit
+	Timeout time.Duration   // of the whole call; 0: only the plugin's limits apply
 	Cancel  <-chan struct{} // closing it cancels the call, like ctx.Done(); nil: never
 }
 
@@ -75,7 +75,7 @@ func (e *HTTPError) Unwrap() error { return e.Code }
 // A call is not part of the transaction: it is made at least once and is never rolled back. Pass Message.Key as an idempotency key.
 // If the handler returns an error after the destination was unreachable or answered 408, 429, 502, 503 or 504, the attempt is postponed and does not count.
 func (u *Unit) HTTP(req Request) (*Response, error) {
-	c, err := u.startCall(&req)
+	c, err := u.startCall(&req, nil)
 	if err != nil {
 		return nil, err
 	}
@@ -90,8 +90,8 @@ type httpCall struct {
 	cancelled <-chan struct{}
 }
 
-func (u *Unit) startCall(req *Request) (httpCall, error) {
-	var headers []byte
+// startCall adds the headers of req to those given.
+func (u *Unit) startCall(req *Request, headers []byte) (httpCall, error) {
 	for name, values := range req.Header {
 		for _, value := range values {
 			headers = abi.AppendProperty(headers, name, value)
@@ -107,7 +107,9 @@ func (u *Unit) startCall(req *Request) (httpCall, error) {
 			return c, nil
 		}
 		err := u.httpError(0, c.number)
-		if tooManyOpen := strings.Contains(err.Error(), "limits.http_open"); !tooManyOpen || !downloads.freeCall(&c) {
+		limit, n := u.text(func(h host, buf []byte) int32 { return h.httpRead(0, abi.PartLimit, buf) })
+		mayBeTooManyOpen := limit == abi.LimitOpen || n < 0 && c.number == int32(abi.ErrTooLarge) // an older host names no limit
+		if !mayBeTooManyOpen || !downloads.freeCall(&c) {
 			return c, err
 		}
 	}
@@ -115,7 +117,7 @@ func (u *Unit) startCall(req *Request) (httpCall, error) {
 
 func (c *httpCall) wholeResponse() (*Response, error) {
 	defer c.close()
-	resp, err := c.awaitHeaders()
+	resp, err := c.head(c.await())
 	if err == nil {
 		resp.Body, _ = c.read(abi.PartBody)
 	}
@@ -157,17 +159,25 @@ func (c *httpCall) gaveUp() bool {
 	}
 }
 
-func (c *httpCall) awaitHeaders() (*Response, error) {
-	status := c.await()
+func (c *httpCall) poll() int32 {
+	return c.unit.call(func(h host) int32 { return h.httpWait(c.number, 0) })
+}
+
+// head returns the response without its body, given the result of await.
+func (c *httpCall) head(status int32) (*Response, error) {
 	if status == 0 {
 		return nil, &HTTPError{abi.ErrNoAnswer, "the call was cancelled or timed out before its response came"}
 	} else if status < 0 {
 		return nil, c.unit.httpError(c.number, status)
 	}
-	resp := &Response{Status: int(status), Header: Header{}}
-	list, _ := c.unit.text(func(h host, buf []byte) int32 { return h.httpRead(c.number, abi.PartHeaders, buf) })
-	abi.ParseProperties([]byte(list), func(name, value []byte) { resp.Header[string(name)] = append(resp.Header[string(name)], string(value)) })
-	return resp, nil
+	return &Response{Status: int(status), Header: c.headers(abi.PartHeaders)}, nil
+}
+
+func (c *httpCall) headers(part uint32) Header {
+	header := Header{}
+	list, _ := c.unit.text(func(h host, buf []byte) int32 { return h.httpRead(c.number, part, buf) })
+	abi.ParseProperties([]byte(list), func(name, value []byte) { header[string(name)] = append(header[string(name)], string(value)) })
+	return header
 }
 
 // read returns a part of the response, with its length or an error code.

@@ -14,24 +14,32 @@ import (
 // HTTPStream is like HTTP, but returns as soon as the headers have arrived. Read the body from the reader, and close it. Response.Body is nil,
 // unless the whole body has arrived already. A body that breaks off, passes a limit or outlives its attempt fails with an *HTTPError.
 func (u *Unit) HTTPStream(req Request) (*Response, io.ReadCloser, error) {
-	c, err := u.startCall(&req)
+	c, err := u.startCall(&req, nil)
 	if err != nil {
 		return nil, nil, err
 	}
-	// Asking for a chunk makes the call stream. An older host does not know that part.
-	if u.call(func(h host) int32 { return h.httpRead(c.number, abi.PartChunk, nil) }) < 0 {
+	if !c.beginStream() {
 		resp, err := c.wholeResponse()
 		if err != nil {
 			return nil, nil, err
 		}
 		return resp, io.NopCloser(bytes.NewReader(resp.Body)), nil
 	}
-	resp, err := c.awaitHeaders()
+	return (&download{httpCall: c}).begin(c.await())
+}
+
+// beginStream asks for a chunk, which makes the call stream. It reports false on an older host.
+func (c *httpCall) beginStream() bool {
+	return c.unit.call(func(h host) int32 { return h.httpRead(c.number, abi.PartChunk, nil) }) >= 0
+}
+
+// begin returns the response, given the result of waiting for its headers.
+func (d *download) begin(status int32) (*Response, io.ReadCloser, error) {
+	resp, err := d.head(status)
 	if err != nil {
-		c.close()
+		d.cancel(err)
 		return nil, nil, err
 	}
-	d := &download{httpCall: c}
 	body := &responseBody{d}
 	if d.collect() == io.EOF {
 		resp.Body = d.unread
@@ -47,9 +55,10 @@ type download struct {
 	httpCall
 	body weak.Pointer[responseBody]
 
-	mu     sync.Mutex
-	unread []byte
-	err    error // set when the call is closed; io.EOF after a complete body
+	mu      sync.Mutex
+	unread  []byte
+	trailer Header
+	err     error // set when the call is closed; io.EOF after a complete body
 }
 
 // collect takes what has arrived, without waiting, and returns how the body has ended, or nil. It takes two chunks at most, so that
@@ -58,7 +67,7 @@ func (d *download) collect() error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	for chunks := 0; chunks < 2 && d.err == nil; chunks++ {
-		switch status := d.unit.call(func(h host) int32 { return h.httpWait(d.number, 0) }); {
+		switch status := d.poll(); {
 		case status == 0:
 			return nil
 		case status == int32(abi.ErrNoUnit):
@@ -66,6 +75,7 @@ func (d *download) collect() error {
 		case status < 0:
 			d.end(d.unit.httpError(d.number, status))
 		case d.takeChunk() == 0:
+			d.trailer = d.headers(abi.PartTrailers)
 			d.end(io.EOF)
 		}
 	}
@@ -130,6 +140,9 @@ func (b *responseBody) Read(p []byte) (int, error) {
 		_ = d.collect() // take returns the error after the last byte
 	}
 }
+
+// Trailer is for package parley/sdk/http, once Read has returned io.EOF.
+func (b *responseBody) Trailer() Header { return b.download.trailer }
 
 // Close cancels the rest of the body.
 func (b *responseBody) Close() error {

@@ -1,6 +1,7 @@
 package sdk
 
 import (
+	"encoding/binary"
 	"strconv"
 
 	"parley/sdk/abi"
@@ -75,7 +76,52 @@ func paramList(params []SQLParam, withVariants bool) (list []byte) {
 //
 // After an *SQLError the transaction cannot commit, unless the handler rolls back to a savepoint.
 func (u *Unit) SQL(text string, params ...SQLParam) (*SQLResult, error) {
-	var outcome []byte
+	result, rows, err := u.sql(text, params)
+	if err != nil {
+		return nil, err
+	}
+	var values [][]byte
+	abi.ParseValues(rows, func(value []byte, _ bool) { values = append(values, value) })
+	for width := len(result.Columns); len(values) > 0; values = values[width:] {
+		result.Rows = append(result.Rows, values[:width:width])
+	}
+	return result, nil
+}
+
+// SQLRows is like SQL, but leaves Rows empty, which saves most of the memory of a large result. Each call of next returns a row, in the same
+// slice, and nil after the last.
+func (u *Unit) SQLRows(text string, params ...SQLParam) (result *SQLResult, next func() [][]byte, err error) {
+	result, rows, err := u.sql(text, params)
+	if err != nil {
+		return nil, nil, err
+	}
+	row := make([][]byte, len(result.Columns))
+	return result, func() [][]byte {
+		if len(rows) == 0 {
+			return nil
+		}
+		for i := range row {
+			row[i] = rows.take()
+		}
+		return row
+	}, nil
+}
+
+// valueList is the unread part of a well-formed value list.
+type valueList []byte
+
+func (l *valueList) take() (value []byte) {
+	length, rest := int32(binary.LittleEndian.Uint32(*l)), (*l)[4:]
+	if length >= 0 {
+		value, rest = rest[:length:length], rest[length:]
+	}
+	*l = rest
+	return value
+}
+
+// sql runs a statement, and returns its rows apart from its result.
+func (u *Unit) sql(text string, params []SQLParam) (*SQLResult, valueList, error) {
+	var outcome valueList
 	u.activateSpan()
 	count := u.call(func(h host) int32 {
 		count := h.sqlRun(text, paramList(params, true))
@@ -87,22 +133,16 @@ func (u *Unit) SQL(text string, params ...SQLParam) (*SQLResult, error) {
 		h.sqlRead(outcome)
 		return count
 	})
-	var values [][]byte
-	abi.ParseValues(outcome, func(value []byte, _ bool) { values = append(values, value) })
 	switch {
 	case abi.Errno(count) == abi.ErrSQL:
-		return nil, &SQLError{Code: string(values[0]), Message: string(values[1])}
+		return nil, nil, &SQLError{Code: string(outcome.take()), Message: string(outcome.take())}
 	case count < 0:
-		return nil, abi.Errno(count)
+		return nil, nil, abi.Errno(count)
 	}
 	result := &SQLResult{Count: int(count)}
-	for ; values[0] != nil; values = values[2:] {
-		oid, _ := strconv.ParseUint(string(values[1]), 10, 32)
-		result.Columns = append(result.Columns, SQLColumn{Name: string(values[0]), Type: uint32(oid)})
+	for name := outcome.take(); name != nil; name = outcome.take() {
+		oid, _ := strconv.ParseUint(string(outcome.take()), 10, 32)
+		result.Columns = append(result.Columns, SQLColumn{Name: string(name), Type: uint32(oid)})
 	}
-	width := len(result.Columns)
-	for values = values[1:]; len(values) > 0; values = values[width:] {
-		result.Rows = append(result.Rows, values[:width:width])
-	}
-	return result, nil
+	return result, outcome, nil
 }

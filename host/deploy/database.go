@@ -1,11 +1,13 @@
 package deploy
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"time"
 
 	"parley/host/config"
+	"parley/host/guest"
 	"parley/host/postgres"
 	"parley/host/redact"
 )
@@ -42,5 +44,5 @@ func DatabaseOptions(f *config.File, i int, namespace string, getenv func(string
 
 // InboxOptions returns the options of a plugin's transactions.
 func InboxOptions(p *config.Plugin) postgres.InboxOptions {
-	return postgres.InboxOptions{Connections: orZero(p.MaxReaders), TimeLimit: time.Duration(orZero(p.Limits.Time))}
+	return postgres.InboxOptions{Connections: orZero(p.MaxReaders), TimeLimit: cmp.Or(time.Duration(orZero(p.Limits.Time)), guest.DefaultLimits.Time)}
 }

@@ -38,13 +38,14 @@ type attempt struct {
 	telemetry   *telemetry // nil until the guest reports some
 
 	http          *outbound.Session // nil until the first call
-	startError    string            // of the last http_start that failed
-	exceededLimit string            // the error of the last call that exceeded a limit
+	requestMemory []int             // bytes held for the request of each call
+	startError    error             // of the last request that was rejected
+	exceededLimit error             // the error of the last call that exceeded a limit
 	deniedAddress string            // why the address guard denied a call; "": it did not
 	postponed     bool              // the handler called postpone
 
-	sqlOutcome  []byte // of the last statement, as sql_read returns it
-	inStatement bool   // the guest waits for the database
+	sqlOutcome  sqlOutcome // of the last statement
+	inStatement bool       // the guest waits for the database
 
 	computed []byte // the outcome of the last compute_run, until the guest has read it
 
@@ -58,9 +59,9 @@ func (t *attempt) reset(inv *host.Invocation) {
 	t.effects, t.effectBytes, t.written, t.singles = nil, 0, nil, nil
 	t.reason, t.description, t.failText, t.said, t.unanswered = "", "", "", "", ""
 	t.pause, t.denied, t.seen, t.next, t.refusal.call = -1, "", nil, nil, ""
-	t.failCause, t.exceededLimit = "", ""
-	t.startError, t.deniedAddress, t.postponed = "", "", false
-	t.sqlOutcome, t.inStatement, t.computed, t.instruction, t.stepTimeout = nil, false, nil, nil, 0
+	t.failCause, t.exceededLimit, t.requestMemory = "", nil, nil
+	t.startError, t.deniedAddress, t.postponed = nil, "", false
+	t.inStatement, t.computed, t.instruction, t.stepTimeout = false, nil, nil, 0
 	if !t.logs.empty() {
 		t.logs.reset()
 	}

@@ -97,6 +97,7 @@ type clock struct {
 	runningSince   int64       // mono: started, advanced by each wait
 	waited         int64       // time spent in block since started
 	paused         int64       // time that did not count, by which started and deadline have moved
+	errands        chan func() // what other goroutines need the guest to do while it waits; may be nil
 }
 
 // busy counts the guests of this process that run.
@@ -264,6 +265,17 @@ func (in *instance) sleep(d time.Duration) { in.block(d, nil) }
 
 // block is like sleep, but also ends when woken receives. It returns how long it waited. Meanwhile the guest does not count as running.
 func (c *clock) block(d time.Duration, woken <-chan struct{}) time.Duration {
+	var waited time.Duration
+	for {
+		took, errand := c.blockUntilErrand(d-waited, woken)
+		if waited += took; errand == nil {
+			return waited
+		}
+		errand()
+	}
+}
+
+func (c *clock) blockUntilErrand(d time.Duration, woken <-chan struct{}) (_ time.Duration, errand func()) {
 	asked := c.beginWait()
 	busy.Add(-1)
 	t := time.NewTimer(min(d, time.Duration(c.deadline-asked)))
@@ -273,6 +285,7 @@ func (c *clock) block(d time.Duration, woken <-chan struct{}) time.Duration {
 	case <-c.parent.Done():
 	case <-c.plugin.stop:
 	case <-woken:
+	case errand = <-c.errands:
 	}
 	busy.Add(1)
 	took := mono() - asked
@@ -280,7 +293,7 @@ func (c *clock) block(d time.Duration, woken <-chan struct{}) time.Duration {
 	if err := c.check(); err != nil {
 		panic(err)
 	}
-	return time.Duration(took)
+	return time.Duration(took), errand
 }
 
 // suspend stops the clock for a wait that is not the guest's fault. It returns the time, which resume needs.

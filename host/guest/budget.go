@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// Budget keeps a process within an amount of memory by limiting the instances of the plugins that share it. It counts their linear memories,
+// Budget keeps a process within an amount of memory by limiting the instances of the plugins that share it. It counts their linear memories and buffers,
 // what the Go runtime holds, and an estimate for code. New instances and growth wait for room, but one attempt can always proceed.
 // It is safe for concurrent use.
 type Budget struct {
@@ -19,7 +19,7 @@ type Budget struct {
 
 	warned atomic.Bool
 	limit  int64
-	linear atomic.Int64  // linear memory of all instances
+	linear atomic.Int64  // linear memory and buffers of all instances
 	freed  chan struct{} // capacity 1: an instance became idle or was closed
 
 	mu          sync.Mutex // guards everything below
@@ -56,7 +56,7 @@ type footprint struct {
 	budget    *Budget      // nil: none
 	instances atomic.Int64 // that have a linear memory
 	starting  int          // instances that have a reservation; guarded by the budget's mu
-	bytes     atomic.Int64 // of their linear memories
+	bytes     atomic.Int64 // of their linear memories and buffers
 	typical   atomic.Int64 // moving average of an instance's memory after an attempt
 	waiting   atomic.Int64 // attempts that wait for memory
 }
@@ -66,13 +66,17 @@ func (f *footprint) resized(from, to int64) {
 	if f == nil || from == to {
 		return
 	}
-	f.budget.linear.Add(to - from)
-	f.bytes.Add(to - from)
+	f.add(to - from)
 	if from == 0 {
 		f.instances.Add(1)
 	} else if to == 0 {
 		f.instances.Add(-1)
 	}
+}
+
+func (f *footprint) add(bytes int64) {
+	f.budget.linear.Add(bytes)
+	f.bytes.Add(bytes)
 }
 
 // observe updates typical with an instance's memory after an attempt. A rise counts more than a fall; a race may lose an update.

@@ -171,17 +171,17 @@ func TestTheYoungestYieldsWhenAllWaitToGrow(t *testing.T) {
 	b.runtime -= b.code // leave all the room to instances
 	older := &linear{footprint: &p.footprint}
 	older.count(18 << 20)
-	w := &memoryWaiter{plugin: p, holds: older.counted}
+	w := &memoryWaiter{plugin: p, memory: older}
 	younger := make(chan host.Result)
 	go func() { younger <- p.Run(t.Context(), calling("ballast", "https://api.test")) }()
 	redistest.Eventually(t, "the younger to wait", func() bool { return p.WaitingForMemory() && p.footprint.instances.Load() == 2 })
-	if granted, mustYield := b.grow(older, 34<<20, w); granted || mustYield {
+	if granted, mustYield := b.grow(older, growth{linear: 34<<20 - older.counted}, w); granted || mustYield {
 		t.Errorf("the older one: granted %v, must yield %v", granted, mustYield)
 	}
 	if res := <-younger; res.Settlement.Verdict != broker.VerdictRelease || res.Fault != nil {
 		t.Errorf("the younger one got %+v", res)
 	}
-	if granted, _ := b.grow(older, 34<<20, w); !granted {
+	if granted, _ := b.grow(older, growth{linear: 34<<20 - older.counted}, w); !granted {
 		t.Error("the older one cannot grow alone")
 	}
 }

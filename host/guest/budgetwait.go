@@ -19,7 +19,7 @@ import (
 type memoryWaiter struct {
 	plugin *Plugin
 	wake   chan struct{} // capacity 1
-	holds  int64         // bytes of the instance that waits to grow
+	memory *linear       // of the instance that waits to grow
 	began  int64         // mono: when that instance's attempt began
 }
 
@@ -141,24 +141,37 @@ func (b *Budget) reserve(p *Plugin, w *memoryWaiter) (started func(), ok bool) {
 	}, true
 }
 
-// awaitGrowth returns once the budget has counted the instance's memory at that size, or stops the guest. The wait does not use up the attempt's time.
+// growth is what an instance adds to its account, in bytes.
+type growth struct{ linear, buffers int64 }
+
+func (l *linear) add(more growth) {
+	if more.linear > 0 {
+		l.count(l.counted + more.linear)
+	}
+	l.countBuffers(more.buffers)
+}
+
+func (in *instance) awaitGrowth(size int64) { in.awaitMemory(growth{linear: size - in.memory.counted}) }
+
+// awaitMemory returns once the budget has counted the growth, or stops the guest. The wait does not use up the attempt's time.
 // Starts outside an attempt do not wait: they are small, and the instance is idle afterwards.
-func (in *instance) awaitGrowth(size int64) {
-	if in.inv == nil {
+func (in *instance) awaitMemory(more growth) {
+	if in.inv == nil || in.memory.awaitRoom == nil {
+		in.memory.add(more)
 		return
 	}
 	p, b := in.plugin, in.plugin.opts.Budget
-	if granted, _ := b.grow(&in.memory, size, nil); granted {
+	if granted, _ := b.grow(&in.memory, more, nil); granted {
 		return
 	}
-	w := &memoryWaiter{plugin: p, wake: make(chan struct{}, 1), holds: in.memory.counted, began: in.started - in.paused}
-	p.footprint.observe(size)
+	w := &memoryWaiter{plugin: p, wake: make(chan struct{}, 1), memory: &in.memory, began: in.started - in.paused}
+	p.footprint.observe(in.memory.account.Load() + more.linear + more.buffers)
 	p.footprint.waiting.Add(1)
 	defer b.endWait(w)
 	p.pool.dismissWaiters(in.workflows)
 	defer in.resume(in.suspend())
 	for {
-		granted, mustYield := b.grow(&in.memory, size, w)
+		granted, mustYield := b.grow(&in.memory, more, w)
 		if granted {
 			return
 		}
@@ -168,17 +181,18 @@ func (in *instance) awaitGrowth(size int64) {
 	}
 }
 
-// grow counts l at that size if it fits, or if no other instance exists. mustYield means that the attempt has to end so that an older one can
+// grow adds to the account of l if it fits, or if no other instance exists. mustYield means that the attempt has to end so that an older one can
 // proceed. w is nil unless the caller will wait.
-func (b *Budget) grow(l *linear, size int64, w *memoryWaiter) (granted, mustYield bool) {
+func (b *Budget) grow(l *linear, more growth, w *memoryWaiter) (granted, mustYield bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	excess := b.overhead() + b.linear.Load() + size - l.counted - b.limit/100*shedPercent
+	bytes := more.linear + more.buffers
+	excess := b.overhead() + b.linear.Load() + bytes - b.limit/100*shedPercent
 	fits := b.closeIdle(excess, nil, func(p *Plugin) int64 { return p.footprint.bytes.Load() }) <= 0
-	if isAlone := b.linear.Load() == l.counted; fits || isAlone {
-		b.makeLastRoom(size)
+	if isAlone := b.linear.Load() == l.account.Load(); fits || isAlone {
+		b.makeLastRoom(l.account.Load() + bytes)
 		b.growing = without(b.growing, w)
-		l.count(size)
+		l.add(more)
 		return true, false
 	}
 	if w == nil {
@@ -189,7 +203,7 @@ func (b *Budget) grow(l *linear, size int64, w *memoryWaiter) (granted, mustYiel
 	}
 	youngest, stalled := w, int64(0)
 	for _, other := range b.growing {
-		if stalled += other.holds; other.began > youngest.began {
+		if stalled += other.memory.account.Load(); other.began > youngest.began {
 			youngest = other
 		}
 	}

@@ -78,7 +78,7 @@ func (p *Plugin) runMessage(ctx context.Context, inv *host.Invocation, m *broker
 	}
 	in.collect(&res)
 	res.Usage.Reply = replyBytes
-	in.memory.report(res.Usage.TmpBytes)
+	in.memory.report()
 	in.addStopStack(ctx, &res, err)
 	return res
 }

@@ -10,6 +10,7 @@ import (
 
 	"parley/broker"
 	"parley/host/guest/internal/memfs"
+	"parley/host/internal/limittext"
 	"parley/host/internal/packed"
 )
 
@@ -19,6 +20,18 @@ type fileOwner struct{ in *instance }
 func (o fileOwner) Pay(n int) { o.in.pay(n) }
 
 func (o fileOwner) Now() int64 { return o.in.walltime().UnixNano() }
+
+func (o fileOwner) Hold(n int) { o.in.hold(n) }
+
+func (o fileOwner) NewChunk() []byte {
+	chunk, _ := o.in.blocks.take(func(n int) error {
+		o.in.hold(n)
+		return nil
+	})
+	return chunk
+}
+
+func (o fileOwner) FreeChunk(chunk []byte) { o.in.blocks.put(chunk) }
 
 // mounts returns the file system configuration. It has a single mount, because languages differ in which of several
 // becomes the working directory.
@@ -56,17 +69,17 @@ func (in *instance) fileRemedy(failure string) string {
 	notFound := mentions(report.Missing) && saysNotFound.MatchString(failure)
 	switch {
 	case report.Exceeded == memfs.TempBytes:
-		return fmt.Sprintf("/tmp is limited to %d bytes: raise limits.tmp_bytes", limits.TmpBytes)
+		return fmt.Sprintf("written files are limited to %d bytes: %s", limits.TmpBytes, limittext.RaiseSize("tmp_bytes", limits.TmpBytes))
 	case report.Exceeded == memfs.TempFiles:
-		return fmt.Sprintf("/tmp is limited to %d files and folders: raise limits.tmp_files", limits.TmpFiles)
+		return fmt.Sprintf("at most %d files and folders can be created: %s", limits.TmpFiles, limittext.Raise("tmp_files", 10*limits.TmpFiles))
 	case report.Exceeded == memfs.OpenFiles:
 		return fmt.Sprintf("at most %d files can be open: close each after use", memfs.MaxOpen)
 	case mentions(report.ReadOnly):
-		return "only /tmp is writable"
+		return "packed files are read-only: write to another name"
 	case notFound && strings.HasPrefix(report.Missing, "/"+packed.TempFolder+"/"):
 		return "/tmp is empty at the start of each attempt and workflow step"
 	case notFound:
-		return "a plugin has only /tmp and what its plugin.yaml lists under files"
+		return "a plugin has only what this attempt or workflow step wrote, and what its plugin.yaml lists under files"
 	}
 	return ""
 }

@@ -3,9 +3,10 @@ package guest
 import (
 	"context"
 	"errors"
+	"fmt"
 	"maps"
+	"net/http"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/tetratelabs/wazero/api"
@@ -22,43 +23,75 @@ const callPrice = 16 << 10
 // httpStart starts a call and returns its number. The call runs beside the guest.
 func httpStart(in *instance, mem api.Memory, stack []uint64) int64 {
 	a := args{in: in, mem: mem, rest: stack}
-	method, url, headers, body := a.view(), a.view(), a.view(), a.view()
+	method, url, headers, body := a.view(), a.view(), a.view(), a.buf()
 	if a.err != 0 {
 		return int64(a.err)
 	}
-	in.charge(callPrice)
-	req, err := in.newRequest(method, url, headers, body)
-	var call *outbound.Call
-	if err == nil {
-		call, err = in.session().Start(req)
+	headSize := len(method) + len(url) + len(headers)
+	if most := max(in.plugin.httpRules.Limits.Request, outbound.DefaultLimits.Request); headSize > most {
+		return in.rejectRequest(fmt.Errorf("%w: the URL and headers have %d bytes, and may have %d; send the data in the body", outbound.ErrTooLarge, headSize, most))
 	}
-	var stopped *outbound.StoppedError
-	switch {
-	case errors.As(err, &stopped):
-		panic(stopped)
+	pseudo, err := pseudoHeaders(headers)
+	if err != nil {
+		return in.rejectRequest(err)
+	}
+	if number, writes := pseudo[abi.HeaderWrite]; writes {
+		return in.writeBody(in.session().Call(int(number)), body, pseudo[abi.HeaderWait])
+	}
+	req, err := in.newRequest(method, url, headers, len(body))
+	switch length, uploads := pseudo[abi.HeaderUpload]; {
 	case err != nil:
-		no := in.httpFailed(err)
-		in.startError = in.said
-		return no
+		return in.rejectRequest(err)
+	case uploads && len(body) > 0:
+		return in.rejectRequest(errUploadForm)
+	case uploads:
+		return in.startCall(outbound.UploadMemory, func() (*outbound.Call, error) { return in.http.Upload(req, length) })
 	}
-	if strings.Contains(in.exceededLimit, "limits.http_open") { // the guest has waited for its turn
-		in.exceededLimit = ""
+	return in.startCall(len(body), func() (*outbound.Call, error) {
+		req.Body = slices.Clone(body)
+		return in.http.Start(req)
+	})
+}
+
+// startCall calls start once there is memory for the request, and returns the number of the call.
+func (in *instance) startCall(memory int, start func() (*outbound.Call, error)) int64 {
+	if memory = max(memory-smallBuffer, 0); memory > 0 {
+		in.hold(memory)
+	}
+	call, err := start()
+	if err != nil {
+		in.memory.countBuffers(-int64(memory))
+		return in.rejectRequest(err)
+	}
+	in.requestMemory = append(in.requestMemory, memory)
+	if outbound.ExceededLimit(in.exceededLimit) == abi.LimitOpen { // the guest has waited for its turn
+		in.exceededLimit = nil
 	}
 	call.SetSpan(in.activeSpan())
 	return int64(call.Number())
 }
 
-// newRequest copies a request out of the guest's memory, unless it is already over the limits.
-func (in *instance) newRequest(method, url, headers, body []byte) (*host.HTTPRequest, error) {
-	if err := in.plugin.httpRules.Limits.CheckRequest(len(method) + len(url) + len(headers) + len(body)); err != nil {
+// rejectRequest keeps err as the error of call 0, and returns its code.
+func (in *instance) rejectRequest(err error) int64 {
+	if stopped, ok := errors.AsType[*outbound.StoppedError](err); ok {
+		panic(stopped)
+	}
+	in.startError = err
+	return in.httpFailed(err)
+}
+
+// newRequest copies a request without its body out of the guest's memory, unless it is already over the limits.
+func (in *instance) newRequest(method, url, headers []byte, bodySize int) (*host.HTTPRequest, error) {
+	in.charge(callPrice + bodySize)
+	if err := in.session().CheckSize(len(method) + len(url) + len(headers) + bodySize); err != nil {
 		return nil, err
 	}
-	req, err := outbound.NewRequest(string(method), string(url), slices.Clone(body))
+	req, err := outbound.NewRequest(string(method), string(url), nil)
 	if err != nil {
 		return nil, err
 	}
 	wellFormed := abi.ParseProperties(headers, func(name, value []byte) {
-		if err == nil {
+		if err == nil && !isPseudoHeader(name) {
 			err = outbound.AddHeader(req, string(name), string(value))
 		}
 	})
@@ -72,9 +105,8 @@ var errHeaderList = errors.New("invalid request: the headers are not a property 
 
 func (in *instance) session() *outbound.Session {
 	if in.http == nil {
-		rules := in.plugin.httpRules
-		rules.LimitUnread = in.plugin.opts.Limits.HTTP.Response == 0
-		in.http = outbound.NewSession(context.WithoutCancel(in.parent), in.plugin.opts.HTTP, &rules, in.inv, in.redact)
+		in.http = outbound.NewSession(context.WithoutCancel(in.parent), in.plugin.opts.HTTP, &in.plugin.httpRules, in.inv, in.redact)
+		in.http.Memory = in.backgroundAccount()
 	}
 	return in.http
 }
@@ -84,8 +116,8 @@ func (in *instance) redact(text string) string { return in.secrets.hide(text, fa
 // httpFailed notes why a call failed, and returns the code for it.
 func (in *instance) httpFailed(err error) int64 {
 	in.said = in.redact(err.Error())
-	if errors.Is(err, outbound.ErrTooLarge) || strings.Contains(in.said, "limits.http_time") {
-		in.exceededLimit = in.said
+	if errors.Is(err, outbound.ErrTooLarge) || outbound.ExceededLimit(err) != "" {
+		in.exceededLimit = err
 	}
 	var missing *outbound.MissingGrantError
 	switch {
@@ -121,6 +153,11 @@ func httpWait(in *instance, _ api.Memory, stack []uint64) int64 {
 	if call == nil {
 		return int64(abi.ErrIndex)
 	}
+	select {
+	case errand := <-in.errands: // a guest that only polls never blocks
+		errand()
+	default:
+	}
 	resp, err := in.http.Next(call)
 	waits := resp == nil && err == nil && ms != 0
 	if waits || call.Streams() { // a guest that waits does not spin, and the server decides how many chunks there are
@@ -143,44 +180,53 @@ func httpWait(in *instance, _ api.Memory, stack []uint64) int64 {
 // awaitCall blocks for ms, or with a negative ms until call has finished. Unlike a wait for the broker, all of it counts as the
 // guest's time.
 func (in *instance) awaitCall(call *outbound.Call, ms int64) {
-	wait, woken := in.plugin.opts.Limits.Time, call.Done()
-	if call.Streams() {
-		woken = in.http.Finished()
+	if call.Streams() || ms > 0 {
+		in.awaitHTTP(ms, in.http.Finished())
+	} else {
+		in.awaitHTTP(ms, call.Done())
 	}
+}
+
+// awaitHTTP blocks until woken receives, for at most ms if that is positive.
+func (in *instance) awaitHTTP(ms int64, woken <-chan struct{}) {
+	wait := in.plugin.opts.Limits.Time
 	if ms > 0 {
-		wait, woken = time.Duration(min(ms, wait.Milliseconds()))*time.Millisecond, in.http.Finished()
+		wait = time.Duration(min(ms, wait.Milliseconds())) * time.Millisecond
 	}
 	in.ticks += int64(in.block(wait, woken))
 }
 
-// httpRead returns a part of a call's outcome. Call 0 has the error text of the last http_start that failed.
+// httpRead returns a part of a call's outcome. Call 0 has the error of the last request that was rejected.
 func httpRead(in *instance, mem api.Memory, stack []uint64) int64 {
 	a := args{in: in, mem: mem, rest: stack}
 	ofStart := uint32(stack[0]) == 0
 	call, part, buf := in.openCall(&a), a.u32(), a.buf()
+	ofError := part == abi.PartError || part == abi.PartLimit
 	switch {
 	case a.err != 0:
 		return int64(a.err)
-	case part > abi.PartChunk:
+	case part > abi.PartTrailers:
 		return int64(abi.ErrField)
-	case ofStart && part == abi.PartError:
-		return fill(in, buf, in.startError)
+	case ofStart && ofError:
+		return fill(in, buf, in.errorPart(part, in.startError))
 	case call == nil:
 		return int64(abi.ErrIndex)
 	case part == abi.PartChunk:
 		in.hostCalls--
 		return fill(in, buf, in.http.Chunk(call, len(buf)))
 	case part == abi.PartHeaders && call.Head() != nil:
-		return fill(in, buf, in.headerList(call.Head()))
+		return fill(in, buf, in.headerList(call.Head().Header))
 	}
 	resp, err := in.http.Poll(call)
 	switch {
-	case part == abi.PartError && err != nil:
-		return fill(in, buf, in.redact(err.Error()))
+	case ofError && err != nil:
+		return fill(in, buf, in.errorPart(part, err))
 	case resp == nil:
 		return int64(abi.ErrNotFound)
 	case part == abi.PartHeaders:
-		return fill(in, buf, in.headerList(resp))
+		return fill(in, buf, in.headerList(resp.Header))
+	case part == abi.PartTrailers:
+		return fill(in, buf, in.headerList(resp.Trailer))
 	case part == abi.PartBody && resp.Offset > 0:
 		return int64(abi.ErrNotFound)
 	case part == abi.PartBody:
@@ -189,9 +235,16 @@ func httpRead(in *instance, mem api.Memory, stack []uint64) int64 {
 	return 0
 }
 
-func (in *instance) headerList(resp *host.HTTPResponse) (list []byte) {
-	for _, name := range slices.Sorted(maps.Keys(resp.Header)) {
-		for _, value := range resp.Header[name] {
+func (in *instance) errorPart(part uint32, err error) string {
+	if err == nil || part == abi.PartLimit {
+		return outbound.ExceededLimit(err)
+	}
+	return in.redact(err.Error())
+}
+
+func (in *instance) headerList(header http.Header) (list []byte) {
+	for _, name := range slices.Sorted(maps.Keys(header)) {
+		for _, value := range header[name] {
 			list = abi.AppendProperty(list, name, value)
 		}
 	}
@@ -206,6 +259,7 @@ func httpClose(in *instance, _ api.Memory, stack []uint64) int64 {
 		return int64(abi.ErrIndex)
 	}
 	in.http.Close(call)
+	in.memory.countBuffers(-int64(in.requestMemory[call.Number()-1]))
 	return 0
 }
 

@@ -2,6 +2,7 @@ package guest
 
 import (
 	"context"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"slices"
@@ -11,12 +12,16 @@ import (
 	"github.com/tetratelabs/wazero/api"
 
 	"parley/host"
+	"parley/host/internal/limittext"
 	"parley/host/outbound"
 	"parley/sdk/abi"
 )
 
 // maxSQLParams is PostgreSQL's limit on the parameters of a statement.
 const maxSQLParams = 65535
+
+// statementCopies counts the host's copy of a statement, and the driver's, in which bytes take twice their size.
+const statementCopies = 3
 
 // DatabaseOf returns the name of the database that the capabilities grant, or "".
 func DatabaseOf[C ~string](capabilities []C) string {
@@ -42,13 +47,17 @@ func sqlDatabase(in *instance, mem api.Memory, stack []uint64) int64 {
 func sqlRun(in *instance, mem api.Memory, stack []uint64) int64 {
 	a := args{in: in, mem: mem, rest: stack}
 	text, params := a.view(), a.view()
-	in.sqlOutcome = nil
+	in.dropSQLOutcome()
 	if a.err != 0 {
 		return int64(a.err)
 	}
 	if o := &in.plugin.opts; in.inv.SQL == nil || o.Confined && DatabaseOf(o.Capabilities) == "" {
 		in.denied = ToDatabase + "NAME"
 		return int64(abi.ErrDenied)
+	}
+	if size := len(text) + len(params); size > smallBuffer && size <= host.MaxSQLRow {
+		in.hold(statementCopies * size)
+		defer in.memory.countBuffers(-int64(statementCopies * size))
 	}
 	statement, no := in.newStatement(text, params)
 	if no != 0 {
@@ -58,24 +67,29 @@ func sqlRun(in *instance, mem api.Memory, stack []uint64) int64 {
 	result, err := in.query(statement)
 	if failure, ok := errors.AsType[*host.SQLError](err); ok {
 		in.said = in.redact(failure.Error())
-		in.sqlOutcome = abi.AppendValue(abi.AppendValue(nil, []byte(failure.State)), []byte(failure.Text))
+		in.dropSQLOutcome()
+		in.sqlOutcome.head = abi.AppendValue(abi.AppendValue(nil, []byte(failure.State)), []byte(failure.Text))
 		return int64(abi.ErrSQL)
 	}
 	if err != nil {
 		panic(&outbound.StoppedError{Err: err})
 	}
-	in.sqlOutcome = encodeResult(result)
-	in.charge(len(in.sqlOutcome))
+	in.sqlOutcome.head = encodeResult(result)
+	if size := len(in.sqlOutcome.head); size > smallBuffer {
+		in.hold(size)
+		in.sqlOutcome.held = size
+	}
+	in.charge(in.sqlOutcome.size())
 	return min(result.Count, 1<<31-1)
 }
 
 // newStatement copies a statement out of the guest's memory. One that could end the transaction stops the guest.
 func (in *instance) newStatement(text, params []byte) (*host.SQLStatement, abi.Errno) {
-	if len(text)+len(params) > host.MaxSQLResult {
-		in.said = fmt.Sprintf("a statement with its parameters may have at most %d MiB", host.MaxSQLResult>>20)
+	if size := len(text) + len(params); size > host.MaxSQLRow {
+		in.said = fmt.Sprintf("the statement with its parameters has %d bytes, and may have at most %d MiB; split it", size, host.MaxSQLRow>>20)
 		return nil, abi.ErrTooLarge
 	}
-	s := &host.SQLStatement{Text: string(text), Redact: in.redact, Span: in.activeSpan()}
+	s := &host.SQLStatement{Text: string(text), Redact: in.redact, Span: in.activeSpan(), Overflow: in.backgroundAccount().keepRow}
 	if err := host.CheckSQL(s.Text); err != nil {
 		panic(&outbound.StoppedError{Err: err})
 	}
@@ -146,5 +160,72 @@ func sqlRead(in *instance, mem api.Memory, stack []uint64) int64 {
 	if a.err != 0 {
 		return int64(a.err)
 	}
-	return fill(in, buf, in.sqlOutcome)
+	size := in.sqlOutcome.size()
+	if size <= len(buf) {
+		buf = buf[fill(in, buf, in.sqlOutcome.head):]
+		for _, block := range in.sqlOutcome.rest {
+			buf = buf[copy(buf, block):]
+			in.pay(len(block))
+		}
+	}
+	return int64(size)
+}
+
+// sqlOutcome is the value list that sql_read returns.
+type sqlOutcome struct {
+	head     []byte
+	held     int      // bytes that the account has for head
+	rest     [][]byte // blocks with the further rows of a large result
+	restSize int
+}
+
+func (o *sqlOutcome) size() int { return len(o.head) + o.restSize }
+
+func (in *instance) dropSQLOutcome() {
+	in.blocks.put(in.sqlOutcome.rest...)
+	in.memory.countBuffers(-int64(in.sqlOutcome.held))
+	in.sqlOutcome = sqlOutcome{}
+}
+
+// maxSQLOutcome keeps the length of a result within that of the ABI.
+const maxSQLOutcome = 1 << 30
+
+// keepRow adds a row to the outcome. It runs on the statement's goroutine, while the guest waits.
+func (a backgroundAccount) keepRow(ctx context.Context, row [][]byte) error {
+	for _, value := range row {
+		length := int32(len(value))
+		if value == nil {
+			length = -1
+		}
+		if err := a.keepBytes(ctx, binary.LittleEndian.AppendUint32(make([]byte, 0, 4), uint32(length))); err != nil {
+			return err
+		}
+		if err := a.keepBytes(ctx, value); err != nil {
+			return err
+		}
+	}
+	// The guest needs room for a copy, and to work on it.
+	switch size, memory := int64(a.in.sqlOutcome.restSize), a.in.plugin.opts.Limits.Memory; {
+	case size > maxSQLOutcome:
+		return fmt.Errorf("it exceeds %s: read it in pages with LIMIT", mebibytes(maxSQLOutcome))
+	case size > max(memory/2, host.MaxSQLResult):
+		return fmt.Errorf("it exceeds half of the plugin's %s of memory: read it in pages with LIMIT, or %s", mebibytes(memory), limittext.RaiseSize("memory", memory))
+	}
+	return nil
+}
+
+func (a backgroundAccount) keepBytes(ctx context.Context, data []byte) error {
+	for o := &a.in.sqlOutcome; len(data) > 0; {
+		if o.restSize%blockSize == 0 {
+			block, err := a.in.blocks.take(func(n int) error { return a.Hold(ctx, n) })
+			if err != nil {
+				return err
+			}
+			o.rest = append(o.rest, block)
+		}
+		last := &o.rest[len(o.rest)-1]
+		n := min(len(data), blockSize-len(*last))
+		*last, data, o.restSize = append(*last, data[:n]...), data[n:], o.restSize+n
+	}
+	return nil
 }

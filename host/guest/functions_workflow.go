@@ -7,7 +7,7 @@ import (
 	"parley/sdk/abi"
 )
 
-// Suspended workflows may take these fractions of an instance's free memory, and their journals of limits.memory. The rest is for a step, and for a
+// Suspended workflows may take these fractions of an instance's free memory, and their journals of its ordinaryMemory. The rest is for a step, and for a
 // garbage collector that doubles the heap.
 const (
 	suspendedMemoryShare  = 4
@@ -21,7 +21,7 @@ func (in *instance) shedWorkflows() {
 	switch size := in.memory.counted; {
 	case in.workflows == nil:
 	case in.shedAtMemory == 0:
-		in.shedAtMemory = size + (int64(in.memory.limit)-size)/suspendedMemoryShare
+		in.shedAtMemory = size + max(in.plugin.opts.ordinaryMemory()-size, 0)/suspendedMemoryShare
 	case size > in.shedAtMemory:
 		in.shedAtMemory = size + size/4
 		in.workflows.Shed()
@@ -61,7 +61,7 @@ func workflowNext(in *instance, mem api.Memory, stack []uint64) int64 {
 	case in.inv.Workflow == nil:
 		return int64(abi.ErrNoJob)
 	case in.workflows == nil:
-		in.workflows = workflow.NewFunctions(int(in.memory.limit/suspendedJournalShare), suspendedRecordBytes)
+		in.workflows = workflow.NewFunctions(int(in.plugin.opts.ordinaryMemory()/suspendedJournalShare), suspendedRecordBytes)
 	}
 	if in.instruction == nil {
 		next, err := in.inv.Workflow.Next(in.workflows)

@@ -41,6 +41,8 @@ type instance struct {
 	cuts    cuts       // of JSON bodies
 	secrets *secretSet // nil: none. They do not change during the instance's life
 
+	startMemory      int64 // bytes of linear memory after its start
+	blocks           blocks
 	files            *memfs.FS
 	startUsedTmp     bool              // its start used /tmp, and so depended on the limits of /tmp
 	environ          []string          // nil until the guest asks for it
@@ -164,6 +166,7 @@ func (in *instance) start(ctx context.Context, inv *host.Invocation, deadline in
 	defer in.endBusy()
 	mod, err := p.program.runtime.InstantiateModule(experimental.WithMemoryAllocator(&in.call, &in.memory), p.program.code, p.moduleConfig(in))
 	if err != nil {
+		in.freeBuffers()
 		in.memory.Free() // others would wait for it for ever
 		return err
 	}
@@ -190,7 +193,9 @@ func (in *instance) start(ctx context.Context, inv *host.Invocation, deadline in
 		in.calls = callStack(in.handle)
 	}
 	in.starting, in.startUsedTmp = false, in.files.Peak.Files > 0
+	in.startMemory = in.memory.counted
 	in.files.Reset()
+	in.freeBuffers()
 	return nil
 }
 
@@ -259,6 +264,7 @@ func (f readerFunc) Read(b []byte) (int, error) { return f(b) }
 // run makes one attempt and reports whether the instance may be used again.
 func (in *instance) run(ctx context.Context, inv *host.Invocation, res *host.Result) (keep bool) {
 	in.runs++
+	memoryBefore, wasWorn := in.memory.counted, in.isWorn()
 	if in.workflows != nil && in.wasQuick {
 		in.plugin.pool.admitWaiters(in.workflows)
 	} else {
@@ -278,14 +284,19 @@ func (in *instance) run(ctx context.Context, inv *host.Invocation, res *host.Res
 	} else {
 		keep = in.settle(res, int32(in.stack[0]))
 	}
+	if wasWorn && res.Settlement.FailReason == broker.ReasonMemoryLimit {
+		in.plugin.secondChances.add(inv)
+		res.Settlement, res.Trap, err = released(inv.Unit).Settlement, "", errReleased
+	}
 	in.collect(res)
 	in.shedWorkflows()
-	in.memory.report(res.Usage.TmpBytes)
+	in.memory.report()
 	in.addStopStack(ctx, res, err)
 	in.files.Reset()
+	in.freeBuffers()
 	in.computed = nil
 	in.inv, in.effects = nil, nil // they belong to the caller again
-	return keep && !in.discard && !in.leaksFiles()
+	return keep && !in.discard && !in.leaksFiles() && !in.isBloated(memoryBefore)
 }
 
 // giveUp returns the result of an attempt whose instance failed to start. Its unit is released uncounted, since the handler
@@ -326,4 +337,5 @@ func (in *instance) close() {
 	if in.module != nil {
 		_ = in.module.Close(context.Background()) // closing files in memory cannot fail
 	}
+	in.freeBuffers()
 }

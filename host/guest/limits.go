@@ -19,24 +19,40 @@ type Limits struct {
 	EffectBytes int           // bytes of bodies, properties and values in the staged effects
 	HostCalls   int           // calls of functions of parley_v1
 
-	HTTP outbound.Limits // a call beyond them fails with an error code; zero fields stay zero, and mean outbound.DefaultLimits
+	HTTP outbound.Limits // a call beyond them fails with an error code; zero fields stay zero, see outbound.PluginRules
 
 	// A call that would exceed one of these fails with ENOSPC.
-	TmpBytes int64 // total size of the files in /tmp
-	TmpFiles int   // files and folders in /tmp
+	TmpBytes int64 // total size of the files that it writes
+	TmpFiles int   // files and folders that it creates
 }
 
-// DefaultLimits are the limits of a plugin that sets none.
+// DefaultLimits are the limits of a plugin that sets none. A small Budget lowers Memory and TmpBytes.
 var DefaultLimits = Limits{
-	Memory:      64 << 20,
-	Time:        30 * time.Second,
+	Memory:      512 << 20,
+	Time:        5 * time.Minute,
 	Output:      64 << 10,
 	Reply:       256 << 10,
 	Effects:     1000,
 	EffectBytes: 4 << 20,
-	HostCalls:   100_000,
-	TmpBytes:    64 << 20,
+	HostCalls:   10_000_000,
+	TmpBytes:    256 << 20,
 	TmpFiles:    10_000,
+}
+
+const (
+	// smallMemory is enough for a plugin that handles no large file.
+	smallMemory = 64 << 20
+	// defaultStartTime is less than an attempt's, because a host's start and a deploy wait for a module that hangs.
+	defaultStartTime = 30 * time.Second
+)
+
+// within sets the sizes that l leaves open so that one attempt fits the budget, which may be nil.
+func (l Limits) within(b *Budget) Limits {
+	if b != nil {
+		l.Memory = orDefault(l.Memory, min(max(b.limit/2, smallMemory), DefaultLimits.Memory))
+		l.TmpBytes = orDefault(l.TmpBytes, min(max(b.limit/4, smallMemory), DefaultLimits.TmpBytes))
+	}
+	return l
 }
 
 const pageSize = 64 << 10

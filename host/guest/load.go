@@ -47,7 +47,7 @@ func Check(wasm []byte, opts Options) (*Plugin, error) {
 		logs: newLogSink(opts.Log, opts.Name),
 		stop: make(chan struct{}), idled: make(chan struct{}, 1), finished: make(chan struct{}, 1),
 	}
-	p.httpRules = outbound.Rules{Grants: httpGrants(opts.Capabilities), Limits: opts.Limits.HTTP.WithDefaults()}
+	p.httpRules = outbound.PluginRules(httpGrants(opts.Capabilities), opts.Limits.HTTP)
 	p.footprint.budget = opts.Budget
 	if opts.MaxInstances > 0 {
 		p.slots = make(chan struct{}, opts.MaxInstances)
@@ -126,7 +126,7 @@ func (p *Plugin) start(ctx context.Context) error {
 	if p.info.Command {
 		return nil
 	}
-	deadline := mono() + int64(max(p.opts.Limits.Time, leastStart))
+	deadline := mono() + int64(max(p.opts.startTime(), leastStart))
 	in, err := p.instantiate(ctx, nil, deadline, nil)
 	if err != nil {
 		res := in.giveUp(&host.Invocation{Unit: &broker.Unit{}}, err)

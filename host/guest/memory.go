@@ -12,7 +12,8 @@ import (
 // moves nothing; the OS maps pages as they are touched.
 type linear struct {
 	limit   uint64
-	refused bool // a growth beyond limit was refused in this attempt
+	refused bool   // a growth beyond limit was refused in this attempt
+	wanted  uint64 // the size of that growth
 	buf     []byte
 	used    uint64    // bytes of a reserved buf that the guest ever had
 	spare   *memories // where a reserved buf may be left for the next instance; nil: nowhere
@@ -24,6 +25,10 @@ type linear struct {
 	total     *atomic.Int64    // of the plugin's instances; may be nil
 	counted   int64            // bytes already reported to footprint
 	peak      int64            // it outlasts Free, which an exit calls before the attempt ends
+
+	// These are kept only with a budget.
+	buffers, peakBuffers atomic.Int64 // what the host holds for the attempt
+	account              atomic.Int64 // counted and buffers
 }
 
 // memories recycles the reserved memories of a plugin's closed instances. Clearing one is cheaper than faulting in new pages, which is otherwise most of
@@ -63,7 +68,7 @@ func (l *linear) Allocate(_, most uint64) experimental.LinearMemory {
 // Reallocate implements experimental.LinearMemory.
 func (l *linear) Reallocate(size uint64) []byte {
 	if size > l.limit {
-		l.refused = true
+		l.refused, l.wanted = true, size
 		return nil
 	}
 	if grows := l.counted > 0 && int64(size) > l.counted; grows && l.awaitRoom != nil { // the initial size has a reservation
@@ -85,6 +90,7 @@ func (l *linear) Reallocate(size uint64) []byte {
 
 // count notes the new size of the memory.
 func (l *linear) count(size int64) {
+	l.account.Add(size - l.counted)
 	l.footprint.resized(l.counted, size)
 	if l.total != nil {
 		l.total.Add(size - l.counted)
@@ -92,10 +98,22 @@ func (l *linear) count(size int64) {
 	l.counted, l.peak = size, max(l.peak, size)
 }
 
-// report tells the budget, if there is one, how much memory an attempt needed, including its files.
-func (l *linear) report(tmpBytes int64) {
+// countBuffers notes a change of the attempt's buffers. Any goroutine may call it.
+func (l *linear) countBuffers(change int64) {
+	if l.footprint == nil || change == 0 {
+		return
+	}
+	l.account.Add(change)
+	l.footprint.add(change)
+	if held := l.buffers.Add(change); held > l.peakBuffers.Load() {
+		l.peakBuffers.Store(held)
+	}
+}
+
+// report tells the budget, if there is one, how much memory an attempt needed, including its buffers.
+func (l *linear) report() {
 	if l.footprint != nil && l.peak > 0 {
-		l.footprint.observe(l.peak + tmpBytes)
+		l.footprint.observe(l.peak + l.peakBuffers.Swap(0))
 	}
 }
 

@@ -48,11 +48,12 @@ type Options struct {
 	// DenialRemedy tells an operator how to grant a capability. Its answer goes into the error of an attempt that lacked it. It may be nil.
 	DenialRemedy func(Capability) string
 
-	timeless bool // it is confined without Clock
+	stated   Limits // Limits without defaults
+	timeless bool   // it is confined without Clock
 }
 
 func (o Options) withDefaults() (Options, error) {
-	o.Limits = o.Limits.withDefaults()
+	o.stated, o.Limits = o.Limits, o.Limits.within(o.Budget).withDefaults()
 	if o.Instances == "" {
 		o.Instances = Pooled
 	}
@@ -79,3 +80,6 @@ func (o Options) withDefaults() (Options, error) {
 	o.timeless = o.Confined && !slices.Contains(o.Capabilities, Clock)
 	return o, o.Limits.check()
 }
+
+// startTime is how long an instance may take to start.
+func (o *Options) startTime() time.Duration { return orDefault(o.stated.Time, defaultStartTime) }

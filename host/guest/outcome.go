@@ -11,6 +11,7 @@ import (
 	"parley/broker"
 	"parley/host"
 	"parley/host/guest/meter"
+	"parley/host/internal/limittext"
 	"parley/host/outbound"
 	"parley/sdk/abi"
 )
@@ -73,8 +74,11 @@ func (in *instance) nameExceededLimit(s *broker.Settlement) {
 	if s.Verdict == broker.VerdictDeadLetter {
 		text = &s.Description
 	}
-	if *text != "" && !strings.Contains(*text, in.exceededLimit) {
-		*text += " (an HTTP call failed: " + in.exceededLimit + ")"
+	if *text == "" || in.exceededLimit == nil {
+		return
+	}
+	if cause := in.redact(in.exceededLimit.Error()); !strings.Contains(*text, cause) {
+		*text += " (an HTTP call failed: " + cause + ")"
 	}
 }
 
@@ -97,20 +101,24 @@ func (in *instance) settleError(res *host.Result, err error) {
 		if in.inStatement {
 			text += ", during an SQL statement"
 		}
-		in.rollback(res, broker.ReasonDeadlineExceeded, text)
+		in.rollback(res, broker.ReasonDeadlineExceeded, text+"; "+limittext.Raise("time", 2*limits.Time))
 		in.postponeTimedOut(res)
 	case errors.Is(err, meter.ErrFuelExhausted):
-		in.rollback(res, broker.ReasonFuelExhausted, fmt.Sprintf("stopped after its limit of %d work units", limits.Fuel))
+		in.rollback(res, broker.ReasonFuelExhausted, fmt.Sprintf("stopped after its limit of %d work units; %s", limits.Fuel, limittext.Raise("fuel", 2*limits.Fuel)))
 	case errors.Is(err, errStack):
 		in.rollback(res, broker.ReasonStackOverflow, fmt.Sprintf("stack overflow: more than %d MiB of call stack", maxStack>>20))
 	case errors.Is(err, errEffectLimit):
-		in.rollback(res, broker.ReasonEffectLimit, fmt.Sprintf("at most %d effects of %d bytes may be staged", limits.Effects, limits.EffectBytes))
+		remedy := limittext.RaiseSize("effect_bytes", limits.EffectBytes)
+		if len(in.effects) >= limits.Effects {
+			remedy = limittext.Raise("effects", 10*limits.Effects)
+		}
+		in.rollback(res, broker.ReasonEffectLimit, fmt.Sprintf("at most %d effects of %d bytes may be staged; %s", limits.Effects, limits.EffectBytes, remedy))
 	case errors.Is(err, errDenied):
 		in.rollback(res, broker.ReasonHandlerError, "it was stopped there")
 	case errors.Is(err, errHostCalls):
-		in.rollback(res, broker.ReasonHostCallLimit, fmt.Sprintf("at most %d host calls may be made", limits.HostCalls))
+		in.rollback(res, broker.ReasonHostCallLimit, fmt.Sprintf("at most %d host calls may be made; %s", limits.HostCalls, limittext.Raise("host_calls", 10*limits.HostCalls)))
 	case errors.Is(err, errReplyLimit):
-		in.rollback(res, broker.ReasonOutputLimit, fmt.Sprintf("a reply may have at most %d bytes", limits.Reply))
+		in.rollback(res, broker.ReasonOutputLimit, fmt.Sprintf("a reply may have at most %d bytes; %s", limits.Reply, limittext.RaiseSize("reply", max(int64(limits.Reply), in.stdout.total))))
 	case errors.As(err, &exit) && exit.ExitCode() == 0:
 		in.flushOutput()
 		res.Settlement.Verdict, res.Settlement.Effects = broker.VerdictCommit, in.effects
@@ -118,7 +126,8 @@ func (in *instance) settleError(res *host.Result, err error) {
 		res.Settlement.Verdict, res.Settlement.Reason, res.Settlement.Description = broker.VerdictDeadLetter, in.reason, in.description
 	case in.memory.refused:
 		res.Trap = trapText(err)
-		in.rollback(res, broker.ReasonMemoryLimit, fmt.Sprintf("it needs more memory than its limit of %s: %s", mib(limits.pages()), firstLine(res.Trap)))
+		in.rollback(res, broker.ReasonMemoryLimit, fmt.Sprintf("it needs more memory than its limit of %s: %s; it asked for %s, so %s", mib(limits.pages()),
+			firstLine(res.Trap), mib(uint32(in.memory.wanted/pageSize)), limittext.RaiseSize("memory", int64(in.memory.wanted-1))))
 	case exit != nil:
 		in.rollback(res, broker.ReasonHandlerError, in.exitText(exit.ExitCode()))
 		if exit.ExitCode() == 1 { // how a command, or AssemblyScript, returns a rollback; a Go panic exits with 2

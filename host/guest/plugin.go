@@ -22,8 +22,9 @@ type Plugin struct {
 	logs    *logSink
 	argv    []string
 
-	httpRules outbound.Rules
-	footprint footprint
+	httpRules     outbound.Rules
+	footprint     footprint
+	secondChances secondChances
 
 	dropWarnings dropWarnings
 
@@ -74,6 +75,10 @@ func (p *Plugin) Run(ctx context.Context, inv *host.Invocation) (res host.Result
 		}
 	}
 	defer p.opts.Budget.signal()
+	return p.runOnInstance(ctx, inv)
+}
+
+func (p *Plugin) runOnInstance(ctx context.Context, inv *host.Invocation) (res host.Result) {
 	in, started := p.awaitInstance(ctx, inv.Workflow.Home())
 	switch {
 	case in == nil && started == nil:
@@ -87,6 +92,10 @@ func (p *Plugin) Run(ctx context.Context, inv *host.Invocation) (res host.Result
 		if started(); err != nil {
 			return in.giveUp(inv, err)
 		}
+	}
+	if in.isWorn() && p.secondChances.has(inv) {
+		in.close()
+		return p.runOnInstance(ctx, inv)
 	}
 	if in.spare {
 		in.spare = false
@@ -137,11 +146,11 @@ func (p *Plugin) fresh(ctx context.Context, inv *host.Invocation) (*instance, er
 	if p.opts.Instances != Pooled {
 		return p.instantiate(ctx, inv, p.deadline(), nil)
 	}
-	return p.replace(ctx, inv, p.opts.Limits.Time)
+	return p.replace(ctx, inv, p.opts.startTime())
 }
 
 // deadline returns the deadline for an instance that starts now. Startup does not count as the handler's time.
-func (p *Plugin) deadline() int64 { return mono() + int64(p.opts.Limits.Time) }
+func (p *Plugin) deadline() int64 { return mono() + int64(p.opts.startTime()) }
 
 func (p *Plugin) keeps(in *instance) bool {
 	return p.opts.Instances == Pooled && (p.opts.MaxInvocations == 0 || in.runs < p.opts.MaxInvocations)

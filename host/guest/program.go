@@ -28,6 +28,7 @@ type program struct {
 	data        *sharedData    // nil: it is still in the module
 	passiveData map[int][]byte // by the index of the segment
 	files       *memfs.Tree
+	isGo        bool
 	heapBytes   int64  // of passiveData and files
 	starts      uint32 // pages of memory with which it is known to start for any plugin; 0: unknown
 }
@@ -77,7 +78,7 @@ func (g *program) decode(wasm []byte) error {
 		return err
 	}
 	g.heapBytes = detachSmallFiles(files, len(wasm))
-	g.files = memfs.NewTree(files)
+	g.files, g.isGo = memfs.NewTree(files), isGoModule(wasm)
 	for _, content := range g.passiveData {
 		g.heapBytes += int64(len(content))
 	}

@@ -24,6 +24,9 @@ func (in *instance) environment() []string {
 	}
 	p, variables := in.plugin, map[string]string{}
 	secrets := p.grantedSecrets(in.secrets)
+	if p.program.isGo {
+		variables["GOMEMLIMIT"] = p.collectorLimit()
+	}
 	maps.Copy(variables, p.opts.Env)
 	maps.Copy(variables, secrets)
 	if in.messageVariables != nil {

@@ -133,7 +133,7 @@ func fit(asked, limits *config.Limits) (more map[string]string) {
 	fitOne(more, "host_calls", asked.HostCalls, &limits.HostCalls, standard.HostCalls)
 	fitOne(more, "tmp_bytes", asked.TmpBytes, &limits.TmpBytes, config.Size(standard.TmpBytes))
 	fitOne(more, "tmp_files", asked.TmpFiles, &limits.TmpFiles, standard.TmpFiles)
-	calls := outbound.DefaultLimits
+	calls := new(outbound.PluginRules(nil, outbound.Limits{})).Effective()
 	fitOne(more, "http_calls", asked.HTTPCalls, &limits.HTTPCalls, calls.Calls)
 	fitOne(more, "http_open", asked.HTTPOpen, &limits.HTTPOpen, calls.Open)
 	fitOne(more, "http_request", asked.HTTPRequest, &limits.HTTPRequest, config.Size(calls.Request))

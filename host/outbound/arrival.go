@@ -3,9 +3,7 @@ package outbound
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
-	"slices"
 	"sync"
 	"time"
 
@@ -15,6 +13,9 @@ import (
 // wholeBodyTime is how long a response is withheld from a streaming handler, in case it completes. Most end sooner: they wake it only once,
 // and their connection is reused even if it reads no body.
 const wholeBodyTime = 5 * time.Millisecond
+
+// smallBuffer is the size up to which a buffer does not count towards Memory.
+const smallBuffer = 64 << 10
 
 // arrival is the part of a response that has arrived. The host reads ahead of the handler, up to limits.http_response, so a slow handler
 // does not run into limits.http_time.
@@ -27,6 +28,12 @@ type arrival struct {
 	consumed    int           // bytes of the body that the handler has read
 	wantedWhole bool          // the handler has asked for the response without streaming
 	progress    chan struct{} // signals a change of consumed or wantedWhole; nil without Rules.LimitUnread
+
+	// These belong to the call's goroutine until it is done.
+	timer        *callTimer
+	memory       Memory // may be nil
+	held         int    // bytes of memory
+	rejectedSize int    // the Content-Length that was above the limit
 }
 
 func notify(changed chan<- struct{}) {
@@ -64,6 +71,7 @@ func (a *arrival) tell(change func()) {
 
 // awaitHandler calls ready under the lock until it returns true, or ctx ends.
 func (a *arrival) awaitHandler(ctx context.Context, ready func() bool) {
+	defer a.timer.pauseForHandler()()
 	for {
 		a.mu.Lock()
 		isReady := ready()
@@ -101,35 +109,54 @@ func (a *arrival) dropConsumed(ctx context.Context, resp *host.HTTPResponse, lim
 	})
 	switch {
 	case n > 0:
-		// The rest is copied, because the handler's goroutine may still be reading the old array.
-		resp.Body, resp.Offset = slices.Clone(resp.Body[n:]), resp.Offset+n
+		resp.Body, resp.Offset = resp.Body[n:], resp.Offset+n
 		return nil
-	case errors.Is(ctx.Err(), context.DeadlineExceeded): // not an outage: the server was waiting for the handler
-		return fmt.Errorf("%w: more than %d bytes of the response were unread (limits.http_response) when the call reached limits.http_time; "+
-			"read sooner, or raise either limit", ErrTooLarge, limit)
+	case errors.Is(context.Cause(ctx), context.DeadlineExceeded): // not an outage: the server was waiting for the handler
+		return tooLarge("http_response", "more than %d bytes of the response were unread (limits.http_response) when the call reached limits.http_time; "+
+			"read sooner, or raise either limit", limit)
 	}
 	return ctx.Err()
 }
 
-// read appends body to resp until it ends, fails or has more than limit bytes. If only unread bytes count, it waits for the handler at the limit.
-func (a *arrival) read(ctx context.Context, resp *host.HTTPResponse, body io.Reader, limit int) (tooLarge bool, err error) {
+// enlarge copies the body to an array with room for more, up to most bytes. The handler's goroutine may still be reading the old one.
+func (a *arrival) enlarge(ctx context.Context, resp *host.HTTPResponse, most int) error {
+	size := min(max(2*(resp.Offset+len(resp.Body)), 512), most)
+	if a.memory != nil && size > max(a.held, smallBuffer) {
+		defer a.timer.pause()()
+		if err := a.memory.Hold(ctx, size-a.held); err != nil {
+			return err
+		}
+		a.held = size
+	}
+	resp.Body = append(make([]byte, 0, size), resp.Body...)
+	return nil
+}
+
+// read appends body to resp until it ends, fails or has more than wholeLimit bytes. If only unread bytes count, it waits for the handler at limit instead.
+func (a *arrival) read(ctx context.Context, resp *host.HTTPResponse, body io.Reader, limit, wholeLimit int) (isTooLarge bool, err error) {
 	a.update(func() { a.resp = *resp })
 	defer time.AfterFunc(wholeBodyTime, func() { a.update(func() { a.visible = true }) }).Stop()
 	for {
-		data := resp.Body
-		if len(data) == cap(data) {
-			data = slices.Grow(data, min(max(len(data), 512), limit-len(data)+1))
-		}
-		n, err := body.Read(data[len(data):min(cap(data), limit+1)])
-		resp.Body = data[:len(data)+n]
-		if len(resp.Body) > limit {
-			if !a.mayExceedLimit(ctx) {
-				resp.Body = resp.Body[:limit]
-				return true, nil
+		if len(resp.Body) == cap(resp.Body) {
+			if err := a.enlarge(ctx, resp, limit+1); err != nil {
+				return false, err
 			}
+		}
+		data := resp.Body
+		n, err := body.Read(data[len(data):cap(data)])
+		a.timer.progressed()
+		resp.Body = data[:len(data)+n]
+		switch {
+		case len(resp.Body) <= limit:
+		case a.mayExceedLimit(ctx):
 			if err := a.dropConsumed(ctx, resp, limit); err != nil {
 				return false, err
 			}
+		case limit < wholeLimit:
+			limit = wholeLimit
+		default:
+			resp.Body = resp.Body[:limit]
+			return true, nil
 		}
 		switch {
 		case err == io.EOF:

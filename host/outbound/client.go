@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"parley/host"
+	"parley/host/internal/limittext"
 )
 
 // Options configures a Client.
@@ -75,11 +76,13 @@ func (c *Client) send(ctx context.Context, call *Call, req *host.HTTPRequest, ru
 	called.Store(true)
 	start := time.Now()
 	defer c.breakers.probeEnded(via, probed, start)
-	timed, cancel := context.WithTimeout(ctx, rules.Limits.Time)
-	defer cancel()
+	timed, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	call.timer.start(func() { cancel(context.DeadlineExceeded) })
 	var connected atomic.Bool
 	traced := httptrace.WithClientTrace(timed, &httptrace.ClientTrace{GotConn: func(httptrace.GotConnInfo) { connected.Store(true) }})
 	resp, err := c.roundTrip(traced, call, req, rules)
+	call.span.Timed = call.timer.stop()
 	unwanted := false
 	switch {
 	case err == nil || errors.Is(err, ErrTooLarge) || errors.Is(err, ErrDenied):
@@ -112,13 +115,22 @@ func (e timeoutError) Unwrap() error { return ErrNoResponse }
 
 // failure says how far a call got before err ended it.
 func failure(err error, connected, responding, timedOut bool, rules *Rules) error {
-	switch limit := rules.Limits.Time; {
+	limit := fmt.Sprintf("%v (limits.http_time)", rules.Limits.Time)
+	timeout := func(what string) error {
+		if rules.isHandler {
+			limit += "; if the server needs longer, " + limittext.Raise("http_time", 3*rules.Limits.Time)
+		}
+		return limitError{timeoutError{errors.New(what + " " + limit)}, "http_time"}
+	}
+	switch {
+	case timedOut && responding && rules.limitStalls:
+		return timeout("the response body stalled for")
 	case timedOut && responding:
-		return timeoutError{fmt.Errorf("the response body did not end within %v (limits.http_time)", limit)}
+		return timeout("the response body did not end within")
 	case timedOut && connected:
-		return timeoutError{fmt.Errorf("no response within %v (limits.http_time)", limit)}
+		return timeout("no response within")
 	case timedOut:
-		return fmt.Errorf("%w: no connection within %v (limits.http_time)", ErrUnreachable, limit)
+		return limitError{fmt.Errorf("%w: no connection within %s", ErrUnreachable, limit), "http_time"}
 	case connected:
 		return fmt.Errorf("%w: %v", ErrNoResponse, err)
 	}
@@ -132,14 +144,15 @@ const truncatedBodyTime = time.Second
 func (c *Client) roundTrip(ctx context.Context, call *Call, req *host.HTTPRequest, rules *Rules) (*host.HTTPResponse, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	got, err := c.pool.acquire(call.public).RoundTrip(wireRequest(ctx, req))
+	got, err := c.pool.acquire(call.public).RoundTrip(wireRequest(ctx, call, req))
 	defer c.pool.release(err != nil)
 	if err != nil {
 		return nil, err
 	}
 	defer func() { _ = got.Body.Close() }()
 	resp := &host.HTTPResponse{Status: got.StatusCode, Header: got.Header}
-	limit := rules.Limits.Response
+	call.timer.progressed()
+	limit := rules.Effective().Response
 	if got.StatusCode == http.StatusSwitchingProtocols { // its body is the raw connection, which no context ends
 		return resp, nil
 	}
@@ -150,26 +163,41 @@ func (c *Client) roundTrip(ctx context.Context, call *Call, req *host.HTTPReques
 	}
 	announcesMore := got.ContentLength > int64(limit) && req.Method != http.MethodHead
 	if announcesMore && !call.arrival.mayExceedLimit(ctx) {
-		return nil, fmt.Errorf("%w: the response has %d bytes, and limits.http_response is %d", ErrTooLarge, got.ContentLength, limit)
+		call.arrival.rejectedSize = int(got.ContentLength)
+		return nil, tooLarge("http_response", "the response has %d bytes, and limits.http_response is %d; %s",
+			got.ContentLength, limit, limittext.RaiseSize("http_response", got.ContentLength))
 	}
 	body, err := decompressed(req, got)
 	if err != nil {
 		return resp, err
 	}
-	tooLarge, err := call.arrival.read(ctx, resp, body, limit)
-	switch {
-	case tooLarge && got.Uncompressed:
-		err = fmt.Errorf("%w: the response decompresses to more than %d bytes (limits.http_response)", ErrTooLarge, limit)
-	case tooLarge:
-		err = fmt.Errorf("%w: the response has more than %d bytes (limits.http_response)", ErrTooLarge, limit)
+	isTooLarge, err := call.arrival.read(ctx, resp, body, rules.Limits.Response, limit)
+	if isTooLarge {
+		verb := "has"
+		if got.Uncompressed {
+			verb = "decompresses to"
+		}
+		err = tooLarge("http_response", "the response %s more than %d bytes (limits.http_response); %s", verb, limit, limittext.RaiseSize("http_response", limit))
+	}
+	if err == nil {
+		resp.Trailer = got.Trailer
 	}
 	return resp, err
 }
 
-func wireRequest(ctx context.Context, req *host.HTTPRequest) *http.Request {
+func wireRequest(ctx context.Context, call *Call, req *host.HTTPRequest) *http.Request {
 	wire := (&http.Request{Method: req.Method, URL: req.URL, Header: req.Header, ContentLength: int64(len(req.Body))}).WithContext(ctx)
-	if len(req.Body) > 0 {
-		wire.GetBody = func() (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(req.Body)), nil }
+	switch {
+	case call.upload != nil:
+		body := io.MultiReader(bytes.NewReader(req.Body), uploadReader{call.upload, ctx, &call.timer})
+		wire.Body, wire.ContentLength = io.NopCloser(progressReader{body, &call.timer}), call.upload.length
+	case len(req.Body) > 0:
+		wire.GetBody = func() (io.ReadCloser, error) {
+			if len(req.Body) <= smallBuffer { // net/http sends a bytes.Reader in one packet with the headers
+				return io.NopCloser(bytes.NewReader(req.Body)), nil
+			}
+			return io.NopCloser(progressReader{bytes.NewReader(req.Body), &call.timer}), nil
+		}
 		wire.Body, _ = wire.GetBody()
 	}
 	if wire.Header.Get("User-Agent") == "" {

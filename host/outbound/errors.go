@@ -29,6 +29,24 @@ func (e *MissingGrantError) Error() string {
 // Unwrap returns ErrDenied.
 func (e *MissingGrantError) Unwrap() error { return ErrDenied }
 
+// limitError is an error that one of Limits has caused.
+type limitError struct {
+	error
+	key string
+}
+
+func (e limitError) Unwrap() error { return e.error }
+
+// ExceededLimit returns the config key of the limit that caused err, such as http_open, or "".
+func ExceededLimit(err error) string {
+	limit, _ := errors.AsType[limitError](err)
+	return limit.key
+}
+
+func tooLarge(key, format string, args ...any) error {
+	return limitError{fmt.Errorf("%w: %s", ErrTooLarge, fmt.Sprintf(format, args...)), key}
+}
+
 // StoppedError is the error with which an interceptor ended an attempt.
 type StoppedError struct{ Err error }
 

@@ -16,7 +16,7 @@ const maxListedBreakers = 20
 // c may be nil.
 func (c *Client) Inspect(rules *Rules, redact func(string) string) host.Inspection {
 	var state host.Inspection
-	if l := &rules.Limits; len(rules.Grants) > 0 {
+	if l := rules.Effective(); len(rules.Grants) > 0 {
 		state.Limits = broker.AttemptLimits{HTTPCalls: l.Calls, HTTPOpen: l.Open, HTTPRequest: l.Request, HTTPResponse: l.Response, HTTPTime: l.Time}
 	}
 	if c != nil {

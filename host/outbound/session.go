@@ -6,6 +6,7 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"io"
 	"math/rand/v2"
 	"net/http"
 	"regexp"
@@ -15,6 +16,7 @@ import (
 
 	"parley/broker"
 	"parley/host"
+	"parley/host/internal/limittext"
 )
 
 // Rules are what one version of a plugin may do.
@@ -28,6 +30,19 @@ type Rules struct {
 	PostponeConflict bool
 	// LimitUnread applies Limits.Response to the unread bytes of a streamed body, and not to its length.
 	LimitUnread bool
+
+	isHandler     bool // its limits are set under the key limits
+	wholeResponse int  // replaces a lower Limits.Response for a body that is not streamed
+	anyRequest    bool // Limits.Request does not apply
+	limitStalls   bool // Limits.Time applies to each wait for the server, and not to the whole call
+}
+
+// Memory is the account that the buffers of responses count towards. It must be safe for concurrent use.
+type Memory interface {
+	// Hold waits until there is room for n more bytes. It fails only when ctx ends.
+	Hold(ctx context.Context, n int) error
+	// Release returns bytes that were held.
+	Release(n int)
 }
 
 // Check returns an ErrInvalid or a MissingGrantError unless a grant covers req. Its address is checked only when it is dialled.
@@ -38,6 +53,8 @@ func (r *Rules) Check(req *host.HTTPRequest) error {
 
 // Session has the calls of one attempt. It belongs to the goroutine of that attempt.
 type Session struct {
+	Memory Memory // may be nil; set it before the first call
+
 	client *Client
 	rules  *Rules
 	inv    *host.Invocation
@@ -58,12 +75,14 @@ type Call struct {
 	number int
 	route
 	span   host.HTTPCall
-	cancel context.CancelCauseFunc
-	done   chan struct{} // closed after resp, err and span are set
+	cancel context.CancelCauseFunc // nil until it is launched
+	done   chan struct{}           // closed after resp, err and span are set
 
 	resp *host.HTTPResponse
 	err  error
 
+	timer   callTimer
+	upload  *upload // nil: the request has its whole body
 	arrival arrival
 	reading
 
@@ -77,46 +96,72 @@ func NewSession(ctx context.Context, client *Client, rules *Rules, inv *host.Inv
 
 // Start checks req, which it keeps, and starts the call. Errors: ErrInvalid, MissingGrantError, ErrTooLarge, StoppedError.
 func (s *Session) Start(req *host.HTTPRequest) (*Call, error) {
-	via, err := s.check(req)
+	c, err := s.newCall(req, 0)
+	if err == nil {
+		err = s.launch(c, req)
+	}
 	if err != nil {
 		return nil, err
 	}
+	s.add(c)
+	return c, nil
+}
+
+// newCall checks a request whose body will grow by so many bytes.
+func (s *Session) newCall(req *host.HTTPRequest, bodyToCome int) (*Call, error) {
+	via, err := s.rules.route(req, s.inv.FairKey)
+	switch limits := &s.rules.Limits; {
+	case err != nil:
+		return nil, err
+	case len(s.calls) >= limits.Calls:
+		return nil, tooLarge("http_calls", "an attempt may make %d calls (limits.http_calls); %s", limits.Calls, limittext.Raise("http_calls", 10*limits.Calls))
+	case s.open >= limits.Open: // modules built by 0.6 or older search this text for "limits.http_open"
+		return nil, tooLarge("http_open", "%d calls are open (limits.http_open); close one first, or %s", s.open, limittext.Raise("http_open", 2*s.open))
+	}
+	if err := s.CheckSize(requestSize(req) + bodyToCome); err != nil {
+		return nil, err
+	}
 	c := &Call{number: len(s.calls) + 1, route: via, done: make(chan struct{})}
+	c.span = host.HTTPCall{Method: s.redact(req.Method), Scheme: c.to.Scheme, Host: s.redact(c.to.Host), Port: c.to.Port, Start: time.Now()}
+	c.timer.limit, c.timer.perWait = s.rules.Limits.Time, s.rules.limitStalls
+	c.arrival.timer, c.arrival.memory = &c.timer, s.Memory
 	if s.rules.LimitUnread {
 		c.arrival.progress = make(chan struct{}, 1)
 	}
+	return c, nil
+}
+
+// CheckSize records the size of a request for Usage, and returns an ErrTooLarge if it is above the limit.
+func (s *Session) CheckSize(size int) error {
+	s.usage.HTTPRequest = max(s.usage.HTTPRequest, size)
+	if s.rules.anyRequest {
+		return nil
+	}
+	return s.rules.Limits.CheckRequest(size)
+}
+
+func (s *Session) add(c *Call) {
+	s.calls = append(s.calls, c)
+	s.open++
+	s.usage.HTTPOpen = max(s.usage.HTTPOpen, s.open)
+}
+
+// launch begins to send a call, or has the interceptor answer it.
+func (s *Session) launch(c *Call, req *host.HTTPRequest) (err error) {
 	perform := host.HTTPTransport(func(ctx context.Context) (*host.HTTPResponse, error) {
 		s.sent.Store(true)
 		return s.client.send(ctx, c, req, s.rules, &s.called)
 	})
 	if s.inv.HTTP != nil {
 		if perform, err = s.inv.HTTP(req, perform); err != nil {
-			return nil, &StoppedError{err}
+			return &StoppedError{err}
 		}
 	}
-	c.span = host.HTTPCall{Method: s.redact(req.Method), Scheme: c.to.Scheme, Host: s.redact(c.to.Host), Port: c.to.Port, Start: time.Now()}
 	s.propagateTrace(req, &c.span)
 	ctx, cancel := context.WithCancelCause(s.ctx)
-	c.cancel, s.calls = cancel, append(s.calls, c)
-	s.open++
-	s.usage.HTTPOpen = max(s.usage.HTTPOpen, s.open)
+	c.cancel = cancel
 	go s.perform(ctx, c, perform)
-	return c, nil
-}
-
-func (s *Session) check(req *host.HTTPRequest) (route, error) {
-	via, err := s.rules.route(req, s.inv.FairKey)
-	switch limits := &s.rules.Limits; {
-	case err != nil:
-		return via, err
-	case len(s.calls) >= limits.Calls:
-		return via, fmt.Errorf("%w: an attempt may make %d calls (limits.http_calls)", ErrTooLarge, limits.Calls)
-	case s.open >= limits.Open:
-		return via, fmt.Errorf("%w: %d calls are open (limits.http_open); close one first", ErrTooLarge, s.open)
-	}
-	size := requestSize(req)
-	s.usage.HTTPRequest = max(s.usage.HTTPRequest, size)
-	return via, s.rules.Limits.CheckRequest(size)
+	return nil
 }
 
 var traceparentForm = regexp.MustCompile(`^00-[0-9a-f]{32}-[0-9a-f]{16}-[0-9a-f]{2}$`)
@@ -147,6 +192,9 @@ func sameTrace(a, b string) bool {
 
 func (s *Session) perform(ctx context.Context, c *Call, perform host.HTTPTransport) {
 	c.resp, c.err = perform(ctx)
+	if c.upload != nil && !s.sent.Load() { // a test's answer waits for the whole request, as a server's does
+		_, _ = io.Copy(io.Discard, uploadReader{c.upload, ctx, &c.timer})
+	}
 	if replaysCancelled := c.resp != nil && errors.Is(c.err, context.Canceled) && ctx.Err() == nil; replaysCancelled {
 		// A shadow gets as much of the body as the running version did, and must then give up too.
 		c.arrival.update(func() { c.arrival.resp, c.arrival.visible = *c.resp, true })
@@ -227,13 +275,21 @@ func (s *Session) release(c *Call) {
 	if c.headersSeen && !c.timedOut && !c.awaited(stallTime) {
 		cause = errRestUnwanted
 	}
-	c.cancel(cause)
-	<-c.done
+	if c.cancel == nil {
+		c.span.End, c.span.ErrorType = time.Now(), errorType(errCancelled)
+	} else {
+		c.cancel(cause)
+		<-c.done
+	}
+	if c.arrival.held > 0 {
+		s.Memory.Release(c.arrival.held)
+	}
+	s.usage.HTTPResponse = max(s.usage.HTTPResponse, c.arrival.rejectedSize)
 	c.arrival.update(func() { c.arrival.resp, c.arrival.changed = host.HTTPResponse{}, nil })
 	if c.resp != nil {
 		s.usage.HTTPResponse = max(s.usage.HTTPResponse, len(c.resp.Body))
 	}
-	c.closed, c.resp = true, nil
+	c.closed, c.resp, c.upload = true, nil, nil
 	s.open--
 }
 

@@ -27,7 +27,7 @@ import (
 type InboxOptions struct {
 	Connections int           // the most that it takes of Options.MaxConnections, one per concurrent attempt; default host.DefaultMaxReaders
 	TimeLimit   time.Duration // of an attempt; default 30 s
-	Native      bool          // the handler is Go code, so a row of a result may exceed host.MaxSQLResult
+	Native      bool          // the handler is Go code, so a row of a result may exceed host.MaxSQLRow
 }
 
 // Inbox runs the attempts of one plugin in transactions that claim their messages. It implements host.Database.
@@ -51,7 +51,7 @@ func (d *Database) Inbox(opt InboxOptions) (*Inbox, error) {
 func (d *Database) openInbox(opt InboxOptions, scope fence.Scope) *Inbox {
 	in := &Inbox{db: d, share: d.shares.open(cmp.Or(max(opt.Connections, 0), host.DefaultMaxReaders)), timeLimit: cmp.Or(opt.TimeLimit, 30*time.Second)}
 	if !opt.Native {
-		in.maxRow = host.MaxSQLResult
+		in.maxRow = host.MaxSQLRow
 	}
 	in.forgetStatements()
 	d.scopes.add(in, scope)

@@ -2,6 +2,7 @@ package postgres
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/hex"
 	"errors"
@@ -23,8 +24,8 @@ var (
 	ErrTransactionDone = errors.New("the attempt is over: run statements before the handler returns")
 	// ErrBusy is returned while another statement of the attempt is running or has open rows.
 	ErrBusy = errors.New("the transaction is busy: run one statement at a time, and close its rows first")
-	// ErrResultTooLarge ends an attempt whose result exceeds host.MaxSQLResult.
-	ErrResultTooLarge = fmt.Errorf("the result of a statement exceeds %d MiB: add a LIMIT, or select fewer columns", host.MaxSQLResult>>20)
+	// ErrResultTooLarge ends an attempt whose result exceeds a limit.
+	ErrResultTooLarge = errors.New("the result of a statement is too large")
 )
 
 // What is kept of an attempt's statements for its trace.
@@ -122,9 +123,9 @@ func query(ctx context.Context, conn *pgx.Conn, s *host.SQLStatement) (*host.SQL
 		}
 	}
 	if described != nil {
-		return readResult(conn.PgConn(), conn.PgConn().ExecPrepared(ctx, described.Name, values, nil, nil))
+		return readResult(ctx, s, conn.PgConn(), conn.PgConn().ExecPrepared(ctx, described.Name, values, nil, nil))
 	}
-	return readResult(conn.PgConn(), conn.PgConn().ExecParams(ctx, s.Text, values, nil, nil, nil))
+	return readResult(ctx, s, conn.PgConn(), conn.PgConn().ExecParams(ctx, s.Text, values, nil, nil, nil))
 }
 
 // textFor returns the text of v for a parameter of that type.
@@ -141,25 +142,39 @@ func textFor(oid uint32, v host.SQLValue) []byte {
 // valueOverhead is what a value or a row counts beside its bytes, so that a result of empty values is bounded too.
 const valueOverhead = 8
 
-func readResult(conn *pgconn.PgConn, rows *pgconn.ResultReader) (*host.SQLResult, error) {
+// overflowFrom is the size of a result from which its rows go to SQLStatement.Overflow. A shadow repeats no attempt with more.
+const overflowFrom = 1 << 20
+
+func readResult(ctx context.Context, s *host.SQLStatement, conn *pgconn.PgConn, rows *pgconn.ResultReader) (*host.SQLResult, error) {
 	result, size := &host.SQLResult{}, 0
 	for _, field := range rows.FieldDescriptions() {
 		result.Columns = append(result.Columns, host.SQLColumn{Name: field.Name, Type: field.DataTypeOID})
 	}
-	for size <= host.MaxSQLResult && rows.NextRow() {
+	var excess error
+	for excess == nil && rows.NextRow() {
+		if s.Overflow != nil && size > overflowFrom {
+			excess = s.Overflow(ctx, rows.Values())
+			continue
+		}
 		row := make([][]byte, len(rows.Values()))
 		for i, value := range rows.Values() {
 			row[i], size = bytes.Clone(value), size+len(value)+valueOverhead
 		}
 		result.Rows, size = append(result.Rows, row), size+valueOverhead
+		if s.Overflow == nil && size > host.MaxSQLResult {
+			excess = fmt.Errorf("it exceeds %d MiB: add a LIMIT, or select fewer columns", host.MaxSQLResult>>20)
+		}
 	}
-	if size > host.MaxSQLResult {
+	if excess != nil {
 		_ = conn.Conn().Close() // reading the rest could take for ever
 	}
 	tag, err := rows.Close()
-	if _, oneHugeRow := errors.AsType[*pgproto3.ExceededMaxBodyLenErr](err); oneHugeRow || size > host.MaxSQLResult {
+	if row, isHuge := errors.AsType[*pgproto3.ExceededMaxBodyLenErr](err); isHuge {
+		excess = fmt.Errorf("a row has %d bytes, and may have %d MiB: select fewer columns, or a substring", row.ActualBodyLen, host.MaxSQLRow>>20)
+	}
+	if excess != nil {
 		_ = conn.Close(context.Background())
-		return nil, ErrResultTooLarge
+		return nil, cmp.Or(ctx.Err(), fmt.Errorf("%w: %w", ErrResultTooLarge, excess))
 	}
 	if err != nil {
 		return nil, err

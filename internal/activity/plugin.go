@@ -1,6 +1,7 @@
 package activity
 
 import (
+	"cmp"
 	"fmt"
 	"net/http"
 	"slices"
@@ -156,7 +157,7 @@ func (s *Stats) called(c *host.HTTPCall) {
 	if c.Status == 0 || c.Status >= http.StatusBadRequest {
 		d.Failed++
 	}
-	s.Peaks[limitHTTPTime] = max(s.Peaks[limitHTTPTime], int64(took))
+	s.Peaks[limitHTTPTime] = max(s.Peaks[limitHTTPTime], int64(cmp.Or(c.Timed, took)))
 }
 
 // Refused implements host.Recorder.

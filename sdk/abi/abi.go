@@ -42,11 +42,23 @@ const (
 
 // Parts of an HTTP call, for http_read.
 const (
-	PartHeaders uint32 = 0 // the response headers, as a property list whose names may repeat
-	PartBody    uint32 = 1 // the response body
-	PartError   uint32 = 2 // why the call failed
-	PartChunk   uint32 = 3 // the next bytes of the response body; reading it makes the call stream
+	PartHeaders  uint32 = 0 // the response headers, as a property list whose names may repeat
+	PartBody     uint32 = 1 // the response body
+	PartError    uint32 = 2 // why the call failed
+	PartChunk    uint32 = 3 // the next bytes of the response body; reading it makes the call stream
+	PartLimit    uint32 = 4 // the key of the limit that made the call fail, such as LimitOpen
+	PartTrailers uint32 = 5 // the response trailers, like PartHeaders
 )
+
+// Pseudo-headers of http_start, for a request body that is written in pieces. Their values are decimal.
+const (
+	HeaderUpload = ":upload" // opens a call whose body of this length follows; -1: unknown
+	HeaderWrite  = ":write"  // adds the body to that of this call; an empty one ends it
+	HeaderWait   = ":wait"   // how many milliseconds a write may wait for room
+)
+
+// LimitOpen is the PartLimit of a call that can start once another one is closed.
+const LimitOpen = "http_open"
 
 // Standard properties: well-known headers set by the sender, empty if unset. For message_field and send_field.
 const (

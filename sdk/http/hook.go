@@ -1,13 +1,13 @@
 package http
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"net"
 	"net/http"
+	"sync/atomic"
 	"time"
 )
 
@@ -36,34 +36,26 @@ func init() {
 // roundTripThroughHost lets t run until it needs a socket, and has the host make the call from there. So registered protocols, Proxy and
 // dial functions run as usual, and show where the program meant to connect.
 func roundTripThroughHost(t *http.Transport, req *http.Request, original roundTripFunc) (*http.Response, error) {
-	body, err := readBody(req)
-	if err != nil {
+	probe, lent := *req, &lentBody{ReadCloser: req.Body}
+	if bodyLength(req) != 0 {
+		probe.Body = lent
+	}
+	resp, err := original(&probe)
+	var dial dialError
+	if !errors.As(err, &dial) {
+		_ = lent.Close()
+		return resp, err
+	}
+	if err := checkTransport(t, req, dial, err); err != nil {
+		closeBody(req)
 		return nil, err
 	}
 	copied := *req
-	if req.Body != nil && req.Body != http.NoBody {
-		copied.Body = io.NopCloser(bytes.NewReader(body))
-	}
-	resp, err := original(&copied)
-	var dial dialError
-	if !errors.As(err, &dial) {
-		return resp, err
-	}
-	var op *net.OpError
-	if errors.As(err, &op) && op.Op == "proxyconnect" {
-		return nil, unsupported("Transport.Proxy", "remove it or its environment variable, and set host.outbound.proxy in the config file")
-	}
-	if err := checkSettings(t, req.URL, dial); err != nil {
-		return nil, err
-	}
-	if err := checkAfterDial(req.Context(), t, dial); err != nil {
-		return nil, err
-	}
 	if t.DisableCompression && req.Header.Get("Accept-Encoding") == "" { // or the host would ask for gzip and decompress it
 		copied.Header = req.Header.Clone()
 		copied.Header.Set("Accept-Encoding", "identity")
 	}
-	resp, err = sendWithHeaderTimeout(&copied, body, t.ResponseHeaderTimeout)
+	resp, err = sendWithHeaderTimeout(&copied, t.ResponseHeaderTimeout)
 	if err != nil {
 		return nil, err
 	}
@@ -75,15 +67,50 @@ func roundTripThroughHost(t *http.Transport, req *http.Request, original roundTr
 	return resp, nil
 }
 
-func sendWithHeaderTimeout(req *http.Request, body []byte, timeout time.Duration) (*http.Response, error) {
+// lentBody outlasts a failed dial, at which a Transport closes it. It is really closed once both the Transport and the lender have done so.
+type lentBody struct {
+	io.ReadCloser
+	closes atomic.Int32
+}
+
+func (b *lentBody) Close() error {
+	if b.closes.Add(1) == 2 {
+		return b.ReadCloser.Close()
+	}
+	return nil
+}
+
+// checkTransport rejects what the host cannot apply. failure is the error of t that contains dial.
+func checkTransport(t *http.Transport, req *http.Request, dial dialError, failure error) error {
+	var op *net.OpError
+	if errors.As(failure, &op) && op.Op == "proxyconnect" {
+		return unsupported("Transport.Proxy", "remove it or its environment variable, and set host.outbound.proxy in the config file")
+	}
+	if err := checkSettings(t, req.URL, dial); err != nil {
+		return err
+	}
+	return checkAfterDial(req.Context(), t, dial)
+}
+
+// sendWithHeaderTimeout starts the timeout when the request's body has been sent.
+func sendWithHeaderTimeout(req *http.Request, timeout time.Duration) (*http.Response, error) {
 	if timeout <= 0 {
-		return transport{}.send(req, body)
+		return transport{}.RoundTrip(req)
 	}
 	ctx, cancel := context.WithCancel(req.Context())
-	timer := time.AfterFunc(timeout, cancel)
-	resp, err := transport{}.send(req.WithContext(ctx), body)
-	timedOut := !timer.Stop()
-	if timedOut {
+	var decided atomic.Bool // by the response or the timeout, whichever is first
+	timer := time.AfterFunc(timeout, func() {
+		if !decided.Swap(true) {
+			cancel()
+		}
+	})
+	defer timer.Stop()
+	if req = req.WithContext(ctx); bodyLength(req) != 0 {
+		timer.Stop()
+		req.Body = notifyingBody{req.Body, func() { timer.Reset(timeout) }}
+	}
+	resp, err := transport{}.RoundTrip(req)
+	if timedOut := decided.Swap(true); timedOut {
 		if err == nil {
 			_ = resp.Body.Close()
 		}
@@ -93,18 +120,18 @@ func sendWithHeaderTimeout(req *http.Request, body []byte, timeout time.Duration
 		cancel()
 		return nil, err
 	}
-	resp.Body = cancellingBody{resp.Body, cancel}
+	resp.Body = notifyingBody{resp.Body, cancel}
 	return resp, nil
 }
 
-// cancellingBody releases the context of its request when it is closed.
-type cancellingBody struct {
+// notifyingBody calls closed after it is closed.
+type notifyingBody struct {
 	io.ReadCloser
-	cancel context.CancelFunc
+	closed func()
 }
 
-func (b cancellingBody) Close() error {
-	defer b.cancel()
+func (b notifyingBody) Close() error {
+	defer b.closed()
 	return b.ReadCloser.Close()
 }
 

@@ -3,7 +3,7 @@
 // certificate, fails the request with abi.ErrInvalid.
 //
 // The host makes each call, under the same grants, limits and postponement rules as sdk.Unit.HTTP.
-// Response bodies are streamed. net/http adds about 8 MiB to a module; Unit.HTTP needs none of it.
+// Bodies are streamed. net/http adds about 8 MiB to a module; Unit.HTTP needs none of it.
 //
 // A call belongs to the attempt whose handler started the calling goroutine, directly or through other goroutines. A goroutine that an earlier
 // attempt left behind gets sdk.ErrUnitDone, and so does one started from init or by time.AfterFunc; give those a Client.
@@ -23,6 +23,7 @@ import (
 	"net/http"
 	"net/url"
 	"strconv"
+	"strings"
 
 	"parley/sdk"
 	"parley/sdk/abi"
@@ -38,44 +39,82 @@ type transport struct{ unit *sdk.Unit }
 
 // RoundTrip implements http.RoundTripper.
 func (t transport) RoundTrip(req *http.Request) (*http.Response, error) {
-	body, err := readBody(req)
-	if err != nil {
-		return nil, err
-	}
-	return t.send(req, body)
-}
-
-func (t transport) send(req *http.Request, body []byte) (*http.Response, error) {
-	u := t.unit
-	if u == nil {
-		if u = current.Unit(); u == nil {
-			return nil, fmt.Errorf("this goroutine was not started by the running handler: %w", sdk.ErrUnitDone)
-		}
-	}
 	ctx := req.Context()
-	if err := ctx.Err(); err != nil {
-		return nil, err
-	}
 	defer attempt.Follow(ctx)()
-	resp, stream, err := u.HTTPStream(sdk.Request{
-		Method: req.Method, URL: withEscapes(req.URL).String(), Header: sdk.Header(req.Header), Body: body, Cancel: ctx.Done(),
-	})
+	resp, stream, err := t.send(req)
 	if err != nil && ctx.Err() != nil {
 		return nil, ctx.Err()
 	} else if err != nil {
 		return nil, err
 	}
 	keepEscapesInRedirect(req.URL, resp)
-	return &http.Response{
+	converted := &http.Response{
 		Status: strconv.Itoa(resp.Status) + " " + http.StatusText(resp.Status), StatusCode: resp.Status, Proto: "HTTP/1.1", ProtoMajor: 1, ProtoMinor: 1,
-		Header: http.Header(resp.Header), Body: &responseBody{stream, ctx}, ContentLength: contentLength(req, resp), Request: req,
-	}, nil
+		Header: http.Header(resp.Header), ContentLength: contentLength(req, resp), Request: req,
+	}
+	converted.Body = &responseBody{stream, ctx, converted}
+	return converted, nil
+}
+
+// smallBody is the length up to which a request goes to the host in one piece.
+const smallBody = 64 << 10
+
+// send makes the call, and closes the request's body.
+func (t transport) send(req *http.Request) (*sdk.Response, io.ReadCloser, error) {
+	u, err := t.unitFor(req)
+	if err != nil {
+		closeBody(req)
+		return nil, nil, err
+	}
+	call := sdk.Request{Method: req.Method, URL: withEscapes(req.URL).String(), Header: sdk.Header(req.Header), Cancel: req.Context().Done()}
+	if length := bodyLength(req); length < 0 || length > smallBody {
+		return u.HTTPUpload(call, req.Body, length)
+	}
+	if call.Body, err = readBody(req); err != nil {
+		return nil, nil, err
+	}
+	return u.HTTPStream(call)
+}
+
+// unitFor returns the unit that req belongs to, or why it cannot be sent.
+func (t transport) unitFor(req *http.Request) (*sdk.Unit, error) {
+	u := t.unit
+	if u == nil {
+		u = current.Unit()
+	}
+	switch {
+	case u == nil:
+		return nil, fmt.Errorf("this goroutine was not started by the running handler: %w", sdk.ErrUnitDone)
+	case req.Host != "" && !strings.EqualFold((&url.URL{Host: req.Host}).Hostname(), req.URL.Hostname()):
+		return nil, unsupported("a Request.Host that differs from the URL's host", "put that host in the URL, or clear Request.Host")
+	case len(req.Trailer) > 0 && bodyLength(req) < 0: // with a known length, net/http drops them too
+		return nil, unsupported("Request.Trailer", "send the values as headers")
+	}
+	return u, req.Context().Err()
+}
+
+// bodyLength returns -1 if the length is unknown.
+func bodyLength(req *http.Request) int64 {
+	switch {
+	case req.Body == nil || req.Body == http.NoBody:
+		return 0
+	case req.ContentLength <= 0:
+		return -1
+	}
+	return req.ContentLength
+}
+
+func closeBody(req *http.Request) {
+	if req.Body != nil {
+		_ = req.Body.Close()
+	}
 }
 
 // responseBody fails with the error of the request's context, as that of net/http does.
 type responseBody struct {
 	io.ReadCloser
-	ctx context.Context
+	ctx  context.Context
+	resp *http.Response
 }
 
 // Read implements io.Reader.
@@ -83,6 +122,9 @@ func (b *responseBody) Read(p []byte) (int, error) {
 	n, err := b.ReadCloser.Read(p)
 	if errors.Is(err, abi.ErrNoAnswer) && b.ctx.Err() != nil {
 		err = b.ctx.Err()
+	}
+	if body, ok := b.ReadCloser.(interface{ Trailer() sdk.Header }); ok && err == io.EOF && len(body.Trailer()) > 0 {
+		b.resp.Trailer = http.Header(body.Trailer())
 	}
 	return n, err
 }

@@ -59,7 +59,7 @@ func (c *conn) unit() (*sdk.Unit, error) {
 	return u, nil
 }
 
-func (c *conn) run(ctx context.Context, text string, args []driver.NamedValue) (*sdk.SQLResult, error) {
+func (c *conn) run(ctx context.Context, text string, args []driver.NamedValue) (*rows, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
@@ -72,25 +72,26 @@ func (c *conn) run(ctx context.Context, text string, args []driver.NamedValue) (
 		params[i] = arg.Value.(sdk.SQLParam) // from CheckNamedValue
 	}
 	defer attempt.Follow(ctx)()
-	return u.SQL(numberPlaceholders(text, len(args)), params...)
+	result, next, err := u.SQLRows(numberPlaceholders(text, len(args)), params...)
+	return &rows{result, next}, err
 }
 
 // ExecContext implements driver.ExecerContext.
 func (c *conn) ExecContext(ctx context.Context, text string, args []driver.NamedValue) (driver.Result, error) {
-	result, err := c.run(ctx, text, args)
+	r, err := c.run(ctx, text, args)
 	if err != nil {
 		return nil, err
 	}
-	return driver.RowsAffected(result.Count), nil
+	return driver.RowsAffected(r.result.Count), nil
 }
 
 // QueryContext implements driver.QueryerContext.
 func (c *conn) QueryContext(ctx context.Context, text string, args []driver.NamedValue) (driver.Rows, error) {
-	result, err := c.run(ctx, text, args)
+	r, err := c.run(ctx, text, args)
 	if err != nil {
 		return nil, err
 	}
-	return &rows{result}, nil
+	return r, nil
 }
 
 // CheckNamedValue implements driver.NamedValueChecker.

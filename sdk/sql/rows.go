@@ -29,7 +29,10 @@ const (
 	oidJSONB       = 3802
 )
 
-type rows struct{ result *sdk.SQLResult }
+type rows struct {
+	result *sdk.SQLResult
+	next   func() [][]byte
+}
 
 // Columns implements driver.Rows.
 func (r *rows) Columns() []string {
@@ -45,15 +48,15 @@ func (*rows) Close() error { return nil }
 
 // Next implements driver.Rows.
 func (r *rows) Next(into []driver.Value) (err error) {
-	if len(r.result.Rows) == 0 {
+	row := r.next()
+	if row == nil {
 		return io.EOF
 	}
-	for i, text := range r.result.Rows[0] {
+	for i, text := range row {
 		if into[i], err = decode(r.result.Columns[i].Type, text); err != nil {
 			return fmt.Errorf("column %s: %w", r.result.Columns[i].Name, err)
 		}
 	}
-	r.result.Rows = r.result.Rows[1:]
 	return nil
 }
 

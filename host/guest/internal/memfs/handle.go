@@ -13,7 +13,7 @@ type handle struct {
 	wasi.UnimplementedFile
 
 	fs                         *FS
-	node                       *node // nil after Close, and after Reset if it was in /tmp
+	node                       *node // nil after Close, and after Reset if it was temporary
 	canRead, canWrite, appends bool
 	offset                     int64
 	lastListed                 string // a name rather than an index, so that removing entries during a listing skips none
@@ -26,7 +26,7 @@ func (h *handle) Stat() (sys.Stat_t, wasi.Errno) {
 	if h.node == nil {
 		return sys.Stat_t{}, wasi.EBADF
 	}
-	return h.node.stat(), 0
+	return h.fs.current(h.node).stat(), 0
 }
 
 func (h *handle) Ino() (sys.Inode, wasi.Errno) {
@@ -103,7 +103,7 @@ func (h *handle) Pwrite(data []byte, offset int64) (int, wasi.Errno) {
 		return 0, errno
 	}
 	for done := 0; done < len(data); {
-		written, allocated := h.node.writeChunk(data[done:], offset+int64(done))
+		written, allocated := h.node.writeChunk(h.fs.owner, data[done:], offset+int64(done))
 		h.fs.owner.Pay(written + allocationCost*allocated)
 		done += written
 	}
@@ -142,11 +142,12 @@ func (h *handle) Readdir(most int) ([]wasi.Dirent, wasi.Errno) {
 	if h.node == nil || !h.node.isFolder {
 		return nil, wasi.EBADF
 	}
-	next, stillThere := h.node.find(h.lastListed)
+	folder := h.fs.current(h.node)
+	next, stillThere := folder.find(h.lastListed)
 	if stillThere {
 		next++
 	}
-	children := h.node.children[next:]
+	children := folder.children[next:]
 	if most > 0 {
 		children = children[:min(most, len(children))]
 	}
@@ -163,7 +164,7 @@ func (h *handle) Utimens(accessed, modified int64) wasi.Errno {
 	if h.node == nil {
 		return wasi.EBADF
 	}
-	return setTimes(h.node, accessed, modified)
+	return setTimes(h.fs.changeable(h.node), accessed, modified)
 }
 
 func (h *handle) Close() wasi.Errno {

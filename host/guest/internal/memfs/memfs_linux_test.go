@@ -1,6 +1,7 @@
 package memfs
 
 import (
+	"bytes"
 	"fmt"
 	"hash/crc32"
 	"math/rand/v2"
@@ -14,6 +15,11 @@ type freeOwner struct{}
 
 func (freeOwner) Pay(int)    {}
 func (freeOwner) Now() int64 { return 1 }
+func (freeOwner) Hold(int) {}
+
+// Chunks are dirty before and after their use, as recycled ones are.
+func (freeOwner) NewChunk() []byte { return bytes.Repeat([]byte{1}, ChunkSize)[:0] }
+func (o freeOwner) FreeChunk(chunk []byte) { copy(chunk, o.NewChunk()[:ChunkSize]) }
 
 // randomCalls returns what a seed's calls gave, and leaves tmp empty. Where a call has several faults, systems differ in which they name,
 // so Mkdir and Rename record only whether they failed.
@@ -43,8 +49,8 @@ func randomCalls(files wasi.FS, seed uint64) (results []string) {
 		if len(open) == 0 {
 			continue
 		}
-		file, offset := open[random.IntN(len(open))], random.Int64N(3*chunkSize)
-		buf := make([]byte, random.IntN(2*chunkSize))
+		file, offset := open[random.IntN(len(open))], random.Int64N(3*ChunkSize)
+		buf := make([]byte, random.IntN(2*ChunkSize))
 		_, _ = content.Read(buf)
 		switch random.IntN(4) {
 		case 0:

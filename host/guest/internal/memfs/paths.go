@@ -51,14 +51,11 @@ func (f *FS) locate(name string) (place, wasi.Errno) {
 }
 
 func (f *FS) child(folder *node, name string) *node {
-	index, found := folder.find(name)
-	switch {
-	case !found:
-		return nil
-	case folder.children[index] == f.tree.tempMount:
-		return f.tempFolder()
+	folder = f.current(folder)
+	if index, found := folder.find(name); found {
+		return folder.children[index]
 	}
-	return folder.children[index]
+	return nil
 }
 
 // existing follows a path to a file or folder.
@@ -70,7 +67,7 @@ func (f *FS) existing(name string) (place, wasi.Errno) {
 	return at, errno
 }
 
-// removable follows a path to a file or folder below /tmp.
+// removable follows a path to a temporary file or folder.
 func (f *FS) removable(name string) (place, wasi.Errno) {
 	at, errno := f.existing(name)
 	switch {
@@ -78,7 +75,7 @@ func (f *FS) removable(name string) (place, wasi.Errno) {
 		return at, errno
 	case path.Base(name) == ".":
 		return at, wasi.EINVAL
-	case !at.parent.writable:
+	case !at.node.writable:
 		return at, f.rejectChange(at)
 	}
 	return at, 0
@@ -140,7 +137,7 @@ func (f *FS) Stat(name string) (sys.Stat_t, wasi.Errno) {
 	if errno != 0 {
 		return sys.Stat_t{}, errno
 	}
-	return at.node.stat(), 0
+	return f.current(at.node).stat(), 0
 }
 
 // Lstat implements wazero's FS.
@@ -205,7 +202,7 @@ func (f *FS) Rename(oldName, newName string) wasi.Errno {
 	switch {
 	case errno != 0 || to.node == from.node:
 		return errno
-	case !to.parent.writable:
+	case to.node != nil && !to.node.writable:
 		return f.rejectChange(to)
 	case strings.HasPrefix(to.path, from.path+"/"):
 		return wasi.EINVAL
@@ -228,7 +225,7 @@ func (f *FS) Utimens(name string, accessed, modified int64) wasi.Errno {
 	if errno != 0 {
 		return errno
 	}
-	return setTimes(at.node, accessed, modified)
+	return setTimes(f.changeable(at.node), accessed, modified)
 }
 
 func setTimes(n *node, accessed, modified int64) wasi.Errno {

@@ -1,5 +1,5 @@
-// Package memfs is the file system of a guest: its module's packed files, which are read-only, and a writable /tmp of limited size.
-// Both are in memory. It implements wazero's file system interface, and has no links.
+// Package memfs is the file system of a guest: its module's packed files, which are read-only, and the temporary files that it creates in any
+// folder. Both are in memory. It implements wazero's file system interface, and has no links.
 package memfs
 
 import (
@@ -27,9 +27,15 @@ type Owner interface {
 	Pay(n int)
 	// Now returns the guest's time in Unix nanoseconds.
 	Now() int64
+	// Hold accounts for n more bytes of the Go heap, until Reset. Like NewChunk, it may wait, and panic as Pay does.
+	Hold(n int)
+	// NewChunk returns an empty buffer with a capacity of ChunkSize, which is valid until FreeChunk or Reset.
+	NewChunk() []byte
+	// FreeChunk takes back a result of NewChunk.
+	FreeChunk(chunk []byte)
 }
 
-// Space is an amount of /tmp. Folders count as files.
+// Space is an amount of temporary files. Folders count as files.
 type Space struct {
 	Bytes int64
 	Files int
@@ -61,7 +67,8 @@ type FS struct {
 	tree        *Tree
 	owner       Owner
 	limit, used Space
-	temp        *node // nil until it is used
+	changed     map[*node]*node // its own copies of the folders of tree; nil until one is changed
+	heap, held  int64           // bytes of the first chunks of files, and how many the owner holds for them
 	lastInode   sys.Inode
 	open        []*handle
 }
@@ -71,13 +78,13 @@ func New(tree *Tree, limit Space, owner Owner) *FS {
 	return &FS{tree: tree, limit: limit, owner: owner, lastInode: tree.lastInode}
 }
 
-// Reset empties /tmp. Its open handles fail from now on, but keep their descriptors: a guest that still has one must not reach a later file with it.
+// Reset removes the temporary files. Their open handles fail from now on, but keep their descriptors: a guest that still has one must not reach a later file with it.
 func (f *FS) Reset() {
 	f.Report = Report{}
-	if f.temp == nil {
+	if f.changed == nil {
 		return
 	}
-	f.temp, f.used = nil, Space{}
+	f.changed, f.used, f.heap, f.held = nil, Space{}, 0, 0
 	for _, h := range f.open {
 		if h.node != nil && h.node.writable {
 			h.node = nil
@@ -88,13 +95,26 @@ func (f *FS) Reset() {
 // OpenCount returns the number of handles that the guest has not closed.
 func (f *FS) OpenCount() int { return len(f.open) }
 
-func (f *FS) tempFolder() *node {
-	if f.temp == nil {
-		own := *f.tree.tempMount
-		own.writable = true
-		f.temp = &own
+// current returns a node with the changes that this file system has made to it.
+func (f *FS) current(n *node) *node {
+	if own := f.changed[n]; own != nil {
+		return own
 	}
-	return f.temp
+	return n
+}
+
+// changeable is current, but copies a shared folder first. It returns a packed file as it is.
+func (f *FS) changeable(n *node) *node {
+	if n = f.current(n); n.writable || !n.isFolder {
+		return n
+	}
+	own := *n
+	own.writable, own.children = true, slices.Clone(n.children)
+	if f.changed == nil {
+		f.changed = map[*node]*node{}
+	}
+	f.changed[n] = &own
+	return &own
 }
 
 func (f *FS) exceed(l Limit) wasi.Errno {
@@ -104,9 +124,6 @@ func (f *FS) exceed(l Limit) wasi.Errno {
 
 // create adds an empty file or folder at a place that is free.
 func (f *FS) create(at place, isFolder bool) (*node, wasi.Errno) {
-	if !at.parent.writable {
-		return nil, f.rejectChange(at)
-	}
 	if f.used.Files >= f.limit.Files {
 		return nil, f.exceed(TempFiles)
 	}
@@ -120,14 +137,15 @@ func (f *FS) create(at place, isFolder bool) (*node, wasi.Errno) {
 }
 
 func (f *FS) attach(at place, n *node) {
-	f.owner.Pay(entryCost + pointerBytes*len(at.parent.children))
+	folder := f.changeable(at.parent)
+	f.owner.Pay(entryCost + pointerBytes*len(folder.children))
 	n.name = strings.Clone(at.name) // or it would keep the whole path in memory
-	at.parent.insert(n)
-	at.parent.modified = f.owner.Now()
+	folder.insert(n)
+	folder.modified = f.owner.Now()
 }
 
 func (f *FS) detach(at place) {
-	folder := at.parent
+	folder := f.changeable(at.parent)
 	f.owner.Pay(pointerBytes * len(folder.children))
 	index, _ := folder.find(at.name)
 	folder.children = slices.Delete(folder.children, index, index+1)
@@ -145,6 +163,8 @@ func (f *FS) remove(at place) {
 
 func (f *FS) freeIfUnused(n *node) {
 	if n.removed && n.handles == 0 {
+		n.discardFrom(f.owner, 0)
+		f.heap -= min(n.size, ChunkSize)
 		f.used.Bytes -= n.size
 		f.used.Files--
 	}
@@ -157,8 +177,12 @@ func (f *FS) resize(n *node, size int64) wasi.Errno {
 		return f.exceed(TempBytes)
 	}
 	if growth < 0 {
-		f.owner.Pay(int(size%chunkSize) + sliceBytes*len(n.chunks))
-		n.discardFrom(size)
+		f.owner.Pay(int(size%ChunkSize) + sliceBytes*len(n.chunks))
+		n.discardFrom(f.owner, size)
+	}
+	if f.heap += min(size, ChunkSize) - min(n.size, ChunkSize); f.heap > f.held {
+		f.owner.Hold(ChunkSize)
+		f.held += ChunkSize
 	}
 	n.size, n.modified = size, f.owner.Now()
 	f.used.Bytes += growth

@@ -29,7 +29,7 @@ func TestTypeScriptImportsFiles(t *testing.T) {
 	if !slices.Contains(report.Inputs, filepath.Join(dir, "mail.html")) {
 		t.Errorf("dev would watch only %q", report.Inputs)
 	}
-	for _, trace := range []string{"never read", "path_open", "isConfigured"} {
+	for _, trace := range []string{"never read", "path_open", "warnUnlessProduction"} {
 		if bytes.Contains(wasm, []byte(trace)) {
 			t.Errorf("the module has %q, which it does not use", trace)
 		}
@@ -54,8 +54,12 @@ func TestTypeScriptReadsPackedFiles(t *testing.T) {
 			const verbs = {
 				read: async () => [atStart, await readFile(new URL("../templates/a.txt", import.meta.url)), lib.read(__dirname + "/../templates/a.txt"), read("/templates/a.txt")],
 				places: () => [__dirname, __filename, import.meta.dirname, import.meta.url, lib.folder, optional],
-				errors: () => [() => fs.writeFileSync("templates/a.txt", ""), () => fs.accessSync("templates", fs.constants.W_OK), () => fs.readFileSync("plugin.yaml")].map(codeOf),
+				errors: () => [() => fs.writeFileSync("templates/a.txt", ""), () => fs.accessSync("templates/a.txt", fs.constants.W_OK), () => fs.readFileSync("plugin.yaml")].map(codeOf),
 				full: () => [codeOf(() => fs.writeFileSync("/tmp/a", new Uint8Array(2 << 20)))],
+				here: () => [".", "templates"].map((folder) => {
+					fs.accessSync(folder, fs.constants.W_OK); fs.writeFileSync(folder + "/out", "new", { flag: "wx" }); fs.chmodSync(folder + "/out", 0o600);
+					return fs.readFileSync(folder + "/out");
+				}),
 				leave: () => [fs.writeSync(globalThis.fd = fs.openSync("/tmp/a", "w"), "a")],
 				next: () => [fs.readdirSync("/tmp").length, codeOf(() => fs.writeSync(globalThis.fd, "a"))],
 			};
@@ -70,8 +74,10 @@ func TestTypeScriptReadsPackedFiles(t *testing.T) {
 	p := load(t, wasm, guest.Options{Limits: guest.Limits{TmpBytes: 1 << 20}})
 	for _, c := range []struct{ verb, want string }{
 		{"read", "packed packed packed packed"},
-		{"places", "/src /src/handler.js /src file:///src/handler.js /node_modules/lib undefined,undefined,undefined,undefined"},
+		{"places", "/src /src/handler.js /src file:///src/handler.js /node_modules/lib object,undefined,object,function"},
 		{"errors", "EROFS EROFS ENOENT"},
+		{"here", "new new"},
+		{"here", "new new"},
 		{"full", "ENOSPC"},
 		{"leave", "1"},
 		{"next", "0 EBADF"},

@@ -104,3 +104,40 @@ func TestTypeScriptLeftovers(t *testing.T) {
 		wantSent(t, do("attempts"), "1")
 	})
 }
+
+func TestTypeScriptLeftoversStayOutOfLaterFiles(t *testing.T) {
+	t.Parallel()
+	wasm, err := compileScript(t, map[string]string{
+		"plugin.yaml": "name: files\nfiles: [rates.txt]\n", "rates.txt": "packed",
+		"handler.js": `import fs from "node:fs";
+			const sleep = (ms) => new Promise((resolve) => setTimeout(() => resolve(), ms));
+			const said = (call) => { try { return String(call()) } catch (error) { return error.code } };
+			const read = (name) => said(() => fs.readFileSync(name));
+			let seen, turn;
+			const verbs = {
+				leave(delay) {
+					const fd = fs.openSync("/tmp/own", "w");
+					const writes = [() => fs.writeFileSync("/tmp/report", "old"), () => fs.mkdirSync("report"), () => fs.writeSync(fd, "old")];
+					sleep(delay).then(() => { seen = [...writes.map(said), read("/tmp/own"), read("rates.txt")] });
+				},
+				async next() {
+					fs.writeSync(fs.openSync("/tmp/own", "w"), "new");
+					await sleep(200);
+					return [read("/tmp/report"), read("report"), read("/tmp/own"), seen].join(" ");
+				},
+				async throttled() { await turn; fs.writeFileSync("/tmp/own", "mine"); turn = sleep(100); return read("/tmp/own") },
+			};
+			export default async (message, unit) => unit.send("own", (await verbs[message.type](message.text())) ?? "");`,
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	p := load(t, wasm, guest.Options{})
+	for _, delay := range []string{"0", "100"} { // before the next handler, and during it
+		run(t, p, plain("leave", delay))
+		wantSent(t, run(t, p, plain("next", "")), "ENOENT ENOENT new EACCES,EACCES,EACCES,EACCES,packed")
+	}
+	for range 2 {
+		wantSent(t, run(t, p, plain("throttled", "")), "mine")
+	}
+}

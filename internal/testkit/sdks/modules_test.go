@@ -41,7 +41,7 @@ func TestTypeScriptModuleHasOnlyWhatItUses(t *testing.T) {
 		"Intl": "supportedLocalesOf", "dates": "Wednesday", "zones": "Asia/Kolkata", "zoneNames": "Eastern Standard Time", "currencies": "Swiss franc",
 	}
 	for _, c := range []struct{ script, has string }{
-		{`import * as zlib from "zlib"; export default () => [zlib, typeof DOMParser, typeof Buffer !== "undefined" && Buffer.from(""), process.env.NODE_ENV]`, ""},
+		{`import * as zlib from "zlib"; export default () => [zlib, typeof DOMParser, process.env.NODE_ENV]`, ""},
 		{`export default () => [Buffer.from(process.env.A), new DOMParser()]`, "Buffer DOMParser process"},
 		{`export { gunzipSync as default } from "node:zlib"`, "Buffer zlib streams"},
 		{`import util from "node:util"; export default () => util.format(1)`, "process"},
@@ -82,7 +82,7 @@ func TestTypeScriptPrefersSourcesToAMinifiedBuildAndNamesWhatIsAbsent(t *testing
 			const said = (use) => { try { return use() } catch (error) { return error.message } };
 			export default () => {
 				console.log(new Headers({a: "1"}), new URLSearchParams("b=2"));
-				throw new Error([pure.build, net, said(() => z.createGunzip()), said(pure.ciphers), pure.tests()].join("|"));
+				throw new Error([pure.build, net, said(() => z.createBrotliCompress()), said(pure.ciphers), pure.tests()].join("|"));
 			}`,
 		"node_modules/pure/package.json": manifest, "node_modules/pure/dist/lib.min.js": `exports.build = "minified"`,
 		"node_modules/pure/index.js": `const crypto = require("crypto"); exports.build = "source"; exports.ciphers = () => crypto.getCiphers().length;
@@ -94,7 +94,7 @@ func TestTypeScriptPrefersSourcesToAMinifiedBuildAndNamesWhatIsAbsent(t *testing
 		t.Fatal(err)
 	}
 	r := run(t, load(t, wasm, guest.Options{}), plain("", ""))
-	for _, want := range []string{`source|minified|createGunzip of the Node module "zlib" is not supported`, `|getCiphers of the Node module "crypto"`, "|fallback"} {
+	for _, want := range []string{`source|minified|createBrotliCompress of the Node module "zlib" is not supported`, `|getCiphers of the Node module "crypto"`, "|fallback"} {
 		if !strings.Contains(r.Settlement.FailText, want) {
 			t.Errorf("got %q, want %q in it", r.Settlement.FailText, want)
 		}
@@ -126,7 +126,7 @@ func TestTypeScriptSuppliesWhatCodeForNodeAssumes(t *testing.T) {
 		t.Fatal(err)
 	}
 	p := load(t, wasm, guest.Options{Args: []string{"--size", "A4"}})
-	wantSent(t, run(t, p, plain("", "")), "true browser file:///node_modules/located/index.js function minified number undefined NotSupportedError A4")
+	wantSent(t, run(t, p, plain("", "")), "true parley file:///node_modules/located/index.js function minified number undefined NotSupportedError A4")
 }
 
 func TestTypeScriptRejectsAnUnknownLocale(t *testing.T) {

@@ -52,3 +52,21 @@ export const exactTransport = {
     });
   },
 };
+
+/** @type {Record<string, [string, string]>} By file: a text and its replacement. A version without that text is left alone. */
+const FOR_LARGE_BODIES = {
+  "getAwsChunkedEncodingStream.browser.js": ["readableStream.getReader()", "(readableStream.getReader ? readableStream : new Response(readableStream).body).getReader()"],
+  "calculateBodyLength.browser.js": ["throw new Error(", 'const length = body[Symbol.for("parley.length")]; if (length !== undefined) return length; $&'],
+  // Above 8 MiB it would hash in a loop, to save memory. A body in one piece is in memory anyway.
+  "Sha256WebCrypto.js": ["if (this.pendingBytes >=", "if (this.pending.length > 1 && this.pendingBytes >="],
+};
+
+/** @type {import("esbuild").Plugin} Lets the body of an upload be a Node stream or a Blob. */
+export const largeBodies = {
+  name: "bodies",
+  setup(bundler) {
+    for (const [file, [text, replacement]] of Object.entries(FOR_LARGE_BODIES)) {
+      bundler.onLoad({ filter: new RegExp(`@smithy[\\\\/].*${file}$`) }, ({ path }) => ({ contents: readFileSync(path, "utf8").replace(text, replacement) }));
+    }
+  },
+};

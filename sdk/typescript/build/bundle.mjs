@@ -4,7 +4,7 @@ import { decode } from "@jridgewell/sourcemap-codec";
 import { build } from "esbuild";
 import { assets } from "./assets.mjs";
 import { prepareAwaits } from "./awaits.mjs";
-import { exactTransport, hostChecksums } from "./aws.mjs";
+import { exactTransport, hostChecksums, largeBodies } from "./aws.mjs";
 import { rewriteFiles } from "./chunks.mjs";
 import { ENVIRONMENT, environmentPrelude, PRODUCTION, productionPackages } from "./environment.mjs";
 import { withNodeVersion } from "./globals.mjs";
@@ -16,7 +16,7 @@ import { nodeModules } from "./modules.mjs";
 import { withNodeErrors } from "./requires.mjs";
 import { absentMember, browserWarnings, isOfNode, missingInPackages, stubsFor, USE_A_WORKER, warningsAbout } from "./stubs.mjs";
 import { openTelemetry } from "./telemetry.mjs";
-import { nodeVariants } from "./variants.mjs";
+import { nodeVariants, surveyVariants } from "./variants.mjs";
 
 /** @satisfies {import("esbuild").BuildOptions} */
 const common = {
@@ -120,7 +120,7 @@ function chosenBuilds(dir) {
 export async function bundlePlugin(dir, entry) {
   const stdin = { contents: `import * as plugin from ${JSON.stringify(`./${entry}`)}; ${BRIDGE}.register(plugin);`, resolveDir: dir, sourcefile: "parley:entry" };
   const options = { ...common, absWorkingDir: dir, stdin, format: /** @type {const} */ ("esm"), outfile: "bundle.js" };
-  const variants = await nodeVariants(options, chosenBuilds(dir));
+  const surveys = await surveyVariants(options, chosenBuilds(dir));
   /** @type {Set<string>} */
   const inProduction = new Set();
   /** @type {import("./stubs.mjs").Missing[]} */
@@ -134,7 +134,7 @@ export async function bundlePlugin(dir, entry) {
       sourcesContent: false,
       metafile: true,
       define: { ...LOCATION_MARKS, "process.env.NODE_ENV": `${ENVIRONMENT}.env.NODE_ENV` },
-      plugins: [recordInputs, assets, sdkModule, openTelemetry, stubsFor(missing, dir), variants, nodeModules, hostChecksums, exactTransport, productionPackages(inProduction)],
+      plugins: [recordInputs, assets, sdkModule, openTelemetry, stubsFor(missing, dir), nodeVariants(surveys, missing, dir), nodeModules, hostChecksums, exactTransport, largeBodies, productionPackages(inProduction)],
     }).catch((/** @type {import("esbuild").BuildFailure} */ failure) => {
       if (!failure.errors) throw failure;
       const found = missingInPackages(failure.errors).filter((each) => !missing.some(({ module, importer }) => module === each.module && importer === each.importer));

@@ -96,12 +96,12 @@ export async function survey(options) {
  * Returns the files that some files lead to, themselves included.
  * @param {Graph} graph
  * @param {string[]} starts
- * @param {Graph} [except] files that are neither returned nor followed
+ * @param {(file: string) => boolean} isFollowed
  */
-export function reachable(graph, starts, except) {
-  const found = new Set(starts.filter((file) => !except?.has(file)));
+export function reachable(graph, starts, isFollowed = () => true) {
+  const found = new Set(starts.filter(isFollowed));
   for (const importer of found) {
-    for (const { file } of graph.get(importer) ?? []) if (file && !except?.has(file)) found.add(file);
+    for (const { file } of graph.get(importer) ?? []) if (file && !found.has(file) && isFollowed(file)) found.add(file);
   }
   return [...found];
 }

@@ -2,13 +2,14 @@
 // without an error: Joi's accepts any top-level domain. So a package gets it only if its build for Node cannot run in a plugin.
 import { existsSync, readFileSync } from "node:fs";
 import { isBuiltin } from "node:module";
+import { resolve } from "node:path";
 import { isOfPackage, packageOf, rootOf } from "./chunks.mjs";
 import { manifestFor, manifestOf, reachable, survey } from "./graph.mjs";
 import { FS_MODULE, isSupplied, resolveModule, variantFor } from "./modules.mjs";
-import { NEEDS, resolveStub } from "./stubs.mjs";
+import { isOfNode, NEEDS, resolveStub } from "./stubs.mjs";
 
 /** A package's data files are not packed. Its build for browsers has them built in. */
-const READS_OWN_FILES = /\b__dirname\b|\breadFile(?:Sync)?\(.*(?:import\.meta|require\.resolve)|fileURLToPath\(.*import\.meta/;
+const READS_OWN_FILES = /(?<!typeof )\b__dirname\s*[+,};]|\breadFile(?:Sync)?\(.*(?:import\.meta|require\.resolve)|fileURLToPath\(.*import\.meta/;
 
 /** @type {Record<string, RegExp | undefined>} What plugins lack of the modules that they have. */
 const ABSENT_MEMBERS = {
@@ -23,8 +24,10 @@ const BROWSER_APIS = {
   pdfmake: /\bvfs(?:_fonts)?\b|\baddVirtualFileSystem\b|\baddFontContainer\b/,
 };
 
+const COMMENT_LINE = /^[ \t]*(?:\/\/|\* ).*/gm;
+
 /** @param {string} file */
-const sourceOf = (file) => (/\.[cm]?[jt]sx?$/.test(file) && existsSync(file) ? readFileSync(file, "utf8") : "");
+const sourceOf = (file) => (/\.[cm]?[jt]sx?$/.test(file) && existsSync(file) ? readFileSync(file, "utf8").replace(COMMENT_LINE, "") : "");
 
 /**
  * @template Value
@@ -45,36 +48,63 @@ const hasVariantsIn = memoized((root) => {
 const hasVariants = (file) => isOfPackage(file) && hasVariantsIn(rootOf(file));
 
 /**
- * @param {string} file
- * @param {Awaited<ReturnType<typeof survey>>} node
+ * @typedef {object} Surveys
+ * @property {import("./graph.mjs").Graph} browser
+ * @property {import("./graph.mjs").Graph} node
+ * @property {Set<string>} broken packages that do not build for Node
+ * @property {Record<string, string | undefined>} chosen "browser" or "node", by the name of a package
  */
-function cannotRun(file, { graph, broken }) {
+
+/** @param {import("./graph.mjs").Import} each */
+const isUnresolved = ({ specifier, file }) => !file && !isBuiltin(specifier) && !/^(?:parley\b|<runtime>)/.test(specifier);
+
+/**
+ * @param {import("esbuild").BuildOptions & {absWorkingDir: string}} options
+ * @param {Surveys["chosen"]} chosen
+ * @returns {Promise<Surveys>}
+ */
+export async function surveyVariants(options, chosen) {
+  const browser = await survey(options);
+  const mayDiffer = browser.broken.size > 0 || [...browser.graph].some(([file, imports]) => hasVariants(file) || imports.some(isUnresolved));
+  const { graph, broken } = mayDiffer ? await survey({ ...options, platform: "node" }) : browser;
+  const withoutChoice = [...browser.broken].filter((name) => !broken.has(name)).map((name) => [name, "node"]);
+  return { browser: browser.graph, node: graph, broken, chosen: { ...Object.fromEntries(withoutChoice), ...chosen } };
+}
+
+/**
+ * @param {string} file
+ * @param {Surveys} surveys
+ */
+function cannotRun(file, { node, broken }) {
   const source = sourceOf(file);
   if ([READS_OWN_FILES, ...Object.values(NEEDS)].some((pattern) => pattern.test(source))) return true;
-  return (graph.get(file) ?? []).some(({ specifier, kind, file: found }) => {
-    if (found || specifier === "<runtime>") return false;
-    if (isSupplied(specifier)) return ABSENT_MEMBERS[specifier.replace("node:", "")]?.test(source);
-    return isBuiltin(specifier) || broken.has(specifier) || kind === "import-statement";
+  return node.get(file)?.some((each) => {
+    if (isUnresolved(each)) return each.kind === "import-statement" || broken.has(each.specifier);
+    return ABSENT_MEMBERS[each.specifier.replace("node:", "")]?.test(source);
   });
 }
 
 /**
  * Returns the folders of the packages that get their build for browsers.
- * @param {import("./graph.mjs").Graph} browser
- * @param {Awaited<ReturnType<typeof survey>>} node
- * @param {Record<string, string | undefined>} chosen
+ * @param {Surveys} surveys
+ * @param {string[]} failed files that import a member that plugins lack
  */
-function packagesForBrowsers(browser, node, chosen) {
-  const files = [...new Set([...browser.keys(), ...node.graph.keys()])];
+function packagesForBrowsers(surveys, failed) {
+  const { browser, node, broken, chosen } = surveys;
+  const files = [...new Set([...browser.keys(), ...node.keys()])];
   const ownCode = files.filter((file) => !isOfPackage(file)).map(sourceOf).join("\n");
-  const isObstacle = memoized((file) => cannotRun(file, node));
+  const isObstacle = memoized((file) => failed.includes(file) || cannotRun(file, surveys));
+  const lacksModule = memoized((file) => node.get(file)?.some(({ specifier }) => isOfNode(specifier) && !isSupplied(specifier)));
   const candidates = files.filter(hasVariants);
   const unfit = [...new Set(candidates.map(rootOf))].flatMap((root) => {
     const name = packageOf(root);
     const own = candidates.filter((file) => file.startsWith(root) && rootOf(file) === root);
     if (chosen[name]) return chosen[name] === "browser" ? own : [];
-    const isUnfit = node.broken.has(name) || BROWSER_APIS[name]?.test(ownCode) || reachable(node.graph, own, browser).some(isObstacle);
-    return isUnfit ? own : [];
+    if (broken.has(name) || BROWSER_APIS[name]?.test(ownCode)) return own;
+    // A dependency with two builds falls back by itself. But one that does without sockets has another API, as in the AWS SDK.
+    const onlyForNode = reachable(node, own, (file) => !browser.has(file));
+    const withoutFallback = reachable(node, own, (file) => !browser.has(file) && (!hasVariants(file) || rootOf(file) === root));
+    return onlyForNode.some(lacksModule) || withoutFallback.some(isObstacle) ? own : [];
   });
   // A build for browsers expects the same of its dependencies.
   return new Set(reachable(browser, unfit).filter((file) => hasVariants(file) && chosen[packageOf(file)] !== "node").map(rootOf));
@@ -82,16 +112,14 @@ function packagesForBrowsers(browser, node, chosen) {
 
 /**
  * Returns a plugin for a build for browsers, which redirects imports to the files that Node would load.
- * @param {import("esbuild").BuildOptions & {absWorkingDir: string}} options
- * @param {Record<string, string | undefined>} chosen "browser" or "node", by the name of a package
- * @returns {Promise<import("esbuild").Plugin>}
+ * @param {Surveys} surveys
+ * @param {import("./stubs.mjs").Missing[]} missing in earlier attempts
+ * @param {string} dir
+ * @returns {import("esbuild").Plugin}
  */
-export async function nodeVariants(options, chosen) {
-  const surveyed = await survey(options);
-  const browser = surveyed.graph;
-  const mayDiffer = surveyed.broken.size > 0 || [...browser].some(([file, imports]) => hasVariants(file) || imports.some(isUnresolved));
-  const node = mayDiffer ? await survey({ ...options, platform: "node" }) : surveyed;
-  const forBrowsers = packagesForBrowsers(browser, node, chosen);
+export function nodeVariants(surveys, missing, dir) {
+  const { browser, node, chosen } = surveys;
+  const forBrowsers = packagesForBrowsers(surveys, missing.filter(({ module }) => isSupplied(module)).map(({ importer }) => resolve(dir, importer)));
 
   /** @param {import("esbuild").OnResolveArgs} args */
   function redirect(args) {
@@ -100,19 +128,16 @@ export async function nodeVariants(options, chosen) {
     const replacements = manifestFor(importer).browser;
     if (isSupplied(path)) {
       if (!isOfPackage(importer)) return undefined;
-      if (FS_MODULE.test(path)) return READS_OWN_FILES.test(sourceOf(importer)) && chosen[packageOf(importer)] !== "node" ? undefined : resolveStub(args, options.absWorkingDir);
+      if (FS_MODULE.test(path)) return READS_OWN_FILES.test(sourceOf(importer)) && chosen[packageOf(importer)] !== "node" ? undefined : resolveStub(args, dir);
       // An installed copy of these two would differ from the globals.
       const skipsSubstitute = replacements?.[path] !== undefined || path === "buffer" || path === "process";
       return skipsSubstitute ? resolveModule(variantFor(args), kind) : undefined;
     }
-    const [file, usual] = [node.graph, browser].map((graph) => graph.get(importer)?.find((each) => each.specifier === path && each.kind === kind)?.file);
+    const [file, usual] = [node, browser].map((graph) => graph.get(importer)?.find((each) => each.specifier === path && each.kind === kind)?.file);
     if (!file || file === usual || !isOfPackage(file) || forBrowsers.has(rootOf(file))) return undefined;
     const dependsOnPlatform = path.startsWith(".") ? typeof replacements === "object" : hasVariants(file) || path.startsWith("#") || replacements?.[path] !== undefined;
-    const isReplacedByPlugin = !isOfPackage(importer) && manifestOf(options.absWorkingDir).browser?.[path] !== undefined;
+    const isReplacedByPlugin = !isOfPackage(importer) && manifestOf(dir).browser?.[path] !== undefined;
     return dependsOnPlatform && !isReplacedByPlugin ? { path: file, sideEffects: manifestFor(file).sideEffects !== false } : undefined;
   }
   return { name: "variants", setup: (bundler) => bundler.onResolve({ filter: /^/, namespace: "file" }, redirect) };
 }
-
-/** @param {import("./graph.mjs").Import} each */
-const isUnresolved = ({ specifier, file }) => !file && !isBuiltin(specifier) && !/^(?:parley\b|<runtime>)/.test(specifier);

@@ -41,22 +41,34 @@ export function toJson(value: unknown): string {
 export const NULL_LENGTH = -1;
 export const BYTES_MARKER = -2;
 
-/** Splits a property list or a value list. Only a value list has nulls. */
-export function unpackList(list: Bytes): (Bytes | null)[] {
-  const view = new DataView(list.buffer, list.byteOffset, list.length);
-  const items: (Bytes | null)[] = [];
-  for (let at = 0; at < list.length; ) {
-    const length = view.getInt32(at, true);
-    at += 4;
-    items.push(length === NULL_LENGTH ? null : list.subarray(at, at + length));
-    at += Math.max(length, 0);
+/** Reads a property list or a value list item by item, because a view of every cell of a query would take more memory than its rows. */
+export class ListReader {
+  private readonly view: DataView;
+  private at = 0;
+
+  constructor(private readonly list: Bytes) {
+    this.view = new DataView(list.buffer, list.byteOffset, list.length);
   }
-  return items;
+
+  get done(): boolean {
+    return this.at >= this.list.length;
+  }
+
+  /** Only a value list has nulls. */
+  next(): Bytes | null {
+    const length = this.view.getInt32(this.at, true);
+    const start = this.at + 4;
+    this.at = length === NULL_LENGTH ? start : start + length;
+    return length === NULL_LENGTH ? null : this.list.subarray(start, this.at);
+  }
+
+  text(): string {
+    return decode(this.next() as Bytes);
+  }
 }
 
 export function unpackPairs(list: Bytes): [name: string, value: Bytes][] {
-  const items = unpackList(list) as Bytes[];
   const pairs: [string, Bytes][] = [];
-  for (let i = 0; i < items.length; i += 2) pairs.push([decode(items[i]), items[i + 1]]);
+  for (const items = new ListReader(list); !items.done; ) pairs.push([items.text(), items.next() as Bytes]);
   return pairs;
 }

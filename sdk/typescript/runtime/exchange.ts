@@ -4,16 +4,18 @@ import { decode, unpackPairs } from "./bytes";
 import { Chunks, type Source } from "./chunks";
 import { concat } from "./concat";
 import type { SpanHandle } from "./context";
-import { ERR_NO_UNIT, ERR_TOO_LARGE, HostError, required } from "./errors";
+import { ERR_FIELD, ERR_NO_UNIT, ERR_NOT_FOUND, ERR_TOO_LARGE, HostError, required } from "./errors";
 import { type Bytes, host, type Input } from "./host";
 import { addCall, type Call, calls, paused, waiting } from "./loop";
 import { activate } from "./spans";
 import { placeOf } from "./stack";
+import { Upload } from "./upload";
 
 const PART_HEADERS = 0;
 const PART_BODY = 1;
 const PART_ERROR = 2;
 const PART_CHUNK = 3;
+const PART_LIMIT = 4;
 
 /** With more unread bytes than this, the rest of a body is left with the host. */
 const MAX_UNREAD = 4 << 20;
@@ -39,7 +41,7 @@ export interface Outgoing {
   url: string;
   /** Names in lower case, alternating with values. */
   headers: (string | Bytes)[];
-  body: Input;
+  body: Input | Upload;
   signal: AbortSignal | null | undefined;
   /** Made where fetch was called. An error that is made later has no frame of the plugin. */
   origin: Error;
@@ -72,6 +74,12 @@ function hostFailure(request: Outgoing, call: number, code: number): TypeError {
 /** The host rejects a path with a % that begins no escape. */
 const escapeLonePercents = (url: string) => (host.contains(url, "%") ? url.replace(/^[^?]*/, (path) => path.replace(/%(?![\da-f]{2})/gi, "%25")) : url);
 
+/** Reports why the last call did not start. A host of 0.6 or older says it only in the error's text. */
+function hasTooManyOpen(): boolean {
+  const limit = host.http_read(0, PART_LIMIT);
+  return limit === ERR_FIELD ? String(host.http_read(0, PART_ERROR)).includes("limits.http_open") : limit === "http_open";
+}
+
 const readPart = (call: number, part: number) => required(host.http_read(call, part, true), "read the response");
 
 /** It is a class because closures that refer to each other would stay in memory until the next garbage collection. */
@@ -101,18 +109,40 @@ class Exchange implements Call, Source {
       return;
     }
     activate(request.span);
-    const result = host.http_start(request.method, escapeLonePercents(request.url), host.packList(request.headers), request.body);
+    const body = request.body;
+    const isUpload = body instanceof Upload;
+    const headers = isUpload ? [...request.headers, ":upload", `${body.length}`] : request.headers;
+    const result = host.http_start(request.method, escapeLonePercents(request.url), host.packList(headers), isUpload ? undefined : body);
     if (result > 0) {
       this.call = result;
       // Asking for a chunk makes the call stream. An older host rejects that, and returns the response whole.
       host.http_read(result, PART_CHUNK);
       calls.set(result, this);
-    } else if (result === ERR_TOO_LARGE && calls.size + paused.size > 0 && String(host.http_read(0, PART_ERROR)).includes("limits.http_open")) {
+      if (isUpload) this.upload(body).catch((reason) => this.failUnlessEnded(reason));
+    } else if (isUpload && host.http_read(0, PART_LIMIT) === ERR_FIELD) {
+      this.startWhole(body).catch((reason) => this.failUnlessEnded(reason));
+    } else if (result === ERR_TOO_LARGE && calls.size + paused.size > 0 && hasTooManyOpen()) {
       waiting.push(this);
       paused.forEach(resume); // one of them must end first
     } else {
       this.advance(result);
     }
+  }
+
+  private async upload(body: Upload): Promise<void> {
+    const code = await body.writeTo(this.call, () => !this.ended && this.isOpen());
+    const hasOutcome = code === ERR_NOT_FOUND;
+    if (code < 0 && !hasOutcome) throw hostFailure(this.request, 0, code);
+  }
+
+  /** For a host of 0.6 or older. */
+  private async startWhole(body: Upload): Promise<void> {
+    this.request.body = await body.readAll();
+    if (this.attempt === currentAttempt()) this.start();
+  }
+
+  private failUnlessEnded(reason: unknown): void {
+    if (!this.ended && this.attempt === currentAttempt()) this.fail(reason);
   }
 
   advance(status: number): void {
@@ -172,6 +202,7 @@ class Exchange implements Call, Source {
     this.ended = true;
     this.request.signal?.removeEventListener("abort", this);
     this.wakeReader?.();
+    if (this.request.body instanceof Upload) this.request.body.cancel(this.failed?.reason);
     if (this.call > 0) close(this.call);
   }
 

@@ -1,21 +1,23 @@
 // fetch, on top of the host's HTTP calls.
 import { checkRunning, currentAttempt } from "./attempt";
-import { bytesOf, type Content, type Extracted, extractBody, isPending, takeContent } from "./body";
+import { Blobs } from "./blobs";
+import { type Content, type Extracted, extractBody, isPending, opened, takeContent } from "./body";
 import { Chunks } from "./chunks";
 import { exchange, failure, type Outgoing, type Received } from "./exchange";
 import { fieldName, fieldValue, joinValues, pairsOf } from "./fields";
 import { host } from "./host";
-import { fromLatin1 } from "./latin1";
+import { fromLatin1, toLatin1 } from "./latin1";
 import { checkOptions, methodOf } from "./options";
 import { helper } from "./parts";
 import { Request } from "./request";
 import { hasNoBody, isRedirect, Prepared, Response } from "./response";
 import { activeSpan } from "./spans";
 import { unsupported } from "./unsupported";
+import { startReading, Upload } from "./upload";
 
 const MAX_REDIRECTS = 20;
 const CREDENTIAL_HEADERS = ["authorization", "proxy-authorization", "cookie"];
-const BODY_HEADERS = ["content-type", "content-encoding", "content-language", "content-location"];
+const BODY_HEADERS = ["content-type", "content-length", "content-encoding", "content-language", "content-location"];
 
 /** The Accept-Encoding with which a script gets a body as the server has it, compressed or not. */
 const AS_STORED = "identity, *;q=0";
@@ -88,6 +90,11 @@ function contentOf(received: Received, { method, headers }: Outgoing): Content {
   return new Chunks({ source: { read, cancel() {} }, readers: 1 });
 }
 
+function statedLength({ headers }: Outgoing): string | undefined {
+  const value = headers.find((_, i) => i % 2 === 1 && headers[i - 1] === "content-length");
+  return typeof value === "object" ? toLatin1(value) : value;
+}
+
 function fetchData(url: string): Response {
   const { type, body } = helper("formats").parseDataUrl(url);
   const headers = Object.freeze(new Headers({ "content-type": type }));
@@ -122,8 +129,9 @@ export async function fetch(input: string | URL | Request, init?: RequestInit): 
     signal: options.signal,
     origin: new Error(),
     span: activeSpan(),
-    body: isPending(content) ? await bytesOf(content) : (content ?? undefined),
+    body: isPending(content) ? undefined : (content ?? undefined),
   };
+  if (isPending(content)) request.body = await startReading(opened(content), statedLength(request));
   if (request.url.startsWith("data:") && !request.signal?.aborted) return fetchData(request.url);
   for (let redirects = 0; ; redirects++) {
     checkRunning(attempt);
@@ -137,5 +145,8 @@ export async function fetch(input: string | URL | Request, init?: RequestInit): 
     if (options.redirect === "error") throw failure(request, 'the response is a redirect, and the option redirect is "error"');
     if (redirects === MAX_REDIRECTS) throw failure(request, `more than ${MAX_REDIRECTS} redirects`);
     redirect(request, received.status, location);
+    if (!(request.body instanceof Upload)) continue;
+    if (!(content instanceof Blobs)) throw failure(request, "a stream of more than 1 MiB cannot be sent again after a redirect: use the final URL, or fs.openAsBlob");
+    request.body = await startReading(content.open(), statedLength(request));
   }
 }

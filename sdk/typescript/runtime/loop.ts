@@ -35,6 +35,9 @@ export const paused = new Map<number, Call>();
 /** Calls that wait because the attempt has as many open as it may. */
 export const waiting: Call[] = [];
 
+/** Resumes the uploads for which the host had no room. */
+export const afterNextWait: (() => void)[] = [];
+
 /** Calls that a leftover timer has made. They start only if the handler has nothing else to wait for, and so seems to need them. */
 export const held: Call[] = [];
 let lastReportedHeld: Call | undefined;
@@ -101,6 +104,7 @@ function advanceCalls(wait: number): void {
     timeout = 0;
     if (status !== 0) call.advance(status);
   });
+  if (afterNextWait.length > 0) for (const resume of afterNextWait.splice(0)) resume();
 }
 
 /** Waits for the next timer or response and runs its callback. Returns false if there is nothing to wait for. */
@@ -115,8 +119,8 @@ export function runNextEvent(): boolean {
   const timer = earliestTimer();
   if (!timer) {
     if (calls.size === 0) return false;
-    // Only a positive wait also ends when another call does.
-    advanceCalls(calls.size === 1 ? UNTIL_DONE : MAX_DELAY);
+    // Only a positive wait also ends when another call does, or an upload has room.
+    advanceCalls(calls.size === 1 && afterNextWait.length === 0 ? UNTIL_DONE : MAX_DELAY);
     return true;
   }
   const wait = Math.max(Math.ceil(timer.due - performance.now()), 0);

@@ -2,9 +2,8 @@
 import type { QueryOptions, Rows, SqlValue } from "parley";
 import { hostFor } from "./attempt";
 import { parseBytes } from "./bytea";
-import { BYTES_MARKER, decode, NULL_LENGTH, unpackList, viewOf } from "./bytes";
+import { BYTES_MARKER, decode, ListReader, NULL_LENGTH, viewOf } from "./bytes";
 import { checked, ERR_SQL, required, SqlError } from "./errors";
-import type { Bytes } from "./host";
 import { stringify } from "./json";
 import { activate, activeSpan } from "./spans";
 
@@ -70,25 +69,28 @@ export function runStatement<Row>(attempt: number, text: string, values: readonl
   activate(activeSpan());
   const count = host.sql_run(text, host.packList(Array.from(values, parameterItems).flat()));
   if (count !== ERR_SQL) checked(count, "run the statement");
-  const items = unpackList(required(host.sql_read(true), "read the result"));
-  const textAt = (i: number) => decode(items[i] as Bytes);
-  if (count === ERR_SQL) throw new SqlError(textAt(0), textAt(1));
+  const items = new ListReader(required(host.sql_read(true), "read the result"));
+  if (count === ERR_SQL) throw new SqlError(items.text(), items.text());
 
   const columns: string[] = [];
   const parsers: (typeof PARSERS)[string][] = [];
-  let at = 0;
-  for (; items[at] !== null; at += 2) {
-    columns.push(textAt(at));
-    parsers.push(options?.types ? options.types.getTypeParser(Number(textAt(at + 1)), "text") : PARSERS[textAt(at + 1)]);
+  for (let name = items.next(); name !== null; name = items.next()) {
+    columns.push(decode(name));
+    parsers.push(options?.types ? options.types.getTypeParser(Number(items.text()), "text") : PARSERS[items.text()]);
   }
-  const cell = (i: number, parse: (typeof PARSERS)[string]) => {
-    if (items[i] === null) return null;
-    return parse ? parse(textAt(i)) : textAt(i);
+  const nextCell = (parse: (typeof PARSERS)[string]) => {
+    const bytes = items.next();
+    if (bytes === null) return null;
+    return parse ? parse(decode(bytes)) : decode(bytes);
+  };
+  // In a copy of this, a column named __proto__ is a member like any other.
+  const blank: Record<string, unknown> = Object.fromEntries(columns.map((name) => [name, null]));
+  const nextObject = () => {
+    const row = { ...blank };
+    for (let i = 0; i < columns.length; i++) row[columns[i]] = nextCell(parsers[i]);
+    return row;
   };
   const rows: Row[] = [];
-  for (at++; at < items.length; at += columns.length) {
-    if (options?.rowMode) rows.push(parsers.map((parse, i) => cell(at + i, parse)) as Row);
-    else rows.push(Object.fromEntries(columns.map((name, i) => [name, cell(at + i, parsers[i])])) as Row);
-  }
+  while (!items.done) rows.push((options?.rowMode ? parsers.map(nextCell) : nextObject()) as Row);
   return Object.defineProperties(rows, { count: { value: count }, columns: { value: columns } }) as Rows<Row>;
 }

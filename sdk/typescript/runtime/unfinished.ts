@@ -1,7 +1,7 @@
 // Deals with the timers and calls that a handler or step has not waited for.
 import { host, LEVEL_WARN } from "./host";
 import { addLeftover, dropLeftovers, leftovers, leftoversCostTooMuch, type Timer } from "./leftovers";
-import { type Call, calls, held, paused, timers, waiting } from "./loop";
+import { afterNextWait, type Call, calls, held, paused, timers, waiting } from "./loop";
 import { placeOf } from "./stack";
 
 const DISCARD_INSTANCE = "\0discard";
@@ -41,6 +41,7 @@ export function endWork(succeeded: boolean): void {
     timers.forEach((timer) => void keepTimer(timer, succeeded));
     timers.clear();
   }
+  afterNextWait.length = 0;
   if (paused.size > 0) paused.clear();
   if (calls.size > 0 || waiting.length > 0 || held.length > 0) dropCalls(succeeded);
 }

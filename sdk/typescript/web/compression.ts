@@ -1,23 +1,21 @@
-// CompressionStream and DecompressionStream. The host converts all input at once, so the output comes when the input has ended.
-import { concat } from "../runtime/concat";
+// CompressionStream and DecompressionStream.
 import { bytesOf, compute } from "./compute";
+import { Converter, Deflater } from "./converter";
 
-class Converter {
+class ConvertingStream {
   readonly #stream: TransformStream;
 
-  constructor(operation: string, given: unknown) {
+  constructor(given: unknown, converterFor: (format: string) => Converter) {
     const format = `${given}`;
     if (!["gzip", "deflate", "deflate-raw"].includes(format)) throw new TypeError("the format must be gzip, deflate or deflate-raw");
-    const chunks: Uint8Array[] = [];
+    const converter = converterFor(format);
+    const pass = (output: Uint8Array, controller: TransformStreamDefaultController) => {
+      if (output.length > 0) controller.enqueue(output);
+    };
     this.#stream = new TransformStream(
       {
-        transform(chunk) {
-          chunks.push(bytesOf(chunk).slice());
-        },
-        flush(controller) {
-          const output = compute(operation, { format }, concat(chunks.splice(0)), (text) => new TypeError(text));
-          if (output.length > 0) controller.enqueue(output);
-        },
+        transform: (chunk, controller) => pass(converter.write(bytesOf(chunk)), controller),
+        flush: (controller) => pass(converter.end(), controller),
       },
       undefined,
       { highWaterMark: 1 }, // a write need not wait for a reader
@@ -33,14 +31,14 @@ class Converter {
   }
 }
 
-export class CompressionStream extends Converter {
-  constructor(format: unknown) {
-    super("compress", format);
+export class CompressionStream extends ConvertingStream {
+  constructor(given: unknown) {
+    super(given, (format) => new Deflater(format));
   }
 }
 
-export class DecompressionStream extends Converter {
-  constructor(format: unknown) {
-    super("decompress", format);
+export class DecompressionStream extends ConvertingStream {
+  constructor(given: unknown) {
+    super(given, (format) => new Converter((input) => compute("decompress", { format }, input, (text) => new TypeError(text))));
   }
 }

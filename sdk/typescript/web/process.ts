@@ -22,6 +22,7 @@ const withoutEvents = { on: ignore, once: ignore, off: ignore, addListener: igno
 const outputTo = (fd: number, log: (text: string) => void) => ({
   ...withoutEvents,
   fd,
+  isTTY: false,
   write(data: string | Uint8Array, ...rest: unknown[]) {
     log((typeof data === "string" ? data : new TextDecoder().decode(data)).replace(/\n$/, ""));
     const done = rest.at(-1);

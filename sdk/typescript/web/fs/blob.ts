@@ -10,9 +10,9 @@ export async function openAsBlob(given: PathLike, options?: { type?: string }): 
   const opened = withOpen("open", path, "r", fstatSync);
 
   function read(fd: number, position: number, length: number) {
-    const { size, mtimeMs } = fstatSync(fd);
+    const { size, mtime } = fstatSync(fd);
     const bytes = new Uint8Array(length);
-    const isUnchanged = size === opened.size && mtimeMs === opened.mtimeMs;
+    const isUnchanged = size === opened.size && mtime.getTime() === opened.mtime.getTime();
     if (!isUnchanged || transfer("read", fd, bytes, position) < length) throw new DOMException(`${path} has changed since openAsBlob`, "NotReadableError");
     return bytes;
   }

@@ -19,6 +19,8 @@ const SYSTEM_ERRORS = {
   EROFS: [69, 30, "read-only file system"],
 } as const;
 
+export const errorNumbers = () => Object.fromEntries(Object.entries(SYSTEM_ERRORS).map(([code, [, errno]]) => [code, errno]));
+
 export type Code = keyof typeof SYSTEM_ERRORS;
 
 export const codeOf = (wasiErrno: number): Code => (Object.keys(SYSTEM_ERRORS) as Code[]).find((code) => SYSTEM_ERRORS[code][0] === wasiErrno) ?? "EIO";

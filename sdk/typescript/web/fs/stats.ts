@@ -1,5 +1,6 @@
 // What is known of a file without reading it.
 import { constants } from "./constants";
+import { closeSync, openFor } from "./descriptors";
 import { nameIn, type Options, optionsOf } from "./encoding";
 import { invalidType, systemError } from "./errors";
 import { absolute, type PathLike, pathOf } from "./paths";
@@ -100,19 +101,21 @@ export function existsSync(path: PathLike): boolean {
   }
 }
 
-const isWritable = (path: string) => absolute(`${path}/`).startsWith("/tmp/");
+/** Every folder takes new files. Only the host knows whether a file is packed. */
+function checkWritable(syscall: string, path: string): void {
+  if (statsOf(syscall, path)?.isFile()) closeSync(openFor(syscall, path, constants.O_WRONLY));
+}
 
 export function accessSync(given: PathLike, mode = constants.F_OK): void {
   const path = pathOf(given);
   const stats = statsOf("access", path);
-  if (mode & constants.W_OK && !isWritable(path)) throw systemError("EROFS", "access", path);
+  if (mode & constants.W_OK) checkWritable("access", path);
   if (mode & constants.X_OK && stats?.isFile()) throw systemError("EACCES", "access", path);
 }
 
 /** Files have no permissions, so it only checks the path. */
 export function chmodSync(path: PathLike): void {
-  statsOf("chmod", path);
-  if (!isWritable(pathOf(path))) throw systemError("EROFS", "chmod", pathOf(path));
+  checkWritable("chmod", pathOf(path));
 }
 
 export function realpathSync(path: PathLike, options?: Options) {

@@ -1,8 +1,11 @@
 // node:zlib for a file that uses its streams. Their constructors are functions, as on Node, so that a subclass can call them without new.
 import { concat } from "../../runtime/concat";
+import { CHUNK_BYTES } from "../../runtime/pieces";
+import { Converter, Deflater } from "../converter";
 import { Buffer } from "./buffer";
+import { toBuffer } from "./bytes";
 import { Transform } from "./stream";
-import zlib, { checkOptions, constants, type Options } from "./zlib";
+import zlib, { checkCompression, checkOptions, constants, type Options } from "./zlib";
 
 export * from "./zlib";
 
@@ -10,11 +13,16 @@ type Convert = (input: Uint8Array, options?: Options) => Uint8Array;
 type Stream = InstanceType<typeof Transform>;
 type Done = (error?: unknown) => void;
 
-const CHUNK_BYTES = 65536;
+/** Written by flush, so that it takes its turn among the writes. */
+const FLUSH = Buffer.alloc(0);
 
-/** Node's private interface for synchronous use, on which pngjs and tar depend. */
-function privateMembers(convert: (input: Uint8Array) => Uint8Array) {
-  const held: Uint8Array[] = [];
+function feed(converter: Converter, chunk: Uint8Array, flush: number): Uint8Array {
+  const output = converter.write(chunk);
+  return flush === constants.Z_NO_FLUSH ? output : concat([output, flush === constants.Z_FINISH ? converter.end() : converter.flush()]);
+}
+
+/** Node's private interface for synchronous use, on which pngjs depends. */
+function privateMembers(converter: Converter) {
   let unread: Uint8Array | undefined;
   return {
     _chunkSize: CHUNK_BYTES,
@@ -24,35 +32,32 @@ function privateMembers(convert: (input: Uint8Array) => Uint8Array) {
       close() {},
       /** Returns how much input and how much room is left. */
       writeSync(flush: number, input: Uint8Array, start: number, length: number, output: Uint8Array, at: number, room: number) {
-        held.push(new Uint8Array(input.subarray(start, start + length)));
-        if (flush !== constants.Z_FINISH) return [0, room];
-        unread ??= convert(concat(held.splice(0)));
+        unread ??= feed(converter, input.subarray(start, start + length), flush);
         const piece = unread.subarray(0, room);
         output.set(piece, at);
-        unread = unread.subarray(room);
+        unread = piece.length < room ? undefined : unread.subarray(room);
         return [0, room - piece.length];
       },
     },
   };
 }
 
-/** The host keeps no state between calls, so the output comes when the input has ended. */
 const methods = {
   _transform(this: Stream, chunk: Uint8Array, _: string, done: Done) {
-    this._processChunk(chunk, constants.Z_NO_FLUSH);
+    this.bytesWritten += chunk.length;
+    const output = feed(this._converter, chunk, chunk === FLUSH ? constants.Z_FULL_FLUSH : constants.Z_NO_FLUSH);
+    if (output.length > 0) this.push(toBuffer(output));
     done();
   },
 
   _processChunk(this: Stream, chunk: Uint8Array, flush: number): Uint8Array {
-    this.bytesWritten += chunk.length;
-    this._held.push(new Uint8Array(chunk)); // the writer may reuse its buffer
-    return flush === constants.Z_FINISH ? this._convert(concat(this._held.splice(0))) : Buffer.alloc(0);
+    return toBuffer(feed(this._converter, chunk, flush));
   },
 
   _flush(this: Stream, done: Done) {
     let output: Uint8Array;
     try {
-      output = this._processChunk(Buffer.alloc(0), constants.Z_FINISH);
+      output = toBuffer(this._converter.end());
     } catch (error) {
       return done(error);
     }
@@ -68,7 +73,7 @@ const methods = {
 
   flush(this: Stream, ...args: unknown[]) {
     const done = args.find((value) => typeof value === "function") as Done | undefined;
-    if (!this.writableEnded) this.write(Buffer.alloc(0), done);
+    if (!this.writableEnded) this.write(FLUSH, done);
     else if (done) queueMicrotask(done);
   },
 
@@ -79,20 +84,25 @@ const methods = {
   },
 };
 
-function streamOf(convertWith: Convert) {
+function streamOf(converterFor: (options: Options) => Converter) {
   function Zlib(this: Stream, options?: Options): Stream {
     if (!(this instanceof Zlib)) return Reflect.construct(Zlib, [options]);
     checkOptions(options);
-    const convert = (input: Uint8Array) => convertWith(input, options);
+    const converter = converterFor(options);
     Transform.call(this, { ...options, flush: undefined, encoding: undefined, objectMode: false });
-    return Object.assign(this, privateMembers(convert), { bytesWritten: 0, _held: [], _convert: convert });
+    return Object.assign(this, privateMembers(converter), { bytesWritten: 0, _converter: converter });
   }
   Object.assign(Object.setPrototypeOf(Zlib.prototype, Transform.prototype), methods);
   return Zlib;
 }
 
-export const [Deflate, DeflateRaw, Gzip] = [zlib.deflateSync, zlib.deflateRawSync, zlib.gzipSync].map(streamOf);
-export const [Inflate, InflateRaw, Gunzip, Unzip] = [zlib.inflateSync, zlib.inflateRawSync, zlib.gunzipSync, zlib.unzipSync].map(streamOf);
+const compressing = (format: string) => streamOf((options) => new Deflater(format, checkCompression(options).level));
+
+/** As on Node, a stream without any input is no error. */
+const decompressing = (convert: Convert) => streamOf((options) => new Converter((input) => (input.length > 0 ? convert(input, options) : input)));
+
+export const [Deflate, DeflateRaw, Gzip] = ["deflate", "deflate-raw", "gzip"].map(compressing);
+export const [Inflate, InflateRaw, Gunzip, Unzip] = [zlib.inflateSync, zlib.inflateRawSync, zlib.gunzipSync, zlib.unzipSync].map(decompressing);
 export const [createDeflate, createDeflateRaw, createGzip] = [Deflate, DeflateRaw, Gzip];
 export const [createInflate, createInflateRaw, createGunzip, createUnzip] = [Inflate, InflateRaw, Gunzip, Unzip];
 

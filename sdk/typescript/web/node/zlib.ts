@@ -3,7 +3,7 @@ import { crc32 as checksum, compute } from "../compute";
 import { withAbsent } from "./absent";
 import { bytesOf, toBuffer, withCallback } from "./bytes";
 
-export type Options = { level?: number; maxOutputLength?: number; windowBits?: number; dictionary?: unknown; info?: boolean } | undefined;
+export type Options = { level?: number; maxOutputLength?: number; windowBits?: number; finishFlush?: number; dictionary?: unknown; info?: boolean } | undefined;
 
 const GZIP_OR_ZLIB = "unzip";
 
@@ -16,11 +16,15 @@ export function checkOptions(options: Options) {
   return { level, limit: maxOutputLength && Math.min(Math.floor(maxOutputLength), 2 ** 32) };
 }
 
+export function checkCompression(options: Options) {
+  if (options?.windowBits && options.windowBits < constants.Z_MAX_WINDOWBITS) throw unsupported("Compressing with fewer than 15 windowBits", "remove the option, or use the package pako");
+  return checkOptions(options);
+}
+
 const reject = (text: string, isTooLarge: boolean) => (isTooLarge ? new RangeError(text) : new Error(text));
 
 const compress = (format: string) => (data: unknown, options?: Options) => {
-  const { level, limit } = checkOptions(options);
-  if (options?.windowBits && options.windowBits < constants.Z_MAX_WINDOWBITS) throw unsupported("Compressing with fewer than 15 windowBits", "remove the option, or use the package pako");
+  const { level, limit } = checkCompression(options);
   const output = compute("compress", { format, level }, bytesOf(data), reject);
   if (limit && output.length > limit) throw new RangeError(`the result is larger than the requested maximum of ${limit} bytes`);
   return toBuffer(output);
@@ -29,7 +33,9 @@ const compress = (format: string) => (data: unknown, options?: Options) => {
 const decompress = (given: string) => (data: unknown, options?: Options) => {
   const input = bytesOf(data);
   const format = given !== GZIP_OR_ZLIB ? given : input[0] === 0x1f ? "gzip" : "deflate";
-  return toBuffer(compute("decompress", { format, max_length: checkOptions(options).limit }, input, reject));
+  const acceptsTruncated = (options?.finishFlush ?? constants.Z_FINISH) !== constants.Z_FINISH;
+  const rejectInput: typeof reject = (text, isTooLarge) => (acceptsTruncated && !isTooLarge ? unsupported(`Reading incomplete data (${text})`, "use the package pako") : reject(text, isTooLarge));
+  return toBuffer(compute("decompress", { format, max_length: checkOptions(options).limit }, input, rejectInput));
 };
 
 export const [deflateSync, deflateRawSync, gzipSync] = ["deflate", "deflate-raw", "gzip"].map(compress);

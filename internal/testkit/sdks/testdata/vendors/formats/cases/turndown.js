@@ -1,0 +1,3 @@
+import Turndown from "turndown";
+
+export default async (input) => new Turndown().turndown(new TextDecoder().decode(await input("page.html")));

@@ -1,0 +1,3 @@
+import { extractText } from "unpdf";
+
+export default async (input) => JSON.stringify(await extractText(await input("orders.pdf")));

@@ -1,0 +1,2 @@
+name: formats
+files: [node_modules/pdfmake/fonts/Roboto/Roboto-Regular.ttf]

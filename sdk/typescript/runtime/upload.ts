@@ -1,0 +1,53 @@
+// A request body that is handed to the host as it is read, so that its length costs no memory.
+import type { Chunks } from "./chunks";
+import { concat } from "./concat";
+import { type Bytes, host } from "./host";
+import { afterNextWait } from "./loop";
+
+/** A body up to this size is sent whole: it gets a Content-Length, and can follow a redirect. */
+const MAX_WHOLE = 1 << 20;
+
+export class Upload {
+  constructor(
+    private readonly head: Bytes[],
+    private readonly rest: Chunks,
+    /** -1 if it is unknown. */
+    readonly length: number | string,
+  ) {}
+
+  /** Returns 0 or the host's error code. Call numbers are reused, so it asks before each write whether this one is still open. */
+  async writeTo(call: number, isOpen: () => boolean): Promise<number> {
+    const target = host.packList([":write", `${call}`]);
+    while (isOpen()) {
+      let bytes = this.head.shift() ?? (await this.rest.read());
+      if (!bytes) return isOpen() ? host.http_start("", "", target, undefined) : 0;
+      while (bytes.length > 0 && isOpen()) {
+        const taken = host.http_start("", "", target, bytes);
+        if (taken < 0) return taken;
+        bytes = bytes.subarray(taken);
+        if (bytes.length > 0) await new Promise<void>((resolve) => afterNextWait.push(resolve));
+      }
+    }
+    return 0;
+  }
+
+  async readAll(): Promise<Bytes> {
+    return concat([...this.head, await this.rest.readAll()]);
+  }
+
+  cancel(reason: unknown): void {
+    this.rest.cancel(reason).catch(() => {}); // the call has its own outcome
+  }
+}
+
+/** Returns a short body whole. `stated` is the request's Content-Length. */
+export async function startReading(body: Chunks, stated: string | undefined): Promise<Bytes | Upload> {
+  const head: Bytes[] = [];
+  for (let size = 0; size <= MAX_WHOLE; ) {
+    const bytes = await body.read();
+    if (!bytes) return concat(head);
+    head.push(bytes.slice()); // the source may reuse its buffer
+    size += bytes.length;
+  }
+  return new Upload([concat(head)], body, stated ?? body.length ?? -1);
+}

@@ -16,7 +16,9 @@ const (
 // HTTPUpload is like HTTPStream, but sends body in the place of req.Body as it reads it, so that may be of any size. length is its number of bytes,
 // or -1 if that is unknown. Like net/http it closes body, which may be after it has returned if the server responds early.
 func (u *Unit) HTTPUpload(req Request, body io.ReadCloser, length int64) (*Response, io.ReadCloser, error) {
-	req.Body = nil
+	if req.Body = nil; body == nil {
+		return u.HTTPStream(req)
+	}
 	c, err := u.startCall(&req, abi.AppendProperty(nil, abi.HeaderUpload, strconv.FormatInt(length, 10)))
 	if c.number == int32(abi.ErrInvalid) { // as from an older host, which takes only whole bodies
 		req.Body, err = io.ReadAll(body)

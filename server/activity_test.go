@@ -149,7 +149,7 @@ func TestAFailureKeepsItsOutputAndStack(t *testing.T) {
 
 			d := x.detail("four failures and the host's limits", func(d *api.PluginDetail) bool { return d.Total.Failed == 4 && len(d.Limits) > 0 })
 			memory := d.Limits[slices.IndexFunc(d.Limits, func(l api.LimitUsage) bool { return l.Name == "memory" })]
-			if d.Total.Attempts != 4 || d.Total.P50 <= 0 || len(d.Failures) != 4 || d.Versions[0].SHA256 != f.SHA256 || memory.Peak != 64<<10 || memory.Limit != 64<<20 {
+			if d.Total.Attempts != 4 || d.Total.P50 <= 0 || len(d.Failures) != 4 || d.Versions[0].SHA256 != f.SHA256 || memory.Peak != 64<<10 || memory.Limit != 512<<20 {
 				t.Errorf("got %+v", d)
 			}
 			if all, errors := x.logs(api.PluginLogsRequest{}), x.logs(api.PluginLogsRequest{Level: "warn", MessageID: "m1"}); len(all) != 8 || len(errors) != 2 {

@@ -231,21 +231,21 @@ plugins:
     instances: pooled              # pooled: reuse an instance while its attempts commit. per_attempt: never reuse. Default: pooled.
     max_invocations: 100000        # Replace an instance after this many attempts. Default: never.
     limits:
-      memory: 64MiB                # Memory of an instance. Default: 64MiB.
-      time: 30s                    # Timeout of an attempt. Default: 30s.
+      memory: 64MiB                # Memory of an instance. If unset, a host.memory_budget below 1GiB lowers it. Default: 512MiB.
+      time: 30s                    # Timeout of an attempt. Default: 5m.
       fuel: 1000000000             # Work units per attempt; an input costs the same on every machine. Default: no limit.
       output: 64KiB                # Amount kept of each of stdout, stderr and the log. Default: 64KiB.
       reply: 256KiB                # Size of a WASI command's stdout, which becomes its reply. Default: 256KiB.
       effects: 1000                # Sends, dialog begins and ends, and state writes per attempt. Default: 1000.
       effect_bytes: 4MiB           # Total size of those effects. Default: 4MiB.
-      host_calls: 100000           # Host function calls per attempt. Default: 100000.
+      host_calls: 100000           # Host function calls per attempt. Default: 10000000.
       http_calls: 100              # HTTP calls per attempt. Default: 100.
       http_open: 16                # HTTP calls open at once. Default: 16.
-      http_request: 1MiB           # Size of a request. Default: 1MiB.
-      http_response: 4MiB          # Size of a response body after decompression. If unset, only the unread bytes of a stream count. Default: 4MiB.
-      http_time: 10s               # Timeout of a call; at most limits.time. Default: 10s.
-      tmp_bytes: 64MiB             # Size of the files in /tmp, which is in memory and empty at each attempt. Default: 64MiB.
-      tmp_files: 10000             # Files and folders in /tmp. Default: 10000.
+      http_request: 1MiB           # Size of a request. Default: no limit.
+      http_response: 4MiB          # Size of a response body after decompression. If unset, a stream may have any length. Default: 64MiB.
+      http_time: 10s               # Timeout of a call; at most limits.time. If unset, a handler's call goes on while it makes progress. Default: 10s.
+      tmp_bytes: 64MiB             # Size of the files that an attempt writes, which are in memory. If unset, a host.memory_budget below 1GiB lowers it. Default: 256MiB.
+      tmp_files: 10000             # Files and folders that an attempt creates. Default: 10000.
     service_name: inventory        # The service.name of its spans and log records. Default: the host's.
     args: [--verbose]              # Command-line arguments, after the program name. Default: none.
     env: {REGION: north}           # Environment variables. The plugin gets none of the host's. Default: none.

@@ -54,6 +54,18 @@ func (c *sharedCode) compileCached(ctx context.Context, o *Options) (cached bool
 	return false, c.compileWithinLimits(ctx, dir, o)
 }
 
+// hasRoom creates dir, and reports whether a file of that size can be written in it.
+func hasRoom(dir string, size int64) bool {
+	_ = os.MkdirAll(dir, 0o700) // CreateTemp fails too
+	probe, err := os.CreateTemp(dir, "*.tmp")
+	if err != nil {
+		return false
+	}
+	defer os.Remove(probe.Name())
+	_, err = io.CopyN(probe, readerFunc(func(zeros []byte) (int, error) { return len(zeros), nil }), size)
+	return errors.Join(err, probe.Close()) == nil
+}
+
 var errNotCached = errors.New("it is not in the compile cache")
 
 // largeLoads is held while a large module is decoded or read from the cache, so that each sees the memory that the one before has taken.

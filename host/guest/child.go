@@ -36,7 +36,8 @@ const (
 var (
 	childProcesses atomic.Bool
 
-	errChildUnavailable = errors.New("a child process cannot be started or cannot write to the cache")
+	errChildUnavailable = errors.New("a child process cannot be started")
+	errChildCannotWrite = errors.New("a child process cannot write to the cache")
 )
 
 // CompileInChildProcesses has large modules compiled by a second process of this executable, if there is a cache. Call it first in main: in that
@@ -114,7 +115,7 @@ func (c *childCompilation) run(ctx context.Context) error {
 	case ctx.Err() != nil:
 		return context.Cause(ctx)
 	case code == exitCannotWrite:
-		return errChildUnavailable
+		return errChildCannotWrite
 	case code == exitInvalidModule:
 		return errors.New(reason)
 	case reason == "":

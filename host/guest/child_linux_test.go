@@ -72,6 +72,20 @@ func TestWhereALargeModuleIsCompiled(t *testing.T) {
 	check("in an embedding program", dir+"2", false, false)
 }
 
+func TestAChildCompilesWhenTheCacheCannotBeWritten(t *testing.T) {
+	p, err := Check(wat(t, "trouble"), Options{CacheDir: filepath.Join(t.TempDir(), "cache")})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer closed(t, p)
+	p.program.module.Cost.Large = true
+	before := childPageFaults(t)
+	if err := p.program.compileWithinLimits(t.Context(), filepath.Join(os.DevNull, "entry"), &p.opts); err != nil || childPageFaults(t) == before {
+		t.Fatalf("no child compiled it: %v", err)
+	}
+	wantCommit(t, attemptOf(t, p, "b"))
+}
+
 func pretendContainer(t *testing.T, limitMiB, usedMiB int) {
 	before := fileSystem
 	t.Cleanup(func() { fileSystem = before })

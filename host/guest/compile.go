@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"os"
 	"runtime"
 	"runtime/debug"
 	"time"
@@ -52,8 +53,22 @@ func (c *sharedCode) compileWithinLimits(ctx context.Context, dir string, o *Opt
 		defer turn.unlock()
 	}
 	mayNotFit := c.memoryInProcess(c.workers()) > tighter(o.compileHeadroom(), containerHeadroom()).free()
-	if childProcesses.Load() && dir != "" && (cost.Large || mayNotFit) {
-		if err := c.compileInChild(ctx, dir, o); !errors.Is(err, errChildUnavailable) {
+	needsChild := childProcesses.Load() && (cost.Large || mayNotFit)
+	// wazero drops code that it cannot store, so the folder is tried first. A child can hand its code over in a temporary one.
+	if dir != "" && !hasRoom(dir, cost.MachineCode) {
+		dir = ""
+		if temp, err := os.MkdirTemp("", "parley-compile-"); err == nil {
+			defer os.RemoveAll(temp)
+			if needsChild && hasRoom(temp, cost.MachineCode) {
+				dir = temp
+			}
+		}
+	}
+	if needsChild && dir != "" {
+		switch err := c.compileInChild(ctx, dir, o); {
+		case errors.Is(err, errChildCannotWrite):
+			dir = ""
+		case !errors.Is(err, errChildUnavailable):
 			return err
 		}
 	}

@@ -42,6 +42,22 @@ func (in *instance) mounts() wazero.FSConfig {
 // leaksFiles reports whether attempts have left so many files open that a later one could fail for it.
 func (in *instance) leaksFiles() bool { return in.files.OpenCount() > memfs.MaxOpen/4 }
 
+// strayWrite is a special argument of fail: a task that may be of an earlier attempt is about to write a file.
+const strayWrite = "\x00stray"
+
+// isolateFiles repeats the attempt on a new instance, which has no such task. Failing the write would break worker pools, which are as old but work
+// for this attempt.
+func (in *instance) isolateFiles() {
+	if in.runs <= 1 {
+		return
+	}
+	if p := in.plugin; !p.writesStray.Swap(true) && p.opts.Log != nil {
+		p.opts.Log.Warn("a timer or task that the running handler did not start writes files, so each attempt now gets a new instance; "+
+			"to reuse instances, write files only from the handler and what it awaits", "plugin", p.opts.Name)
+	}
+	panic(errReleased)
+}
+
 // explainFileError adds the remedy to the error of a failed attempt, since a guest only gets an error number.
 func (in *instance) explainFileError(s *broker.Settlement) {
 	text := &s.FailText

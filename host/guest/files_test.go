@@ -51,6 +51,7 @@ func TestFiles(t *testing.T) {
 			attempts.Go(func() {
 				for range 3 {
 					wantPrinted(t, p, "walk .;read templates/é.html;write /tmp/a;read tmp/a", ". templates templates/é.html tmp <p> written")
+					wantPrinted(t, p, "write out.pdf;write templates/b;walk .;read /out.pdf", ". out.pdf templates templates/b templates/é.html tmp written")
 				}
 			})
 		}
@@ -62,15 +63,14 @@ func TestFiles(t *testing.T) {
 	})
 	t.Run("errors name the remedy", func(t *testing.T) {
 		for steps, want := range map[string]string{
-			"write out.pdf":                      "Read-only file system (only /tmp is writable)",
-			"write templates/é.html":             "Read-only file system (only /tmp is writable)",
-			"remove templates/é.html":            "Read-only file system (only /tmp is writable)",
+			"write templates/é.html":             "Read-only file system (packed files are read-only",
+			"remove templates/é.html":            "Read-only file system (packed files are read-only",
 			"remove /tmp":                        "Read-only file system",
 			"read fonts/a.ttf":                   "what its plugin.yaml lists under files)",
 			"glob mail/*.txt":                    "what its plugin.yaml lists under files)",
 			"read /tmp/start":                    "(/tmp is empty at the start of each attempt",
-			"leak;forever write-leaked":          "No space left on device (/tmp is limited to 3145728 bytes: raise limits.tmp_bytes)",
-			"forever create":                     "No space left on device (/tmp is limited to 300 files and folders: raise limits.tmp_files)",
+			"leak;forever write-leaked":          "No space left on device (written files are limited to 3145728 bytes: set limits: {tmp_bytes: 4MiB}",
+			"forever create":                     "No space left on device (at most 300 files and folders can be created: set limits: {tmp_files: 3000}",
 			"forever leak":                       "Too many open files (at most 256 files can be open",
 			"read " + strings.Repeat("a/", 3000): "File name too long",
 		} {
@@ -142,14 +142,14 @@ func TestArgumentsAndEnvironment(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
 	module := filesModule(t)
-	wantPrinted(t, load(t, module, Options{}), "start", `["plugin"] []`)
+	wantPrinted(t, load(t, module, Options{Env: map[string]string{"GOMEMLIMIT": "off"}}), "start", `["plugin"] ["GOMEMLIMIT=off"]`)
 
 	secrets := NewSecrets(map[string]string{"api_key": "first-secret", "NOT_GRANTED": "x"})
 	p := load(t, module, Options{
-		Args: []string{"--title", "a b", ""}, Env: map[string]string{"EMPTY": "", "URL": "a=é"},
+		Args: []string{"--title", "a b", ""}, Env: map[string]string{"EMPTY": "", "GOMEMLIMIT": "off", "URL": "a=é"},
 		Secrets: secrets, Capabilities: []Capability{SecretOf + "api_key"},
 	})
-	const atStart = `["plugin" "--title" "a b" ""] ["EMPTY=" "URL=a=é" "api_key=***"]`
+	const atStart = `["plugin" "--title" "a b" ""] ["EMPTY=" "GOMEMLIMIT=off" "URL=a=é" "api_key=***"]`
 	wantPrinted(t, p, "start;length api_key", atStart+" 12")
 	secrets.Replace(map[string]string{"api_key": "the-second-secret"})
 	wantPrinted(t, p, "start;length api_key", atStart+" 17")

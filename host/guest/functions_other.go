@@ -91,6 +91,10 @@ func fail(in *instance, mem api.Memory, stack []uint64) int64 {
 		in.discard = true
 		return 0
 	}
+	if text == strayWrite {
+		in.isolateFiles()
+		return 0
+	}
 	if cause, isCause := strings.CutPrefix(text, abi.CausePrefix); isCause {
 		in.failCause = cause
 	} else {

@@ -54,7 +54,7 @@ func TestRefusedAtLoad(t *testing.T) {
 		{"no handler", handler(nil, 1, memory), Options{}, []string{"exports no function parley_handle", "_start"}},
 		{"handler is a memory", handler(nil, 1, memory, export(abi.Handle, 2, 0)), Options{}, []string{"parley_handle is a memory", "() -> (i32)"}},
 		{"handler of another type", handler([][]byte{importFunc("env", "abort", 1)}, 1, memory, handle), Options{}, []string{"parley_handle is a function () -> ()"}},
-		{"too much memory", handler(nil, 1025, memory, handle), Options{}, []string{"65600 KiB", "64 MiB", "limits.memory"}},
+		{"too much memory", handler(nil, 1025, memory, handle), Options{Limits: Limits{Memory: 64 << 20}}, []string{"65600 KiB", "64 MiB", "limits.memory"}},
 		{"over a small limit", handler(nil, 17, memory, handle), Options{Limits: Limits{Memory: 1 << 20}}, []string{"1088 KiB", "1 MiB"}},
 		{"unknown function", handler([][]byte{importFunc(abi.Module, "teleport", 0)}, 1, memory, shifted), Options{}, []string{"parley_v1.teleport", "parley docs abi"}},
 		{"wrong type", handler([][]byte{importFunc(abi.Module, "message_body", 0)}, 1, memory, shifted), Options{}, []string{"parley_v1.message_body as () -> (i32)", "(i32, i32, i32) -> (i32)"}},
@@ -111,7 +111,7 @@ func TestInspect(t *testing.T) {
 	}
 	if len(info.Digest) != 64 || info.Size != len(wat(t, "trouble")) || info.Command || info.Memory.Min != 2 ||
 		len(info.Imports) != 11 || len(info.Exports) != 2 || info.Checks == 0 ||
-		info.Limits.Memory != 1<<20 || info.Limits.Time != 30*time.Second {
+		info.Limits.Memory != 1<<20 || info.Limits.Time != 5*time.Minute {
 		t.Errorf("%+v", info)
 	}
 	if p := load(t, wat(t, "trouble"), Options{}); p.Digest() != info.Digest {

@@ -74,6 +74,9 @@ func (in *instance) nameExceededLimit(s *broker.Settlement) {
 	if s.Verdict == broker.VerdictDeadLetter {
 		text = &s.Description
 	}
+	if r := in.refusal; r.no == abi.ErrTooLarge && strings.Contains(*text, r.no.Name()) && !strings.Contains(*text, r.said) {
+		*text = strings.Replace(*text, firstLine(*text), firstLine(*text)+" ("+r.said+")", 1) // the guest only got the code
+	}
 	if *text == "" || in.exceededLimit == nil {
 		return
 	}
@@ -127,7 +130,7 @@ func (in *instance) settleError(res *host.Result, err error) {
 	case in.memory.refused:
 		res.Trap = trapText(err)
 		in.rollback(res, broker.ReasonMemoryLimit, fmt.Sprintf("it needs more memory than its limit of %s: %s; it asked for %s, so %s", mib(limits.pages()),
-			firstLine(res.Trap), mib(uint32(in.memory.wanted/pageSize)), limittext.RaiseSize("memory", int64(in.memory.wanted-1))))
+			firstLine(res.Trap), mebibytes(int64(in.memory.wanted)+1<<20-1), limittext.RaiseSize("memory", int64(in.memory.wanted-1))))
 	case exit != nil:
 		in.rollback(res, broker.ReasonHandlerError, in.exitText(exit.ExitCode()))
 		if exit.ExitCode() == 1 { // how a command, or AssemblyScript, returns a rollback; a Go panic exits with 2

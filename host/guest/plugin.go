@@ -25,6 +25,7 @@ type Plugin struct {
 	httpRules     outbound.Rules
 	footprint     footprint
 	secondChances secondChances
+	writesStray   atomic.Bool // see isolateFiles
 
 	dropWarnings dropWarnings
 
@@ -153,7 +154,7 @@ func (p *Plugin) fresh(ctx context.Context, inv *host.Invocation) (*instance, er
 func (p *Plugin) deadline() int64 { return mono() + int64(p.opts.startTime()) }
 
 func (p *Plugin) keeps(in *instance) bool {
-	return p.opts.Instances == Pooled && (p.opts.MaxInvocations == 0 || in.runs < p.opts.MaxInvocations)
+	return p.opts.Instances == Pooled && !p.writesStray.Load() && (p.opts.MaxInvocations == 0 || in.runs < p.opts.MaxInvocations)
 }
 
 // leave ends a Run. The last one of a closing plugin tells Close.

@@ -133,10 +133,10 @@ func entry(t *testing.T, says string) *config.File {
 
 // TestGrant: everything that is missing is named at once, with lines that can be copied and then do.
 func TestGrant(t *testing.T) {
-	m := mustParse(t, "name: p\ncapabilities: [state, queue:copies, queue_peek, secret:KEY]\nlimits: {memory: 128MiB, time: 5s}\nconfig: {a: {default: x}, b: {required: true}}")
+	m := mustParse(t, "name: p\ncapabilities: [state, queue:copies, queue_peek, secret:KEY]\nlimits: {memory: 768MiB, time: 5s}\nconfig: {a: {default: x}, b: {required: true}}")
 	_, _, err := m.Grant(entry(t, ", capabilities: [queue_peek]"), 0)
-	const want = "InvalidValue: parley.yaml:3: plugin p asks for state, queue:copies, secret:KEY, a limit of 128MiB for memory, which the config file does not grant; " +
-		"add capabilities: [queue_peek, state, queue:copies], secrets: {KEY: env:KEY}, limits: {memory: 128MiB}"
+	const want = "InvalidValue: parley.yaml:3: plugin p asks for state, queue:copies, secret:KEY, a limit of 768MiB for memory, which the config file does not grant; " +
+		"add capabilities: [queue_peek, state, queue:copies], secrets: {KEY: env:KEY}, limits: {memory: 768MiB}"
 	if err == nil || err.Error() != want {
 		t.Fatalf("got  %v\nwant %s", err, want)
 	}
@@ -151,7 +151,7 @@ func TestGrant(t *testing.T) {
 	if diff := cmp.Diff(map[string]string{"a": "x", "b": "5"}, got.Config); diff != "" {
 		t.Errorf("config:\n%s", diff)
 	}
-	if got.Limits.Time.String() != "5s" || got.Limits.Memory.String() != "128MiB" {
+	if got.Limits.Time.String() != "5s" || got.Limits.Memory.String() != "768MiB" {
 		t.Errorf("limits: %v, %v", got.Limits.Time, got.Limits.Memory)
 	}
 }

@@ -87,7 +87,7 @@ func TestAnyPublicThroughAProxy(t *testing.T) {
 	} {
 		n := guarded{&Network{Proxy: &url.URL{}, ProxyFiltersAddresses: c.filters, Allowed: []netip.Prefix{netip.MustParsePrefix("0.0.0.0/0")}}, true}
 		req, _ := NewRequest("", c.url, nil)
-		if _, err := n.viaProxy(wireRequest(t.Context(), req)); (err == nil) != c.want {
+		if _, err := n.viaProxy(wireRequest(t.Context(), &Call{}, req)); (err == nil) != c.want {
 			t.Errorf("%+v: got %v", c, err)
 		}
 	}

@@ -24,9 +24,17 @@ var (
 	ErrTransactionDone = errors.New("the attempt is over: run statements before the handler returns")
 	// ErrBusy is returned while another statement of the attempt is running or has open rows.
 	ErrBusy = errors.New("the transaction is busy: run one statement at a time, and close its rows first")
-	// ErrResultTooLarge ends an attempt whose result exceeds a limit.
-	ErrResultTooLarge = errors.New("the result of a statement is too large")
+	// ErrResultTooLarge ends an attempt whose result exceeds host.MaxSQLResult. The errors of the other limits on a result wrap it.
+	ErrResultTooLarge = fmt.Errorf("the result of a statement exceeds %d MiB: add a LIMIT, or select fewer columns", host.MaxSQLResult>>20)
 )
+
+// overflowError is the ErrResultTooLarge of a statement with Overflow.
+type overflowError struct{ cause error }
+
+func (e overflowError) Error() string {
+	return "the result of a statement is too large: " + e.cause.Error()
+}
+func (overflowError) Unwrap() error { return ErrResultTooLarge }
 
 // What is kept of an attempt's statements for its trace.
 const (
@@ -162,7 +170,7 @@ func readResult(ctx context.Context, s *host.SQLStatement, conn *pgconn.PgConn, 
 		}
 		result.Rows, size = append(result.Rows, row), size+valueOverhead
 		if s.Overflow == nil && size > host.MaxSQLResult {
-			excess = fmt.Errorf("it exceeds %d MiB: add a LIMIT, or select fewer columns", host.MaxSQLResult>>20)
+			excess = ErrResultTooLarge
 		}
 	}
 	if excess != nil {
@@ -174,7 +182,10 @@ func readResult(ctx context.Context, s *host.SQLStatement, conn *pgconn.PgConn, 
 	}
 	if excess != nil {
 		_ = conn.Close(context.Background())
-		return nil, cmp.Or(ctx.Err(), fmt.Errorf("%w: %w", ErrResultTooLarge, excess))
+		if s.Overflow == nil {
+			return nil, ErrResultTooLarge
+		}
+		return nil, cmp.Or[error](ctx.Err(), overflowError{excess})
 	}
 	if err != nil {
 		return nil, err

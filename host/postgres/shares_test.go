@@ -226,7 +226,7 @@ func TestTheLimitOnARowFollowsThePlugin(t *testing.T) {
 	native := r.as(must(r.db.Inbox(InboxOptions{Native: true})))
 	r.send("", "a", "b", "c")
 	r.receive(1).claim().commit().settle()
-	const huge = "SELECT repeat('x', 5000000)"
+	const huge = "SELECT repeat('x', 70000000)"
 	d := native.receive(1).claim()
 	must(TxOf(d.tx).Exec(t.Context(), huge))
 	d.commit().settle()

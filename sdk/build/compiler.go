@@ -27,13 +27,13 @@ func (c *compiler) compileToFit(ctx context.Context) ([]byte, error) {
 	if c.isCommand {
 		c.tags = append(c.tags, commandTag)
 	}
-	var patches []patch
+	patches := program.patches
 	if program.importsNetHTTP {
-		patches = append(patches, httpPatches...)
+		patches, c.tags = append(patches, httpPatches...), append(c.tags, filesTag)
 	}
 	otelFile := filepath.Join(c.dir, otelImportFile)
 	if program.needsOtelImport {
-		patches, c.tags = append(patches, printPatch), append(c.tags, program.otelTags...)
+		c.tags = append(c.tags, program.otelTags...)
 		if err := c.shown.add(c.temp, otelFile, otelImport); err != nil {
 			return nil, err
 		}
@@ -60,6 +60,9 @@ func (c *compiler) compileToFit(ctx context.Context) ([]byte, error) {
 	if program.needsHTTPImport && !sendsRequests(wasm) {
 		delete(c.shown, importFile)
 		fits = false
+	}
+	if opensFiles(wasm) && !c.isCommand && !program.importsNetHTTP {
+		c.tags, fits = append(c.tags, filesTag), false
 	}
 	if carriesJSON(wasm) {
 		c.tags, fits = append(c.tags, withoutJSON), false

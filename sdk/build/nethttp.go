@@ -16,6 +16,7 @@ type patch struct {
 	wrappers string
 }
 
+// A method without a receiver is a function.
 type method struct{ receiver, name string }
 
 // httpPatches let package parley/sdk/http take over a request at the point where an http.Transport would open a socket.
@@ -135,9 +136,13 @@ func (p patch) apply(goroot, temp string, shown overlay) error {
 		return err
 	}
 	for _, m := range p.methods {
-		declaration := regexp.MustCompile(`(?m)^(func \(\w+ \*` + m.receiver + `\) )(` + m.name + `\()`)
+		receiver := ""
+		if m.receiver != "" {
+			receiver = `\(\w+ \*` + m.receiver + `\) `
+		}
+		declaration := regexp.MustCompile(`(?m)^(func ` + receiver + `)(` + m.name + `\()`)
 		if !declaration.Match(source) {
-			return fmt.Errorf("this version of Go is not supported with net/http or OpenTelemetry, because %s lacks %s.%s: upgrade Parley, or use Go 1.26", file, m.receiver, m.name)
+			return fmt.Errorf("this version of Go is not supported, because %s lacks %s.%s: upgrade Parley, or use Go 1.26", file, m.receiver, m.name)
 		}
 		source = declaration.ReplaceAll(source, []byte("${1}original${2}"))
 	}

@@ -50,18 +50,3 @@ func otelTags(main, traceAPI *listedPackage) []string {
 	}
 	return nil
 }
-
-// printPatch lets package parley/sdk/otel tell the host the span of a goroutine that prints.
-var printPatch = patch{"os/file.go", []method{{"File", "Write"}}, `package os
-
-var parleyBeforePrint func()
-
-func (*File) SetParleyBeforePrint(hook func()) { parleyBeforePrint = hook }
-
-func (f *File) Write(b []byte) (int, error) {
-	if parleyBeforePrint != nil && (f == Stdout || f == Stderr) {
-		parleyBeforePrint()
-	}
-	return f.originalWrite(b)
-}
-`}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"os"
+	"path"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -17,6 +18,7 @@ const commandTag = "parley_command"
 type program struct {
 	isCommand       bool
 	importsNetHTTP  bool
+	patches         []patch
 	needsHTTPImport bool // it lacks the import of parley/sdk/http, and its copy of the SDK is recent enough to supply it
 	needsOtelImport bool // it uses the OpenTelemetry API, and its copy of the SDK has parley/sdk/otel
 	otelTags        []string
@@ -53,6 +55,11 @@ func (c *compiler) inspect(ctx context.Context) (program, error) {
 	p := program{
 		isCommand:      !importsSDK && !slices.ContainsFunc(main.GoFiles, c.hasEmptyMain),
 		importsNetHTTP: slices.Contains(main.Deps, "net/http"),
+	}
+	for _, candidate := range []patch{osPatch, pprofPatch} {
+		if slices.Contains(main.Deps, path.Dir(candidate.file)) {
+			p.patches = append(p.patches, candidate)
+		}
 	}
 	hasUnits := importsSDK || p.isCommand
 	p.needsHTTPImport = p.importsNetHTTP && hasUnits && sdkHasHook && !slices.Contains(main.Deps, sdkHTTP)

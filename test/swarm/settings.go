@@ -111,7 +111,7 @@ var settings = []setting{
 	{key: "limits.effects", of: worker, plugin: true, draw: when(runsModule, 100, 10000)},
 	{key: "limits.effect_bytes", of: worker, plugin: true, draw: when(runsModule, "64KiB", "8MiB")},
 	{key: "limits.host_calls", of: worker, plugin: true, draw: when(runsModule, 5000, 1000000)},
-	{key: "limits.tmp_bytes", of: worker, plugin: true, draw: when(usesFiles, "1KiB", "1GiB")},
+	{key: "limits.tmp_bytes", of: worker, plugin: true, draw: when(usesFiles, "70KiB", "1GiB")},
 	{key: "limits.tmp_files", of: worker, plugin: true, draw: when(usesFiles, 1, 100000)},
 	{key: "limits.http_time", of: worker, plugin: true, draw: when(pushes, "1s", "5s")},
 	{key: "on_unavailable", of: worker, plugin: true, percent: 30, draw: when(pushes, "fail")},

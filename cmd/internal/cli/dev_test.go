@@ -129,7 +129,7 @@ func TestDevAllowsWhatAPluginAsksFor(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	asks("limits: {memory: 128MiB}\nconfig: {tone: {type: string, default: kind}}\n")
+	asks("limits: {memory: 768MiB}\nconfig: {tone: {type: string, default: kind}}\n")
 	a.dev = a.start("dev", dir)
 	for n, next := range []string{"capabilities: [state]\n", "capabilities: [state, clock]\n", ""} {
 		if got := a.builds(n + 1); got["outcome"] != "" {

@@ -64,12 +64,12 @@ cases:
 func TestARaisedMemoryLimitHoldsForEveryCommand(t *testing.T) {
 	t.Parallel()
 	s := newCLI(t)
-	onePage, pagesOf128MiB := []byte{5, 3, 1, 0, 1}, []byte{5, 4, 1, 0, 0x80, 0x10}
-	module := writeFile(t, "p.wasm", string(bytes.Replace(handlerModule(1, "parley_handle"), onePage, pagesOf128MiB, 1)))
+	onePage, pagesOf640MiB := []byte{5, 3, 1, 0, 1}, []byte{5, 4, 1, 0, 0x80, 0x50}
+	module := writeFile(t, "p.wasm", string(bytes.Replace(handlerModule(1, "parley_handle"), onePage, pagesOf640MiB, 1)))
 	s.refused(2, []string{"plugin", "inspect", module}, "raise limits.memory")
-	s.must("plugin", "inspect", module, "-f", writeFile(t, "parley.yaml", "queues: [{name: q}]\nplugins: [{name: p, queue: q, limits: {memory: 256MiB}, source: "+module+"}]"))
+	s.must("plugin", "inspect", module, "-f", writeFile(t, "parley.yaml", "queues: [{name: q}]\nplugins: [{name: p, queue: q, limits: {memory: 1GiB}, source: "+module+"}]"))
 
-	folder := filepath.Dir(writeFile(t, "plugin.yaml", "name: p\nlimits: {memory: 256MiB}\nmodule: "+module))
+	folder := filepath.Dir(writeFile(t, "plugin.yaml", "name: p\nlimits: {memory: 1GiB}\nmodule: "+module))
 	built := filepath.Join(folder, "built.wasm")
 	s.must("plugin", "build", folder, "--out", built)
 	s.must("plugin", "inspect", built)

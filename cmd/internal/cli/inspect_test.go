@@ -20,8 +20,8 @@ func TestInspectShowsTheLimitsThatWouldApply(t *testing.T) {
 	s := newCLI(t)
 	limits := s.must("plugin", "inspect", path).object(t)["limits"].(map[string]any)
 	for name, want := range map[string]any{
-		"memory_bytes": 67108864.0, "duration": "30s", "fuel": 0.0, "output_bytes": 65536.0, "reply_bytes": 262144.0, "effects": 1000.0,
-		"effect_bytes": 4194304.0, "host_calls": 100000.0,
+		"memory_bytes": 536870912.0, "duration": "5m0s", "fuel": 0.0, "output_bytes": 65536.0, "reply_bytes": 262144.0, "effects": 1000.0,
+		"effect_bytes": 4194304.0, "host_calls": 10000000.0,
 	} {
 		if limits[name] != want {
 			t.Errorf("limit %s is %v, want %v", name, limits[name], want)
@@ -35,7 +35,7 @@ func TestInspectShowsTheLimitsThatWouldApply(t *testing.T) {
 	if code := run(t.Context(), []string{"plugin", "inspect", path}, &text, &errs, strings.NewReader("")); code != 0 {
 		t.Fatalf("exit %d: %s", code, errs.String())
 	}
-	for _, want := range []string{"limit memory", "64 MiB", "limit time", "30s", "limit fuel", "none"} {
+	for _, want := range []string{"limit memory", "512 MiB", "limit time", "5m0s", "limit fuel", "none"} {
 		if !strings.Contains(text.String(), want) {
 			t.Errorf("the text does not show %q:\n%s", want, text.String())
 		}

@@ -74,7 +74,7 @@ func TestResponsesStreamIntoGoAndTypeScript(t *testing.T) {
 				open.Add(1)
 				defer open.Add(-1)
 				writeStream(w, r)
-			}), guest.Options{Limits: guest.Limits{Time: time.Minute, HTTP: outbound.Limits{Time: time.Minute}}})
+			}), guest.Options{Limits: guest.Limits{Memory: 64 << 20, Time: time.Minute, HTTP: outbound.Limits{Time: time.Minute}}})
 			const postponed, failed = broker.ReasonRemoteUnavailable, broker.ReasonHandlerError
 			for _, c := range []struct{ verb, path, reason, text, spanError string }{
 				{"first", "endless", "", "first", ""},

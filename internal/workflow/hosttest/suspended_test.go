@@ -37,7 +37,7 @@ func TestAnInstanceKeepsAsManyFunctionsAsFit(t *testing.T) {
 func TestAnInstanceDropsFunctionsBeforeItRunsOutOfMemory(t *testing.T) {
 	tier.Slow(t)
 	x := newRig(t)
-	startPolling(x, 600, 128) // 75 MiB, with a limit of 64
+	startPolling(x, 600, 128) // 75 MiB, in an instance that should stay within 64
 	x.equal("functions started in the first instance", functionsStarted(x, "599"), 600)
 	x.equal("and after a replay", functionsStarted(x, "0"), 601)
 }

@@ -99,7 +99,7 @@ func TestATypeScriptInstanceDropsFunctionsBeforeItRunsOutOfMemory(t *testing.T) 
 	x.check(err)
 	x.config += fmt.Sprintf("host: {cache: %q}\nplugins: [{name: p, queue: in, source: %q, max_queue_readers: 1}]", compiled.Dir(), source)
 	x.host()
-	for i := range 300 { // 75 MiB, with a limit of 64
+	for i := range 300 { // 75 MiB, in an instance that should stay within 64
 		x.start(fmt.Sprint(i), "256")
 	}
 	x.await("299", "waiting")

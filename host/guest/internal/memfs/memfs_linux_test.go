@@ -15,10 +15,10 @@ type freeOwner struct{}
 
 func (freeOwner) Pay(int)    {}
 func (freeOwner) Now() int64 { return 1 }
-func (freeOwner) Hold(int) {}
+func (freeOwner) Hold(int)   {}
 
 // Chunks are dirty before and after their use, as recycled ones are.
-func (freeOwner) NewChunk() []byte { return bytes.Repeat([]byte{1}, ChunkSize)[:0] }
+func (freeOwner) NewChunk() []byte         { return bytes.Repeat([]byte{1}, ChunkSize)[:0] }
 func (o freeOwner) FreeChunk(chunk []byte) { copy(chunk, o.NewChunk()[:ChunkSize]) }
 
 // randomCalls returns what a seed's calls gave, and leaves tmp empty. Where a call has several faults, systems differ in which they name,

@@ -1,0 +1,51 @@
+//go:build long
+
+package vendortest
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"parley/host/pluginbuild"
+	"parley/internal/testkit/compiled"
+	"parley/internal/testkit/pgtest"
+	"parley/internal/testkit/s3test"
+	"parley/sdk/parleytest"
+)
+
+const reportConfig = `
+queues: [{name: imports, jobs: {}}]
+databases: [{name: shop, url: "env:SHOP_DB"}]
+plugins:
+  - {name: report, module: report.wasm, queue: imports, capabilities: ["database:shop", "http:%s"], env: %s}
+`
+
+func TestAWorkflowImportsACSVAndUploadsAReport(t *testing.T) {
+	store := s3test.Start(t)
+	orders, report := ordersCSV()
+	store.Put(t, "orders.csv", orders)
+	wasm, err := pluginbuild.Compile(t.Context(), "report")
+	check(t, err)
+	dir := t.TempDir()
+	config := filepath.Join(dir, "parley.yaml")
+	env, _ := json.Marshal(store.Env())
+	check(t, os.WriteFile(filepath.Join(dir, "report.wasm"), wasm, 0o600))
+	check(t, os.WriteFile(config, fmt.Appendf(nil, reportConfig, store.URL, env), 0o600))
+	t.Chdir("../../..") // the command belongs to the main module
+	binary, err := compiled.Parley(t.Context())
+	check(t, err)
+	t.Setenv("PARLEY_BINARY", binary)
+	db := pgtest.Start(t).NewDatabase(t, "CREATE TABLE orders (id int PRIMARY KEY, customer text, cents int, note text)")
+	dev := parleytest.Start(t, parleytest.Options{Config: config, Env: map[string]string{"SHOP_DB": db.OwnerURL}})
+
+	var imported int
+	dev.StartJob("imports", "", map[string]string{"Bucket": s3test.Bucket, "Orders": "orders.csv", "Report": "report.csv"}).Result(&imported)
+	t.Logf("the orders have %d bytes, and the report %d", len(orders), len(report))
+	if got := store.Get(t, "report.csv"); imported != orderCount || !bytes.Equal(got, report) {
+		t.Errorf("imported %d rows, and uploaded %d bytes", imported, len(got))
+	}
+}

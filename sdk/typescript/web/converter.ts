@@ -33,8 +33,14 @@ export class Converter {
   }
 }
 
-/** A host of 0.6 or older does not know the parameter, and sets the bit that marks the last block. */
-const canContinue = () => (compute("compress", { format: "deflate-raw", more: 1 })[0] & 1) === 0;
+function canContinue(): boolean {
+  try {
+    compute("compress", { format: "deflate-raw", level: 0, more: 1 });
+    return true;
+  } catch {
+    return false; // a host of 0.6 or older rejects the parameter
+  }
+}
 
 /** Compresses gzip and deflate-raw in constant memory. */
 export class Deflater extends Converter {

@@ -39,11 +39,13 @@ func sliceAfter(slice, took int64) int64 {
 }
 
 const (
-	// maxStack is how many bytes of call stack a guest may use, as much as a native thread has. wazero's own limit is fifty times
+	// maxStack is how many bytes of call stack a guest may use. A call in JavaScript takes over 3 KB. wazero's own limit is twelve times
 	// that for each instance, and copying the stack while it grows up to there takes longer than a short deadline.
-	maxStack = 8 << 20
+	maxStack = 32 << 20
+	// maxKeptStack is the most that an instance may keep for its next attempt, since the stack never shrinks.
+	maxKeptStack = 8 << 20
 	// deepStack is the stack size above which a guest gets shorter slices, since a full one could take it far beyond maxStack.
-	deepStack  = maxStack / 8
+	deepStack  = 1 << 20
 	deepSlices = 16 // number of short slices that replace one longest slice
 )
 

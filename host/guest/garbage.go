@@ -37,6 +37,9 @@ func (o *Options) ordinaryMemory() int64 { return orDefault(o.stated.Memory, sma
 
 // isBloated reports whether the attempt that began with so much memory has left too much of it for the instance to be reused.
 func (in *instance) isBloated(before int64) bool {
+	if in.calls.IsValid() && in.calls.Len() > maxKeptStack {
+		return true
+	}
 	o := &in.plugin.opts
 	return in.memory.counted-before > min(max(o.Limits.Memory, smallMemory)/2, o.ordinaryMemory())
 }

@@ -56,7 +56,7 @@ func TestCallStackIsHeld(t *testing.T) {
 func TestEndlessRecursionInAStartFunction(t *testing.T) {
 	h := hostile{types: [][]byte{signatureOf("", "")}, helper: []byte("\x00" + call(1) + call(1) + "\x0b"), start: true}
 	_, err := Load(t.Context(), h.wasm(), Options{Limits: Limits{Time: time.Hour}})
-	if err == nil || !strings.Contains(err.Error(), broker.ReasonStackOverflow) || !strings.Contains(err.Error(), "more than 8 MiB") {
+	if err == nil || !strings.Contains(err.Error(), broker.ReasonStackOverflow) || !strings.Contains(err.Error(), "more than 32 MiB") {
 		t.Errorf("got %v, want %s, and for our limit, not the runtime's", err, broker.ReasonStackOverflow)
 	}
 }

@@ -29,9 +29,16 @@ func compress(c *call) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+	more, err := c.numberOr("more", 0, 0, 1)
+	if err != nil {
+		return nil, err
+	}
 	c.Pay(compressorPrice)
 	var out bytes.Buffer
-	var w io.WriteCloser
+	var w interface {
+		io.WriteCloser
+		Flush() error
+	}
 	// The constructors fail only for a level out of range.
 	switch c.text("format") {
 	case "gzip":
@@ -45,7 +52,11 @@ func compress(c *call) ([]byte, error) {
 		return nil, errCompressionFormat
 	}
 	_, err = paidWriter{w, c.Pay, compressPrice}.Write(c.input)
-	err = errors.Join(err, w.Close())
+	finish := w.Close
+	if more == 1 {
+		finish = w.Flush
+	}
+	err = errors.Join(err, finish())
 	return out.Bytes(), err
 }
 

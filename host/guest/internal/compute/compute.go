@@ -53,7 +53,7 @@ var operations = map[string]operation{
 	"generate_key": {generateKey, []string{"curve", "bits"}},
 	"convert_key":  {convertKey, []string{"from", "to", "curve"}},
 	"crc32":        {checksum, []string{"initial"}},
-	"compress":     {compress, []string{"format", "level"}},
+	"compress":     {compress, []string{"format", "level", "more"}},
 	"decompress":   {decompress, []string{"format", "max_length"}},
 	"time_zone":    {zoneOffset, []string{"at"}},
 	"idna":         {domainToASCII, nil},

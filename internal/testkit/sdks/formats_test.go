@@ -72,7 +72,7 @@ func TestTypeScriptFormats(t *testing.T) {
 const objectsConfig = `
 queues: [{name: objects, jobs: {}}]
 plugins:
-  - {name: objects, module: objects.wasm, queue: objects, capabilities: ["http:%s", "http:%s"], env: %s}
+  - {name: objects, source: objects.wasm, queue: objects, capabilities: ["http:%s", "http:%s"], env: %s}
 `
 
 // TestTypeScriptObjects: a workflow that sets no limit moves real files with the vendors' clients.

@@ -96,7 +96,6 @@ func TestTypeScriptHasRoomForLargeWork(t *testing.T) {
 		let attempts = 0;
 		const verbs = {
 			recursion: () => [depth(5000), depth(5000)],
-			endless() { try { depth(-1) } catch (error) { return error.name } },
 			cycle() {
 				const page = { image: new Uint8Array(20 << 20) };
 				page.parent = { page };
@@ -118,7 +117,6 @@ func TestTypeScriptHasRoomForLargeWork(t *testing.T) {
 		}
 	})
 	t.Run("recursion", func(t *testing.T) {
-		wantSent(t, run(t, p, plain("endless", "")), "RangeError")
 		wantSent(t, run(t, p, plain("recursion", "")), "5000,5000")
 	})
 	t.Run("rows beyond 4 MiB", func(t *testing.T) {

@@ -1,4 +1,5 @@
 // Bundles a plugin, the runtime and the polyfills with esbuild.
+import { resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { decode } from "@jridgewell/sourcemap-codec";
 import { build } from "esbuild";
@@ -146,8 +147,9 @@ export async function bundlePlugin(dir, entry) {
   const [bundleMap, marked] = [".map", ".js"].map((suffix) => outputFiles.find((file) => file.path.endsWith(suffix))?.text ?? "");
   const bundle = rewriteFiles(withNodeErrors(withNodeVersion(marked)), metafile.inputs, withLocation);
   const environment = environmentPrelude({ inProduction, readsNodeEnv: bundle.includes(ENVIRONMENT) }, BRIDGE);
+  const forNode = Object.keys(metafile.inputs).map((name) => resolve(dir, name)).filter((file) => surveys.node.has(file) && !surveys.browser.has(file));
   // The bundler warns only of the plugin's own code, as for a key that an object has twice.
-  const warning = [...warnings.slice(0, MAX_WARNINGS).map(explain), ...warningsAbout(missing, bundle), ...browserWarnings(bundle)].join("; ");
+  const warning = [...warnings.slice(0, MAX_WARNINGS).map(explain), ...warningsAbout(missing, bundle), ...browserWarnings(bundle, forNode)].join("; ");
   const { code, map } = await prepareAwaits(bundle, bundleMap, BRIDGE);
   const { sources: files, mappings } = JSON.parse(map);
   return { code, bundle, environment, warning, files: Buffer.from(JSON.stringify(files)), lines: lineTable(mappings) };

@@ -1,4 +1,4 @@
-// Keeps what is the same for all plugins.
+// Keeps what is the same for all plugins, or throughout one build.
 import { randomUUID } from "node:crypto";
 import { existsSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 
@@ -15,4 +15,14 @@ export async function cached(name, make) {
     renameSync(temp, file);
   }
   return readFileSync(file);
+}
+
+/**
+ * @template Value
+ * @param {(key: string) => Value} compute
+ * @returns {(key: string) => Value}
+ */
+export function memoized(compute) {
+  const known = new Map();
+  return (key) => (known.has(key) ? known : known.set(key, compute(key))).get(key);
 }

@@ -4,40 +4,40 @@ import { createRequire, isBuiltin } from "node:module";
 import { join, resolve } from "node:path";
 import { build } from "esbuild";
 import { assets } from "./assets.mjs";
+import { memoized } from "./cache.mjs";
 import { isOfPackage, packageOf, rootOf } from "./chunks.mjs";
 
 /** @typedef {{specifier: string, kind: string, file: string | undefined}} Import It has no file if it is a Node module, or was not found. */
 /** @typedef {Map<string, Import[]>} Graph by absolute path */
 
-/** @type {Map<string, Record<string, any>>} */
-const manifests = new Map();
-
-/**
- * Returns the package.json of a folder. The bundler reports one that it needs and cannot read.
- * @param {string} folder
- */
-export function manifestOf(folder) {
+/** @type {(folder: string) => Record<string, any>} Reads a package.json. The bundler reports one that it needs and cannot read. */
+export const manifestOf = memoized((folder) => {
   try {
-    if (!manifests.has(folder)) manifests.set(folder, JSON.parse(readFileSync(join(folder, "package.json"), "utf8")));
+    return JSON.parse(readFileSync(join(folder, "package.json"), "utf8")) ?? {};
   } catch {
-    manifests.set(folder, {});
+    return {};
   }
-  return manifests.get(folder) ?? {};
-}
+});
 
 /** @param {string} file */
 export const manifestFor = (file) => (isOfPackage(file) ? manifestOf(rootOf(file)) : {});
+
+const PACKAGE_NAME = /^(?:@[^/]+\/)?[^./#][^/:]*$/;
+
+const exists = memoized(existsSync);
+
+/** @param {import("esbuild").OnResolveArgs} args whose path is the name of a package */
+const installedFolder = ({ path, importer }) => createRequire(importer).resolve.paths(path)?.map((modules) => join(modules, path)).find(exists);
 
 /** @type {import("esbuild").Plugin} For browsers the bundler does this itself: import takes a package's `module`, and require its `main`. */
 const requireMain = {
   name: "main",
   setup(bundler) {
-    bundler.onResolve({ filter: /^(?:@[^/]+\/)?[^./#][^/:]*$/, namespace: "file" }, async ({ path, kind, importer }) => {
-      if (kind !== "require-call") return undefined;
-      const root = createRequire(importer).resolve.paths(path)?.map((modules) => join(modules, path)).find(existsSync);
-      const { module, exports, main = "index.js" } = root ? manifestOf(root) : {};
-      if (!module || exports) return undefined;
-      return { path: (await bundler.resolve(`./${main}`, { kind, resolveDir: root })).path };
+    const mainOf = memoized((root) => bundler.resolve(`./${manifestOf(root).main ?? "index.js"}`, { kind: "require-call", resolveDir: root }));
+    bundler.onResolve({ filter: PACKAGE_NAME, namespace: "file" }, async (args) => {
+      const root = args.kind === "require-call" && installedFolder(args);
+      if (!root || !manifestOf(root).module || manifestOf(root).exports) return undefined;
+      return { path: (await mainOf(root)).path };
     });
   },
 };
@@ -70,7 +70,11 @@ export async function survey(options) {
     name: "skipped",
     setup(bundler) {
       const filter = [...external].some((path) => path.startsWith(".")) ? /^/ : /^[^.]/;
-      bundler.onResolve({ filter }, ({ path }) => (isBuiltin(path) || external.has(path) ? { external: true } : undefined));
+      bundler.onResolve({ filter }, (args) => {
+        // Finding that out here saves a second run.
+        const isAbsent = () => isOfPackage(args.importer) && PACKAGE_NAME.test(args.path) && !installedFolder(args);
+        return isBuiltin(args.path) || external.has(args.path) || isAbsent() ? { external: true } : undefined;
+      });
     },
   };
   const forNode = options.platform === "node" && { mainFields: ["module", "main"], plugins: [assets, skipped, requireMain] };

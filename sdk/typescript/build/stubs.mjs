@@ -77,11 +77,13 @@ export function warningsAbout(imports, bundle) {
 /**
  * Names the packages whose build for browsers draws on a canvas without asking whether there is a page.
  * @param {string} bundle
+ * @param {string[]} forNode the files that only builds for Node have
  */
-export function browserWarnings(bundle) {
+export function browserWarnings(bundle, forNode) {
   const files = bundle.split(/^\/\/ (?=\S*node_modules\/)/m).slice(1);
   const drawing = files.filter((code) => code.includes('document.createElement("canvas")') && !code.includes("typeof document"));
   const packages = new Set(drawing.map((code) => packageOf(code.split("\n", 1)[0])));
+  for (const file of forNode) packages.delete(packageOf(file));
   const canvases = Array.from(packages, (name) => `the browser build of ${name} draws on a canvas, which plugins do not have: use its SVG or text output`);
   return [...canvases, ...pinoWarnings(bundle)];
 }

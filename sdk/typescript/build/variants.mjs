@@ -3,6 +3,7 @@
 import { existsSync, readFileSync } from "node:fs";
 import { isBuiltin } from "node:module";
 import { resolve } from "node:path";
+import { memoized } from "./cache.mjs";
 import { isOfPackage, packageOf, rootOf } from "./chunks.mjs";
 import { manifestFor, manifestOf, reachable, survey } from "./graph.mjs";
 import { FS_MODULE, isSupplied, resolveModule, variantFor } from "./modules.mjs";
@@ -28,16 +29,6 @@ const COMMENT_LINE = /^[ \t]*(?:\/\/|\* ).*/gm;
 
 /** @param {string} file */
 const sourceOf = (file) => (/\.[cm]?[jt]sx?$/.test(file) && existsSync(file) ? readFileSync(file, "utf8").replace(COMMENT_LINE, "") : "");
-
-/**
- * @template Value
- * @param {(key: string) => Value} compute
- * @returns {(key: string) => Value}
- */
-function memoized(compute) {
-  const known = new Map();
-  return (key) => (known.has(key) ? known : known.set(key, compute(key))).get(key);
-}
 
 const hasVariantsIn = memoized((root) => {
   const { browser, exports, imports } = manifestOf(root);

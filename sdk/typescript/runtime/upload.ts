@@ -25,7 +25,7 @@ export class Upload {
         const taken = host.http_start("", "", target, bytes);
         if (taken < 0) return taken;
         bytes = bytes.subarray(taken);
-        if (bytes.length > 0) await new Promise<void>((resolve) => afterNextWait.push(resolve));
+        if (taken === 0) await new Promise<void>((resolve) => afterNextWait.push(resolve));
       }
     }
     return 0;
@@ -46,7 +46,7 @@ export async function startReading(body: Chunks, stated: string | undefined): Pr
   for (let size = 0; size <= MAX_WHOLE; ) {
     const bytes = await body.read();
     if (!bytes) return concat(head);
-    head.push(bytes.slice()); // the source may reuse its buffer
+    head.push(new Uint8Array(bytes)); // the source may reuse its buffer
     size += bytes.length;
   }
   return new Upload([concat(head)], body, stated ?? body.length ?? -1);

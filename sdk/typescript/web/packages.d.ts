@@ -5,7 +5,6 @@ declare module "events/events.js";
 declare module "path-browserify";
 declare module "readable-stream/*";
 declare module "string_decoder/*";
-declare module "unenv/node/assert";
 declare module "unenv/node/punycode";
 declare module "unenv/node/querystring";
 declare module "unenv/node/url";

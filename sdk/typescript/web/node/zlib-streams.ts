@@ -97,9 +97,7 @@ function streamOf(converterFor: (options: Options) => Converter) {
 }
 
 const compressing = (format: string) => streamOf((options) => new Deflater(format, checkCompression(options).level));
-
-/** As on Node, a stream without any input is no error. */
-const decompressing = (convert: Convert) => streamOf((options) => new Converter((input) => (input.length > 0 ? convert(input, options) : input)));
+const decompressing = (convert: Convert) => streamOf((options) => new Converter((input) => convert(input, options)));
 
 export const [Deflate, DeflateRaw, Gzip] = ["deflate", "deflate-raw", "gzip"].map(compressing);
 export const [Inflate, InflateRaw, Gunzip, Unzip] = [zlib.inflateSync, zlib.inflateRawSync, zlib.gunzipSync, zlib.unzipSync].map(decompressing);

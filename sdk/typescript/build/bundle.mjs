@@ -14,7 +14,7 @@ import { recordInputs } from "./inputs.mjs";
 import { checkLocale, LOCALE_MARK } from "./intl/index.mjs";
 import { LOCATION_MARKS, withLocation } from "./locations.mjs";
 import { nodeModules } from "./modules.mjs";
-import { withNodeErrors } from "./requires.mjs";
+import { createdRequires, withNodeErrors } from "./requires.mjs";
 import { absentMember, browserWarnings, isOfNode, missingInPackages, stubsFor, USE_A_WORKER, warningsAbout } from "./stubs.mjs";
 import { openTelemetry } from "./telemetry.mjs";
 import { nodeVariants, surveyVariants } from "./variants.mjs";
@@ -135,7 +135,10 @@ export async function bundlePlugin(dir, entry) {
       sourcesContent: false,
       metafile: true,
       define: { ...LOCATION_MARKS, "process.env.NODE_ENV": `${ENVIRONMENT}.env.NODE_ENV` },
-      plugins: [recordInputs, assets, sdkModule, openTelemetry, stubsFor(missing, dir), nodeVariants(surveys, missing, dir), nodeModules, hostChecksums, exactTransport, largeBodies, productionPackages(inProduction)],
+      plugins: [
+        ...[recordInputs, assets, sdkModule, openTelemetry, stubsFor(missing, dir), nodeVariants(surveys, missing, dir), nodeModules],
+        ...[hostChecksums, exactTransport, largeBodies, productionPackages(inProduction), createdRequires],
+      ],
     }).catch((/** @type {import("esbuild").BuildFailure} */ failure) => {
       if (!failure.errors) throw failure;
       const found = missingInPackages(failure.errors).filter((each) => !missing.some(({ module, importer }) => module === each.module && importer === each.importer));

@@ -18,9 +18,8 @@ export const productionPackages = (packages) => ({
   name: "production",
   setup(bundler) {
     bundler.onLoad({ filter: /node_modules[\\/].*\.[cm]?js$/, namespace: "file" }, async ({ path }) => {
-      const original = readFileSync(path, "utf8");
-      const source = withPlainRequire(original); // only one plugin can load a file
-      if (!source.includes("process.env.NODE_ENV")) return source === original ? undefined : { contents: source };
+      const source = withPlainRequire(readFileSync(path, "utf8")); // only one plugin can load a file
+      if (!source.includes("process.env.NODE_ENV")) return undefined;
       packages.add(packageOf(path));
       const options = { define: PRODUCTION, sourcefile: path.replace(/.*[\\/]/, ""), sourcesContent: false };
       // The bundler reports a syntax error with the file's whole name.

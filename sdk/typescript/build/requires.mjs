@@ -1,4 +1,5 @@
 // Makes require behave as on Node, where a bundler's does not.
+import { readFileSync } from "node:fs";
 
 const CREATED = /\b(?:const|let|var) ([\w$]+) = (?:\/\*.*?\*\/ ?)?(?:[\w$]+\.)?createRequire\([^;\n]*(?:import\.meta\.url|__filename)[^;\n]*\);?$/m;
 
@@ -13,6 +14,18 @@ export function withPlainRequire(source) {
   const calls = new RegExp(`(?<![\\w$.])${name.replaceAll("$", "\\$")}\\((?=["'])`, "g");
   return source.replace(declaration, () => `const ${name} = require;`).replace(calls, "require(");
 }
+
+/** @type {import("esbuild").Plugin} */
+export const createdRequires = {
+  name: "requires",
+  setup(bundler) {
+    bundler.onLoad({ filter: /\.[cm]?[jt]s$/, namespace: "file" }, ({ path }) => {
+      const source = readFileSync(path, "utf8");
+      const contents = withPlainRequire(source);
+      return contents === source ? undefined : { contents, loader: "default" };
+    });
+  },
+};
 
 /**
  * Returns a statement that throws Node's error, by whose code packages recognize that an optional dependency is absent.

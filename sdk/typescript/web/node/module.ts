@@ -1,4 +1,4 @@
-// A bundle has no loader. build/requires.mjs bundles what a package names in a string literal.
+// A bundle has no loader. build/requires.mjs bundles what a file names in a string literal.
 declare const require: unknown;
 
 export const createRequire = () => require;

@@ -208,6 +208,8 @@ static inline parley_rows parley_query(parley_bytes text, parley_bytes params) {
 #define PARLEY_PART_BODY 1 // the response body
 #define PARLEY_PART_ERROR 2 // why the call failed
 #define PARLEY_PART_CHUNK 3 // the next bytes of the response body; reading it makes the call stream
+#define PARLEY_PART_LIMIT 4 // the key of the limit that made the call fail, such as LimitOpen
+#define PARLEY_PART_TRAILERS 5 // the response trailers, like PartHeaders
 #define PARLEY_FIELD_CONTENT_TYPE 20 // what the body is, such as application/json
 #define PARLEY_FIELD_CORRELATION_ID 21 // what the message belongs to: of an answer, the id of the question
 #define PARLEY_FIELD_PARTITION_KEY 22 // for other systems
@@ -697,7 +699,7 @@ PARLEY_CHECKED int32_t parley_http_wait(uint32_t call, int64_t wait_ms) {
 }
 
 // A part of the outcome of a call. Reading again sends nothing.
-// call: what `http_start` returned, or 0 for the error text of the last `http_start` that failed
+// call: what `http_start` returned, or 0 for the error of the last `http_start` that failed
 // part: which part, from the table
 static inline parley_bytes parley_http_read(uint32_t call, uint32_t part) {
 	PARLEY_READ(parley_v1_http_read(call, part, buf, buf_len));
@@ -730,7 +732,7 @@ static inline parley_bytes parley_sql_database(void) {
 }
 
 // Runs one statement in the attempt's transaction and waits for its whole result. A statement that is not allowed, such as
-// COMMIT, ends the attempt as a rollback, and so does a result above 4 MiB.
+// COMMIT, ends the attempt as a rollback, and so does a result above its limit.
 // text: the statement, with `$1`, `$2` and so on for its parameters
 // params: a value list
 PARLEY_CHECKED int32_t parley_sql_run(parley_bytes text, parley_bytes params) {

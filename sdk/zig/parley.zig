@@ -175,6 +175,8 @@ pub const part_headers: u32 = 0; // the response headers, as a property list who
 pub const part_body: u32 = 1; // the response body
 pub const part_error: u32 = 2; // why the call failed
 pub const part_chunk: u32 = 3; // the next bytes of the response body; reading it makes the call stream
+pub const part_limit: u32 = 4; // the key of the limit that made the call fail, such as LimitOpen
+pub const part_trailers: u32 = 5; // the response trailers, like PartHeaders
 pub const field_content_type: u32 = 20; // what the body is, such as application/json
 pub const field_correlation_id: u32 = 21; // what the message belongs to: of an answer, the id of the question
 pub const field_partition_key: u32 = 22; // for other systems
@@ -748,7 +750,7 @@ pub fn httpWait(call: u32, wait_ms: i64) Error!u32 {
 }
 
 /// A part of the outcome of a call. Reading again sends nothing.
-/// call: what `http_start` returned, or 0 for the error text of the last `http_start` that failed
+/// call: what `http_start` returned, or 0 for the error of the last `http_start` that failed
 /// part: which part, from the table
 pub fn httpRead(call: u32, part: u32) Error!?[]const u8 {
     const n = check(host.http_read(call, part, &scratch, scratch.len)) catch |err| return absent(err);
@@ -793,7 +795,7 @@ pub fn sqlDatabase() Error![]const u8 {
 }
 
 /// Runs one statement in the attempt's transaction and waits for its whole result. A statement that is not allowed, such as
-/// COMMIT, ends the attempt as a rollback, and so does a result above 4 MiB.
+/// COMMIT, ends the attempt as a rollback, and so does a result above its limit.
 /// text: the statement, with `$1`, `$2` and so on for its parameters
 /// params: a value list
 pub fn sqlRun(text: []const u8, params: []const u8) Error!u32 {

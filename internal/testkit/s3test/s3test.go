@@ -1,4 +1,4 @@
-// Package s3test runs SeaweedFS on loopback, for tests that need a real S3 server. ".ci/tools seaweedfs" installs it.
+// Package s3test runs SeaweedFS on loopback, for tests that need a real object store. ".ci/tools seaweedfs" installs it.
 package s3test
 
 import (
@@ -26,7 +26,7 @@ const (
 		{"name": "plugin", "actions": ["Admin"], "credentials": [{"accessKey": "` + accessKey + `", "secretKey": "` + secret + `"}]}]}`
 )
 
-// Server is an S3 server that ends with its test. It takes path-style URLs.
+// Server is an object store that ends with its test. It takes path-style URLs.
 type Server struct{ URL string }
 
 // Start returns once the server stores objects.

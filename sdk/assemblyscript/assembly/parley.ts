@@ -215,6 +215,8 @@ export const PART_HEADERS: u32 = 0; // the response headers, as a property list 
 export const PART_BODY: u32 = 1; // the response body
 export const PART_ERROR: u32 = 2; // why the call failed
 export const PART_CHUNK: u32 = 3; // the next bytes of the response body; reading it makes the call stream
+export const PART_LIMIT: u32 = 4; // the key of the limit that made the call fail, such as LimitOpen
+export const PART_TRAILERS: u32 = 5; // the response trailers, like PartHeaders
 export const FIELD_CONTENT_TYPE: u32 = 20; // what the body is, such as application/json
 export const FIELD_CORRELATION_ID: u32 = 21; // what the message belongs to: of an answer, the id of the question
 export const FIELD_PARTITION_KEY: u32 = 22; // for other systems
@@ -1066,7 +1068,7 @@ export function httpWait(call: u32, wait_ms: i64): i32 {
 
 /**
  * A part of the outcome of a call. Reading again sends nothing.
- * call: what `http_start` returned, or 0 for the error text of the last `http_start` that failed
+ * call: what `http_start` returned, or 0 for the error of the last `http_start` that failed
  * part: which part, from the table
  */
 export function httpRead(call: u32, part: u32): ArrayBuffer | null {
@@ -1131,7 +1133,7 @@ export function sqlDatabase(): string {
 
 /**
  * Runs one statement in the attempt's transaction and waits for its whole result. A statement that is not allowed, such as
- * COMMIT, ends the attempt as a rollback, and so does a result above 4 MiB.
+ * COMMIT, ends the attempt as a rollback, and so does a result above its limit.
  * text: the statement, with `$1`, `$2` and so on for its parameters
  * params: a value list
  */

@@ -21,7 +21,7 @@ const reportConfig = `
 queues: [{name: imports, jobs: {}}]
 databases: [{name: shop, url: "env:SHOP_DB"}]
 plugins:
-  - {name: report, module: report.wasm, queue: imports, capabilities: ["database:shop", "http:%s"], env: %s}
+  - {name: report, source: report.wasm, queue: imports, capabilities: ["database:shop", "http:%s"], env: %s}
 `
 
 func TestAWorkflowImportsACSVAndUploadsAReport(t *testing.T) {

@@ -233,6 +233,8 @@ pub const PART_HEADERS: u32 = 0; // the response headers, as a property list who
 pub const PART_BODY: u32 = 1; // the response body
 pub const PART_ERROR: u32 = 2; // why the call failed
 pub const PART_CHUNK: u32 = 3; // the next bytes of the response body; reading it makes the call stream
+pub const PART_LIMIT: u32 = 4; // the key of the limit that made the call fail, such as LimitOpen
+pub const PART_TRAILERS: u32 = 5; // the response trailers, like PartHeaders
 pub const FIELD_CONTENT_TYPE: u32 = 20; // what the body is, such as application/json
 pub const FIELD_CORRELATION_ID: u32 = 21; // what the message belongs to: of an answer, the id of the question
 pub const FIELD_PARTITION_KEY: u32 = 22; // for other systems
@@ -771,7 +773,7 @@ pub fn http_wait(call: u32, wait_ms: i64) -> Result<u32> {
 }
 
 /// A part of the outcome of a call. Reading again sends nothing.
-/// call: what `http_start` returned, or 0 for the error text of the last `http_start` that failed
+/// call: what `http_start` returned, or 0 for the error of the last `http_start` that failed
 /// part: which part, from the table
 pub fn http_read(call: u32, part: u32) -> Result<Option<Vec<u8>>> {
     present(value(|buf, buf_len| unsafe { host::http_read(call, part, buf, buf_len) }))
@@ -804,7 +806,7 @@ pub fn sql_database() -> String {
 }
 
 /// Runs one statement in the attempt's transaction and waits for its whole result. A statement that is not allowed, such as
-/// COMMIT, ends the attempt as a rollback, and so does a result above 4 MiB.
+/// COMMIT, ends the attempt as a rollback, and so does a result above its limit.
 /// text: the statement, with `$1`, `$2` and so on for its parameters
 /// params: a value list
 pub fn sql_run(text: &str, params: impl AsRef<[u8]>) -> Result<u32> {

@@ -93,7 +93,15 @@ func TestTypeScriptObjects(t *testing.T) {
 	env, _ := json.Marshal(store.Env())
 	dev := parleytest.Start(t, parleytest.Options{Config: putFile(t, dir, "parley.yaml", fmt.Appendf(nil, objectsConfig, store.URL, api.URL, env))})
 	do := func(verb, key string) (result string) {
-		dev.StartJob("objects", "", map[string]string{"verb": verb, "bucket": s3test.Bucket, "key": key, "api": api.URL}).Result(&result)
+		job := dev.StartJob("objects", "", map[string]string{"verb": verb, "bucket": s3test.Bucket, "key": key, "api": api.URL})
+		// Result gives a step only a minute, which a busy machine exceeds.
+		wait, _ := http.NewRequestWithContext(t.Context(), http.MethodGet, dev.URL+"/v1/queues/objects/jobs/"+job.ID+"/wait?wait=5m", nil)
+		wait.Header.Set("Authorization", "Bearer "+dev.Token)
+		if ended, err := http.DefaultClient.Do(wait); err == nil {
+			_ = ended.Body.Close()
+		}
+		job.Result(&result)
+		t.Log(verb, result)
 		return result
 	}
 

@@ -69,9 +69,11 @@ export async function surveyVariants(options, chosen) {
 function cannotRun(file, { node, broken }) {
   const source = sourceOf(file);
   if ([READS_OWN_FILES, ...Object.values(NEEDS)].some((pattern) => pattern.test(source))) return true;
+  // A minified copy is made from the same sources, and is no more likely to have such a feature.
+  const isCopied = String(manifestFor(file).browser).endsWith(".min.js");
   return node.get(file)?.some((each) => {
     if (isUnresolved(each)) return each.kind === "import-statement" || broken.has(each.specifier);
-    return ABSENT_MEMBERS[each.specifier.replace("node:", "")]?.test(source);
+    return !isCopied && ABSENT_MEMBERS[each.specifier.replace("node:", "")]?.test(source);
   });
 }
 

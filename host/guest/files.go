@@ -10,6 +10,7 @@ import (
 
 	"parley/broker"
 	"parley/host/guest/internal/memfs"
+	"parley/host/internal/limittext"
 	"parley/host/internal/packed"
 )
 
@@ -20,6 +21,18 @@ func (o fileOwner) Pay(n int) { o.in.pay(n) }
 
 func (o fileOwner) Now() int64 { return o.in.walltime().UnixNano() }
 
+func (o fileOwner) Hold(n int) { o.in.hold(n) }
+
+func (o fileOwner) NewChunk() []byte {
+	chunk, _ := o.in.blocks.take(func(n int) error {
+		o.in.hold(n)
+		return nil
+	})
+	return chunk
+}
+
+func (o fileOwner) FreeChunk(chunk []byte) { o.in.blocks.put(chunk) }
+
 // mounts returns the file system configuration. It has a single mount, because languages differ in which of several
 // becomes the working directory.
 func (in *instance) mounts() wazero.FSConfig {
@@ -28,6 +41,22 @@ func (in *instance) mounts() wazero.FSConfig {
 
 // leaksFiles reports whether attempts have left so many files open that a later one could fail for it.
 func (in *instance) leaksFiles() bool { return in.files.OpenCount() > memfs.MaxOpen/4 }
+
+// strayWrite is a special argument of fail: a task that may be of an earlier attempt is about to write a file.
+const strayWrite = "\x00stray"
+
+// isolateFiles repeats the attempt on a new instance, which has no such task. Failing the write would break worker pools, which are as old but work
+// for this attempt.
+func (in *instance) isolateFiles() {
+	if in.runs <= 1 {
+		return
+	}
+	if p := in.plugin; !p.writesStray.Swap(true) && p.opts.Log != nil {
+		p.opts.Log.Warn("a timer or task that the running handler did not start writes files, so each attempt now gets a new instance; "+
+			"to reuse instances, write files only from the handler and what it awaits", "plugin", p.opts.Name)
+	}
+	panic(errReleased)
+}
 
 // explainFileError adds the remedy to the error of a failed attempt, since a guest only gets an error number.
 func (in *instance) explainFileError(s *broker.Settlement) {
@@ -56,17 +85,17 @@ func (in *instance) fileRemedy(failure string) string {
 	notFound := mentions(report.Missing) && saysNotFound.MatchString(failure)
 	switch {
 	case report.Exceeded == memfs.TempBytes:
-		return fmt.Sprintf("/tmp is limited to %d bytes: raise limits.tmp_bytes", limits.TmpBytes)
+		return fmt.Sprintf("written files are limited to %d bytes: %s", limits.TmpBytes, limittext.RaiseSize("tmp_bytes", limits.TmpBytes))
 	case report.Exceeded == memfs.TempFiles:
-		return fmt.Sprintf("/tmp is limited to %d files and folders: raise limits.tmp_files", limits.TmpFiles)
+		return fmt.Sprintf("at most %d files and folders can be created: %s", limits.TmpFiles, limittext.Raise("tmp_files", 10*limits.TmpFiles))
 	case report.Exceeded == memfs.OpenFiles:
 		return fmt.Sprintf("at most %d files can be open: close each after use", memfs.MaxOpen)
 	case mentions(report.ReadOnly):
-		return "only /tmp is writable"
+		return "packed files are read-only: write to another name"
 	case notFound && strings.HasPrefix(report.Missing, "/"+packed.TempFolder+"/"):
 		return "/tmp is empty at the start of each attempt and workflow step"
 	case notFound:
-		return "a plugin has only /tmp and what its plugin.yaml lists under files"
+		return "a plugin has only what this attempt or workflow step wrote, and what its plugin.yaml lists under files"
 	}
 	return ""
 }

@@ -19,6 +19,8 @@ const SYSTEM_ERRORS = {
   EROFS: [69, 30, "read-only file system"],
 } as const;
 
+export const errorNumbers = () => Object.fromEntries(Object.entries(SYSTEM_ERRORS).map(([code, [, errno]]) => [code, errno]));
+
 export type Code = keyof typeof SYSTEM_ERRORS;
 
 export const codeOf = (wasiErrno: number): Code => (Object.keys(SYSTEM_ERRORS) as Code[]).find((code) => SYSTEM_ERRORS[code][0] === wasiErrno) ?? "EIO";
@@ -33,6 +35,8 @@ export function systemError(code: Code, syscall: string, ...paths: string[]): Er
 }
 
 export const withCode = (code: string, error: Error): Error => Object.assign(error, { code });
+
+export const abortError = (signal: AbortSignal): Error => withCode("ABORT_ERR", Object.assign(new Error("The operation was aborted", { cause: signal.reason }), { name: "AbortError" }));
 
 export const invalidType = (text: string): Error => withCode("ERR_INVALID_ARG_TYPE", new TypeError(text));
 

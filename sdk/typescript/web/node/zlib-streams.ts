@@ -1,0 +1,113 @@
+// node:zlib for a file that uses its streams. Their constructors are functions, as on Node, so that a subclass can call them without new.
+import { concat } from "../../runtime/concat";
+import { CHUNK_BYTES } from "../../runtime/pieces";
+import { Converter, Deflater } from "../converter";
+import { Buffer } from "./buffer";
+import { toBuffer } from "./bytes";
+import { Transform } from "./stream";
+import zlib, { checkCompression, checkOptions, constants, type Options } from "./zlib";
+
+export * from "./zlib";
+
+type Convert = (input: Uint8Array, options?: Options) => Uint8Array;
+type Stream = InstanceType<typeof Transform>;
+type Done = (error?: unknown) => void;
+
+/** Written by flush, so that it takes its turn among the writes. */
+const FLUSH = Buffer.alloc(0);
+
+function feed(converter: Converter, chunk: Uint8Array, flush: number): Uint8Array {
+  const output = converter.write(chunk);
+  return flush === constants.Z_NO_FLUSH ? output : concat([output, flush === constants.Z_FINISH ? converter.end() : converter.flush()]);
+}
+
+/** Node's private interface for synchronous use, on which pngjs depends. */
+function privateMembers(converter: Converter) {
+  let unread: Uint8Array | undefined;
+  return {
+    _chunkSize: CHUNK_BYTES,
+    _outOffset: 0,
+    _outBuffer: Buffer.alloc(CHUNK_BYTES),
+    _handle: {
+      close() {},
+      /** Returns how much input and how much room is left. */
+      writeSync(flush: number, input: Uint8Array, start: number, length: number, output: Uint8Array, at: number, room: number) {
+        unread ??= feed(converter, input.subarray(start, start + length), flush);
+        const piece = unread.subarray(0, room);
+        output.set(piece, at);
+        unread = piece.length < room ? undefined : unread.subarray(room);
+        return [0, room - piece.length];
+      },
+    },
+  };
+}
+
+const methods = {
+  _transform(this: Stream, chunk: Uint8Array, _: string, done: Done) {
+    this.bytesWritten += chunk.length;
+    const output = feed(this._converter, chunk, chunk === FLUSH ? constants.Z_FULL_FLUSH : constants.Z_NO_FLUSH);
+    if (output.length > 0) this.push(toBuffer(output));
+    done();
+  },
+
+  _processChunk(this: Stream, chunk: Uint8Array, flush: number): Uint8Array {
+    return toBuffer(feed(this._converter, chunk, flush));
+  },
+
+  _flush(this: Stream, done: Done) {
+    let output: Uint8Array;
+    try {
+      output = toBuffer(this._converter.end());
+    } catch (error) {
+      return done(error);
+    }
+    let at = 0;
+    // Pushing all at once would give a reader one huge chunk.
+    this._read = () => {
+      if (at >= output.length) return done();
+      at += CHUNK_BYTES;
+      this.push(output.subarray(at - CHUNK_BYTES, at));
+    };
+    this._read();
+  },
+
+  flush(this: Stream, ...args: unknown[]) {
+    const done = args.find((value) => typeof value === "function") as Done | undefined;
+    if (!this.writableEnded) this.write(FLUSH, done);
+    else if (done) queueMicrotask(done);
+  },
+
+  close(this: Stream, done?: Done) {
+    if (done && this.closed) queueMicrotask(done);
+    else if (done) this.once("close", done);
+    this.destroy();
+  },
+};
+
+function streamOf(converterFor: (options: Options) => Converter) {
+  function Zlib(this: Stream, options?: Options): Stream {
+    if (!(this instanceof Zlib)) return Reflect.construct(Zlib, [options]);
+    checkOptions(options);
+    const converter = converterFor(options);
+    Transform.call(this, { ...options, flush: undefined, encoding: undefined, objectMode: false });
+    return Object.assign(this, privateMembers(converter), { bytesWritten: 0, _converter: converter });
+  }
+  Object.assign(Object.setPrototypeOf(Zlib.prototype, Transform.prototype), methods);
+  return Zlib;
+}
+
+const compressing = (format: string) => streamOf((options) => new Deflater(format, checkCompression(options).level));
+const decompressing = (convert: Convert) => streamOf((options) => new Converter((input) => convert(input, options)));
+
+export const [Deflate, DeflateRaw, Gzip] = ["deflate", "deflate-raw", "gzip"].map(compressing);
+export const [Inflate, InflateRaw, Gunzip, Unzip] = [zlib.inflateSync, zlib.inflateRawSync, zlib.gunzipSync, zlib.unzipSync].map(decompressing);
+export const [createDeflate, createDeflateRaw, createGzip] = [Deflate, DeflateRaw, Gzip];
+export const [createInflate, createInflateRaw, createGunzip, createUnzip] = [Inflate, InflateRaw, Gunzip, Unzip];
+
+const streams = {
+  ...{ Deflate, DeflateRaw, Gunzip, Gzip, Inflate, InflateRaw, Unzip },
+  ...{ createDeflate, createDeflateRaw, createGunzip, createGzip, createInflate, createInflateRaw, createUnzip },
+};
+
+// They replace the stand-ins of withAbsent, which are not enumerable.
+export default Object.defineProperties(zlib, Object.getOwnPropertyDescriptors(streams));

@@ -42,7 +42,8 @@ func TestDirectExportSendsWhatTheLibrarySends(t *testing.T) {
 	for _, n := range lengths {
 		text := strings.Repeat("x", n)
 		attributes := []attribute.KeyValue{
-			attribute.String("s", text), attribute.Int("i", 1-n), attribute.Bool("b", n%2 == 0), attribute.Float64("f", float64(n)/3), {Key: "empty"},
+			attribute.String("s", text), attribute.Int("i", 1-n), attribute.Bool("b", n%2 == 0), attribute.Float64("f", float64(n)/3),
+			{Key: "empty"},
 			attribute.StringSlice("ss", []string{text, ""}), attribute.IntSlice("is", []int{0, -n}), attribute.BoolSlice("bs", nil),
 			attribute.Float64Slice("fs", []float64{0.5}), attribute.ByteSlice("bytes", []byte(text)),
 			attribute.Slice("mixed", attribute.StringValue(text), attribute.MapValue(attribute.Int("n", n))),

@@ -96,6 +96,32 @@ func TestSuspectsAreSetApartBeforeTheirLastAttempt(t *testing.T) {
 	}
 }
 
+func TestASuspectDoesNotRunBesideTheOtherMessagesOfItsCrash(t *testing.T) {
+	t.Parallel()
+	x := newRig(t, nil)
+	for queue, limit := range map[string]int{"q": 2, "other": 10} {
+		x.configure(queue, func(q *broker.QueueSettings) { q.MaxDelivery = limit })
+		x.send(queue, 3, broker.Outgoing{})
+	}
+	x.crashWith(3, "q", "other") // only those of q have one attempt left
+
+	suspect := x.receiveAs("a", "q", 1)
+	x.receiveAs("a", "other", 0)
+	x.settle("q", suspect, broker.Settlement{})
+	x.after(time.Second)
+	bystanders := x.receiveAs("a", "other", 3)
+	if shown := bystanders[0].Unit.Messages[0].Properties; len(shown) > 0 {
+		t.Errorf("a bystander has the properties %v", shown)
+	}
+	x.settle("other", bystanders[:2], broker.Settlement{})
+	x.receiveAs("a", "q", 0)
+	x.settle("other", bystanders[2:], broker.Settlement{})
+	x.after(time.Second)
+	x.receiveAs("a", "q", 1)
+	x.wantDeliveryCounts("q", 1, 1)
+	x.audit()
+}
+
 func TestASuspectThatAReaderHadNotAdmittedIsNotCounted(t *testing.T) {
 	t.Parallel()
 	x := newRig(t, nil)

@@ -111,11 +111,25 @@ func FillAttempts(m *broker.Message, v, epoch string) (uncertain int) {
 	return a.Uncertain
 }
 
-// DecodeChanges applies the changed properties of att to m. It leaves out the mark of lazy/suspects.lua, and reports whether that was there.
-func DecodeChanges(m *broker.Message, changes string) (isSuspect bool) {
-	const mark = "parley.suspect"
+// Suspicion says what the crashes of its processes have made of a message. See lazy/suspects.lua.
+type Suspicion uint8
+
+const (
+	Unsuspected Suspicion = iota
+	Bystander
+	Suspect
+)
+
+// DecodeChanges applies the changed properties of att to m, except for the marks of its Suspicion.
+func DecodeChanges(m *broker.Message, changes string) Suspicion {
+	const suspectMark, bystanderMark = "parley.suspect", "&parley.bystander,-="
 	DecodeProperties(m, changes)
-	_, isSuspect = m.Properties[mark]
-	delete(m.Properties, mark)
-	return isSuspect
+	if _, isSuspect := m.Properties[suspectMark]; isSuspect {
+		delete(m.Properties, suspectMark)
+		return Suspect
+	}
+	if strings.Contains("&"+changes, bystanderMark) {
+		return Bystander
+	}
+	return Unsuspected
 }

@@ -37,15 +37,15 @@ type turnReply struct {
 
 // held is a unit that was delivered, with what settling it needs.
 type held struct {
-	unit    *broker.Unit
-	atts    bool          // its messages have stored counts, to be dropped at commit
-	alone   bool          // uncertain: nothing else may go into its slot
-	suspect bool          // of a crash; see suspects.go
-	aside   bool          // its messages are malformed
-	follows bool          // another unit of its run comes before it
-	size    int           // of its messages
-	from    *record.Range // the id range that delivered it, or nil
-	streak  *streak
+	unit      *broker.Unit
+	atts      bool // its messages have stored counts, to be dropped at commit
+	alone     bool // uncertain: nothing else may go into its slot
+	suspicion record.Suspicion
+	aside     bool          // its messages are malformed
+	follows   bool          // another unit of its run comes before it
+	size      int           // of its messages
+	from      *record.Range // the id range that delivered it, or nil
+	streak    *streak
 }
 
 // decode fills m, which must be zero, from an entry's ref, header and body. It reports whether the entry is a valid Parley message.
@@ -224,7 +224,7 @@ func (h *held) setCounts(m *broker.Message, s string) {
 		return
 	}
 	if len(f) == 4 {
-		h.suspect = record.DecodeChanges(m, f[3])
+		h.suspicion = max(h.suspicion, record.DecodeChanges(m, f[3]))
 	}
 	m.DeliveryCount, _ = strconv.Atoi(f[0])
 	m.PoisonCount, _ = strconv.Atoi(f[1])

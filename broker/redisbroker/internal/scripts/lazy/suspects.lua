@@ -2,6 +2,11 @@
 -- suspects: messages that may have killed their process. A worker that screens its deliveries (turn/suspects.go) runs one of them at a time, so
 -- that only the culprit reaches a limit. The mark is a changed property in att, where older releases preserve it. Its value is waiting, or running once
 -- a worker's process has been admitted to run the message.
+--
+-- Any other message that was in a crash is a bystander. Bystanders run together, but not beside a suspect: the culprit may be among them.
+
+-- as_bystander adds the mark to changed properties. It has the form of a removed property, so no release shows it.
+function as_bystander(changes) return put_over(changes, 'parley.bystander,-=') end
 
 -- suspect_state returns the value of the mark among a message's changed properties, or nil.
 function suspect_state(changes) return string.match('&' .. changes, '&parley%.suspect=(%a+)') end
@@ -36,9 +41,9 @@ function died_apart() return 'its process died or stalled again after it was set
 -- Each waiting suspect is fetched again after its pause. So the pause grows with their number, or they would crowd out other messages.
 local PAUSE_PER_WAITING_MS, MOST_ADDED_PAUSE_MS = 20, 10000
 
--- delay_suspect puts back, uncounted, a suspect whose process runs another one.
+-- delay_suspect puts back, uncounted, a suspect or bystander that its process may not run yet.
 function delay_suspect(queue, now, unit)
-  set_suspect_state(queue, unit.refs[1], 'waiting')
+  if stored_suspect_state(queue, unit.refs[1]) then set_suspect_state(queue, unit.refs[1], 'waiting') end
   local job = queue.jobs and active_job(queue, unit.group)
   local attempts = job and tonumber(job.attempts or '0')
   if attempts and attempts > 1 then update_job(queue, job, FIELD.attempts, int(attempts - 1)) end

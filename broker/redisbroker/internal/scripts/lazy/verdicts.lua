@@ -126,7 +126,6 @@ function apply_verdict(settlement, unit, holder)
     local pause_ms = unit.pause_ms < 0 and postponement_backoff(queue, refs[1], unit.jitter) or unit.pause_ms
     return postpone(queue, now, group, refs, unit.last_error, pause_ms, tonumber(unit.reason), tonumber(unit.description))
   end
-  local is_waiting_suspect = unit.reason == 'parley.suspect' and stored_suspect_state(queue, refs[1])
-  if is_waiting_suspect then delay_suspect(queue, now, unit) else back(queue, group, refs) end
+  if unit.reason == 'parley.suspect' then delay_suspect(queue, now, unit) else back(queue, group, refs) end
   return 'back'
 end

@@ -261,6 +261,11 @@ export class Locks {
       this.drop(lock);
     } else if (error.code === "MessageLockLost" || item.action === "abandon" || item.action === "release") {
       this.#lose(lock, error);
+    } else if (item.action === "dead-letter" && item.properties) {
+      this.report(error);
+      // The handler has said that no retry can help.
+      const { properties: _, ...plain } = item;
+      lock.settlement = { ...plain, description: `${item.description} (its properties were not set: ${error.message})` };
     } else {
       this.report(error);
       // A retry would do the work again and get a result that is as large.

@@ -53,6 +53,8 @@ async function handle({ queue, ms: defaultMs = 0 }: Order, message: Message): Pr
         throw Object.assign(new Error("no funds", { cause: new Error("below zero") }), { name: "CardError", code: "declined", left: 2 });
       case "dead-letter":
         throw new DeadLetter("Hopeless", "it will never work", { properties: { line: 7n, field: "größe" } });
+      case "mislabel":
+        throw new DeadLetter("Hopeless", "why", { properties: { "parley.mine": 1 } });
       case "postpone":
         if (Number(properties["parley.postponements"] ?? 0) < 2) throw new Postpone(ms, "busy");
         return body;

@@ -79,6 +79,8 @@ def begin(queue: str, message: Message, default_ms: int) -> float:
             raise CardError("declined", 2) from ValueError("below zero")
         case "dead-letter":
             raise DeadLetter("Hopeless", "it will never work", properties={"line": 7, "field": "größe"})
+        case "mislabel":
+            raise DeadLetter("Hopeless", "why", properties={"parley.mine": 1})
         case "postpone" if int(message.properties.get("parley.postponements", 0)) < 2:
             raise Postpone(seconds, "busy")
         case "block" | "ignore":

@@ -224,7 +224,7 @@ plugins: [{name: p, queue: %[1]s, secrets: {A: "env:KEY_A", B: "env:KEY_B"}, pus
 
 func settlements(s *session) {
 	s.define("max_delivery_count: 2, retry: {initial: 0s}")
-	for _, what := range []string{"throw", "dead-letter", "postpone", "complete"} {
+	for _, what := range []string{"throw", "dead-letter", "mislabel", "postpone", "complete"} {
 		s.do("send", withProperties(what, 1, object{"do": what, "ms": 1}))
 	}
 	s.do("send", object{"body": "{", "options": object{"id": "malformed", "content_type": "application/json"}})
@@ -234,13 +234,14 @@ func settlements(s *session) {
 	for _, started := range s.events("started") {
 		attempts[started.ID] = append(attempts[started.ID], started.Attempt)
 	}
-	s.equal("attempts", attempts, `{"complete":[1],"dead-letter":[1],"postpone":[1,1,1],"throw":[1,2]}`)
+	s.equal("attempts", attempts, `{"complete":[1],"dead-letter":[1],"mislabel":[1],"postpone":[1,1,1],"throw":[1,2]}`)
 	dead := s.stored("deadletters", "message_id", "reason", "description", "last_error")
 	for _, want := range []string{"throw MaxDeliveryCountExceeded", "Error: no luck: größe", "dead-letter Hopeless it will never work", "malformed MalformedBody"} {
 		s.contains("dead letters", dead, want)
 	}
 	s.contains("the properties of a dead letter", s.stored("deadletters", "properties"), `"field":"größe","line":7`)
-	s.equal("reported errors", len(s.events("error")), 3)
+	s.contains("dead letters", dead, "mislabel Hopeless why (its properties were not set: ReservedProperty")
+	s.equal("reported errors", len(s.events("error")), 4)
 }
 
 func sessionOrder(s *session) {

@@ -243,7 +243,14 @@ class Locks:
         else:
             log.error("%s, message %s: %s was rejected: %s: %s", self._queue, lock.message_id, item["action"], error.code, error)
             is_too_large = "result" in item and error.status == 413  # a retry would do the work again and get a result that is as large
-            lock.settlement = lock.dead_letter("JobDataSizeExceeded", error) if is_too_large else lock.abandon(f"{error.code}: {error}")
+            if is_too_large:
+                lock.settlement = lock.dead_letter("JobDataSizeExceeded", error)
+            elif item["action"] == "dead-letter" and "properties" in item:  # the handler has said that no retry can help
+                lock.settlement = item.copy()
+                del lock.settlement["properties"]
+                lock.settlement["description"] += f" (its properties were not set: {error.code}: {error})"
+            else:
+                lock.settlement = lock.abandon(f"{error.code}: {error}")
 
     def _lose(self, lock: Lock, cause: ParleyError) -> None:
         if lock in self.held and not lock.is_replying and not lock.interrupted.is_set():

@@ -158,7 +158,7 @@ func (h *Handler) endDialog(ctx context.Context, c *call, in *optionalBody[endDi
 func (h *Handler) setTimer(ctx context.Context, c *call, in *body[timerRequest]) (api.Timer, error) {
 	req := &in.Body
 	if (req.After.Value == 0) == (req.Cron == "") {
-		return api.Timer{}, invalid("a timer needs either after or cron")
+		return api.Timer{}, invalid("a timer needs either after or cron, and after must be above 0; DELETE cancels a timer")
 	}
 	return h.client.SetTimer(ctx, api.TimerRequest{Handle: c.param("handle"), After: req.After.Value, Cron: req.Cron, TimeZone: req.TimeZone, Wait: api.DefaultGroupWait})
 }

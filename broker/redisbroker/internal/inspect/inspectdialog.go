@@ -46,7 +46,7 @@ func (c *Conversations) InspectDialog(ctx context.Context, handle string, limit 
 	near, ok, err := c.dialogSide(ctx, q, handle, limit)
 	if err != nil || !ok {
 		if err == nil {
-			err = broker.ErrUnknownConversation.With("%s is not known on queue %q, or has ended", handle, q).WithHint(": parley dialog list shows those there are")
+			err = endedOrUnknown(handle, q)
 		}
 		return nil, err
 	}

@@ -23,7 +23,7 @@ func (c *Conversations) Retained(ctx context.Context, handle string) ([]broker.R
 	e, ok, err := c.dialogs.Lookup(ctx, q, handle)
 	if err != nil || !ok {
 		if err == nil {
-			err = broker.ErrUnknownConversation.With("%s is not known on queue %q, or has ended", handle, q).WithHint(": parley dialog list shows those there are")
+			err = endedOrUnknown(handle, q)
 		}
 		return nil, err
 	}
@@ -106,4 +106,9 @@ func (c *Conversations) fillRetained(ctx context.Context, prefix, handle string,
 			m.Service, m.FarService = e.FarService, e.Service
 		}
 	}
+}
+
+func endedOrUnknown(handle, queue string) error {
+	return broker.ErrUnknownConversation.With("%s is not known on queue %q, or has ended", handle, queue).
+		WithHint(": parley dialog list shows those there are, and parley dialog archive the archived ones")
 }

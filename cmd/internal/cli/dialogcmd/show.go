@@ -137,7 +137,7 @@ When this side ends the conversation they are deleted, or with archive: on, kept
 			for _, row := range rows {
 				p.Row(row, retainedCells(&row)...)
 			}
-			return p.End("nothing is kept of " + args[0])
+			return p.End("nothing is retained of " + args[0] + "; if it has ended on a queue with an archive, parley dialog archive shows it")
 		}),
 	}
 }

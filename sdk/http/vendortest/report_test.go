@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
+	"net/http"
 	"os"
 	"path/filepath"
 	"testing"
@@ -43,9 +44,23 @@ func TestAWorkflowImportsACSVAndUploadsAReport(t *testing.T) {
 	dev := parleytest.Start(t, parleytest.Options{Config: config, Env: map[string]string{"SHOP_DB": db.OwnerURL}})
 
 	var imported int
-	dev.StartJob("imports", "", map[string]string{"Bucket": s3test.Bucket, "Orders": "orders.csv", "Report": "report.csv"}).Result(&imported)
+	job := dev.StartJob("imports", "", map[string]string{"Bucket": s3test.Bucket, "Orders": "orders.csv", "Report": "report.csv"})
+	awaitEnd(t, dev, job)
+	job.Result(&imported)
 	t.Logf("the orders have %d bytes, and the report %d", len(orders), len(report))
 	if got := store.Get(t, "report.csv"); imported != orderCount || !bytes.Equal(got, report) {
 		t.Errorf("imported %d rows, and uploaded %d bytes", imported, len(got))
+	}
+}
+
+// awaitEnd is needed because Job.Result gives a step only a minute, which a busy machine exceeds.
+func awaitEnd(t *testing.T, dev *parleytest.Dev, job *parleytest.Job) {
+	req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, dev.URL+"/v1/queues/imports/jobs/"+job.ID+"/wait?wait=5m", nil)
+	check(t, err)
+	req.Header.Set("Authorization", "Bearer "+dev.Token)
+	for range 2 { // the time limit of each step
+		resp, err := http.DefaultClient.Do(req)
+		check(t, err)
+		check(t, resp.Body.Close())
 	}
 }

@@ -31,7 +31,8 @@ func init() {
 
 func main() {}
 
-// importOrders inserts each row with a statement of its own, as a first version would.
+const batchSize = 5000
+
 func (f files) importOrders(ctx *flow.Context) (count int, _ error) {
 	cfg, err := config.LoadDefaultConfig(ctx)
 	if err != nil {
@@ -46,17 +47,27 @@ func (f files) importOrders(ctx *flow.Context) (count int, _ error) {
 	if _, err := reader.Read(); err != nil { // the header
 		return 0, err
 	}
-	for ; ; count++ {
+	for {
+		inserted, err := insertBatch(reader)
+		if count += inserted; err != nil || inserted < batchSize {
+			return count, err
+		}
+	}
+}
+
+func insertBatch(reader *csv.Reader) (int, error) {
+	var ids, customers, cents, notes []string
+	for len(ids) < batchSize {
 		row, err := reader.Read()
 		if err == io.EOF {
-			return count, nil
+			break
 		} else if err != nil {
 			return 0, err
 		}
-		if _, err := db.Exec("INSERT INTO orders VALUES ($1, $2, $3, $4)", row[0], row[1], row[2], row[3]); err != nil {
-			return 0, err
-		}
+		ids, customers, cents, notes = append(ids, row[0]), append(customers, row[1]), append(cents, row[2]), append(notes, row[3])
 	}
+	_, err := db.Exec("INSERT INTO orders SELECT * FROM unnest($1::int[], $2::text[], $3::int[], $4::text[])", ids, customers, cents, notes)
+	return len(ids), err
 }
 
 func (f files) uploadReport(ctx *flow.Context) (string, error) {

@@ -13,6 +13,7 @@ import (
 	"net/http/httptest"
 	"testing"
 	"testing/fstest"
+	"time"
 
 	"github.com/go-pdf/fpdf"
 
@@ -78,6 +79,7 @@ func TestDocumentLibrariesGiveTheirNativeResults(t *testing.T) {
 	check(t, err)
 	plugin, err := guest.Load(t.Context(), wasm, guest.Options{
 		HTTP: client, CacheDir: compiled.Dir(), Capabilities: []guest.Capability{guest.ToHTTP + guest.Capability(store.URL)},
+		Limits: guest.Limits{Time: time.Hour}, // the result must not depend on the machine's load
 	})
 	check(t, err)
 	defer plugin.Close(context.Background())

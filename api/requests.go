@@ -130,6 +130,7 @@ type TimerRequest struct {
 	After          time.Duration
 	Cron, TimeZone string
 	Wait           time.Duration
+	LockToken      string // of a message of the conversation's group, if the caller holds one
 }
 
 // MoveDialogRequest moves a conversation to another conversation group of the same service.

@@ -29,7 +29,13 @@ func (c *Client) EndDialog(ctx context.Context, req api.EndDialogRequest) (api.D
 
 // SetTimer sets, replaces or cancels the timer of one side, and returns it as stored.
 func (c *Client) SetTimer(ctx context.Context, req api.TimerRequest) (api.Timer, error) {
-	if err := c.broker.Timer(ctx, req.Handle, req.After, req.Cron, req.TimeZone, req.Wait); err != nil {
+	var err error
+	if req.LockToken != "" {
+		err = c.broker.TimerUnderLock(ctx, req.LockToken, req.Handle, req.After, req.Cron, req.TimeZone)
+	} else {
+		err = c.broker.Timer(ctx, req.Handle, req.After, req.Cron, req.TimeZone, req.Wait)
+	}
+	if err != nil {
 		return api.Timer{}, err
 	}
 	e, err := c.broker.Endpoint(ctx, req.Handle)

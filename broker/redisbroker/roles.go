@@ -107,6 +107,11 @@ func (b *Broker) Timer(ctx context.Context, handle string, after time.Duration, 
 	return b.dialogs.Timer(ctx, handle, after, cron, zone, wait)
 }
 
+// TimerUnderLock is Timer for the receiver whose lock token holds the conversation's group. It returns ErrLockLost if the token holds nothing.
+func (b *Broker) TimerUnderLock(ctx context.Context, token, handle string, after time.Duration, cron, zone string) error {
+	return b.dialogs.TimerUnderLock(ctx, token, handle, after, cron, zone)
+}
+
 // Move moves a conversation to a group of the same service (DG-9).
 func (b *Broker) Move(ctx context.Context, handle, group string, wait time.Duration) error {
 	return b.dialogs.Move(ctx, handle, group, wait)

@@ -2,10 +2,12 @@ package httpapi
 
 import (
 	"context"
+	"errors"
 	"net/http"
 	"time"
 
 	"parley/api"
+	"parley/broker"
 	"parley/server/httpapi/internal/param"
 )
 
@@ -32,6 +34,15 @@ type timerRequest struct {
 	After    param.Duration `json:"after,omitzero" doc:"Fire once, after this duration"`
 	Cron     string         `json:"cron,omitempty" doc:"Or fire repeatedly, by this cron expression"`
 	TimeZone string         `json:"time_zone,omitempty" doc:"Of cron; default UTC"`
+}
+
+type setTimerInput struct {
+	LockToken string `query:"lock_token" doc:"Of a message of the conversation, if you hold one"`
+	Body      timerRequest
+}
+
+type cancelTimerInput struct {
+	LockToken string `query:"lock_token" doc:"Of a message of the conversation, if you hold one"`
 }
 
 type moveDialogRequest struct {
@@ -76,8 +87,8 @@ func (h *Handler) dialogRoutes() {
 	add(g, "POST"+dialog+"/end", route{id: "endDialog", summary: "End one side", need: api.PermissionSend, scope: scopeDialog}, h.endDialog)
 	add(g, "PUT"+dialog+"/timer", route{id: "setTimer", summary: "Set or replace a side's timer", need: api.PermissionSend, scope: scopeDialog}, h.setTimer)
 	add(g, "DELETE"+dialog+"/timer", route{id: "cancelTimer", summary: "Cancel a side's timer", need: api.PermissionSend, scope: scopeDialog},
-		func(ctx context.Context, c *call, _ *none) (api.Timer, error) {
-			return h.client.SetTimer(ctx, api.TimerRequest{Handle: c.param("handle"), Wait: api.DefaultGroupWait})
+		func(ctx context.Context, c *call, in *cancelTimerInput) (api.Timer, error) {
+			return h.changeTimer(ctx, c, api.TimerRequest{LockToken: in.LockToken})
 		})
 	add(g, "POST"+dialog+"/move", route{id: "moveDialog", summary: "Move a side to another conversation group", need: api.PermissionManage, scope: scopeDialog},
 		func(ctx context.Context, c *call, in *body[moveDialogRequest]) (api.Endpoint, error) {
@@ -152,13 +163,27 @@ func (h *Handler) endDialog(ctx context.Context, c *call, in *optionalBody[endDi
 	if err == nil && req.Cleanup {
 		c.record()
 	}
-	return ended, err
+	return ended, adviseLockHolder(err, "settle the message first")
 }
 
-func (h *Handler) setTimer(ctx context.Context, c *call, in *body[timerRequest]) (api.Timer, error) {
+func (h *Handler) setTimer(ctx context.Context, c *call, in *setTimerInput) (api.Timer, error) {
 	req := &in.Body
 	if (req.After.Value == 0) == (req.Cron == "") {
 		return api.Timer{}, invalid("a timer needs either after or cron, and after must be above 0; DELETE cancels a timer")
 	}
-	return h.client.SetTimer(ctx, api.TimerRequest{Handle: c.param("handle"), After: req.After.Value, Cron: req.Cron, TimeZone: req.TimeZone, Wait: api.DefaultGroupWait})
+	return h.changeTimer(ctx, c, api.TimerRequest{After: req.After.Value, Cron: req.Cron, TimeZone: req.TimeZone, LockToken: in.LockToken})
+}
+
+func (h *Handler) changeTimer(ctx context.Context, c *call, req api.TimerRequest) (api.Timer, error) {
+	req.Handle, req.Wait = c.param("handle"), api.DefaultGroupWait
+	timer, err := h.client.SetTimer(ctx, req)
+	return timer, adviseLockHolder(err, "pass its lock_token in the query")
+}
+
+// adviseLockHolder adds a remedy for a caller that holds the lock itself, and would retry in vain.
+func adviseLockHolder(err error, remedy string) error {
+	if errors.Is(err, broker.ErrGroupLocked) {
+		return broker.ErrGroupLocked.With("a receiver holds a message of the conversation group: if that is you, %s; otherwise retry later", remedy)
+	}
+	return err
 }

@@ -198,6 +198,33 @@ func TestDialogsAndTimers(t *testing.T) {
 	x.equal("state", x.want(200, "GET /v1/dialogs?queue=shop-web", "").column("state"), "DO")
 }
 
+func TestAReceiverChangesTheTimerOfTheConversationThatItHolds(t *testing.T) {
+	t.Parallel()
+	x := newRig(t, httpapi.Options{})
+	begin := func() (timer, lock string) {
+		timer = "/v1/dialogs/" + x.want(201, "POST /v1/dialogs", `{"from":"//shop/Web","to":"//shop/Stock"}`).get("conversation_handle") + "/timer"
+		x.want(200, "PUT "+timer, `{"after":"1ms"}`)
+		return timer, x.want(200, "POST /v1/queues/shop-web/receive?wait=1m", "").column("lock_token")
+	}
+	stored := func() int {
+		return len(strings.Fields(x.want(200, "GET /v1/queues/shop-web/messages", "").column("sequence_number")))
+	}
+	timer, lock := begin()
+	_, otherLock := begin()
+	x.rejects(409, "GroupLocked", "pass its lock_token", "DELETE "+timer+"?lock_token="+otherLock, "")
+	x.want(200, "PUT "+timer+"?lock_token="+lock, `{"after":"1ms"}`)
+	redistest.Eventually(t, "a firing behind the held message", func() bool {
+		x.want(200, "POST /v1/queues/shop-web/receive?wait=10ms", "") // no host fires timers here
+		return stored() == 3
+	})
+	x.want(200, "DELETE "+timer+"?lock_token="+lock, "")
+	x.want(200, "POST /v1/queues/shop-web/locks/"+lock+"/complete", "")
+	if left := stored(); left != 1 {
+		t.Errorf("%d messages are left, want only that of the other conversation", left)
+	}
+	x.rejects(409, "MessageLockLost", "lock", "DELETE "+timer+"?lock_token="+lock, "")
+}
+
 func TestACallWaitsForTheReply(t *testing.T) {
 	t.Parallel()
 	x := newRig(t, httpapi.Options{})

@@ -37,7 +37,7 @@ func crashingJobs(crashing ...int) func(*session) {
 				}
 			})
 		}
-		s.equal("dead letters", slices.Sorted(strings.FieldsSeq(s.stored("dead-letters", "message_id"))), culprits)
-		s.contains("dead letters", s.stored("dead-letters", "description"), "again after it was set apart")
+		s.equal("dead letters", slices.Sorted(strings.FieldsSeq(s.stored("deadletters", "message_id"))), culprits)
+		s.contains("dead letters", s.stored("deadletters", "description"), "again after it was set apart")
 	}
 }

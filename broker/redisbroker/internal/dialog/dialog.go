@@ -34,7 +34,10 @@ func New(conn *conn.Client, dir *catalog.Directory, endpoints *catalog.Endpoints
 
 // Work runs effects from outside a handler as one unit of work of its own, and returns the numbers its sends got.
 func (ds *Dialogs) Work(ctx context.Context, queue string, effects ...broker.Effect) ([]int64, error) {
-	c := &effect.List{}
+	return ds.work(ctx, queue, &effect.List{}, effects)
+}
+
+func (ds *Dialogs) work(ctx context.Context, queue string, c *effect.List, effects []broker.Effect) ([]int64, error) {
 	for i := range effects {
 		if effects[i].Kind == broker.EffectBegin {
 			c.Ids = append(c.Ids, effects[i].Conversation)
@@ -131,6 +134,17 @@ func (ds *Dialogs) End(ctx context.Context, handle string, e broker.Ending, wait
 // Timer arms, re-arms or (with after 0 and no cron spec) cancels the conversation timer of an endpoint (the TM rules of brokertest/rules.md).
 func (ds *Dialogs) Timer(ctx context.Context, handle string, after time.Duration, cron, zone string, wait time.Duration) error {
 	return ds.Verb(ctx, handle, broker.Effect{Kind: broker.EffectTimer, Conversation: handle, After: after, Cron: cron, Zone: zone}, wait)
+}
+
+// TimerUnderLock is Timer for the receiver whose lock token holds the conversation's group.
+func (ds *Dialogs) TimerUnderLock(ctx context.Context, token, handle string, after time.Duration, cron, zone string) error {
+	q, err := ds.dir.QueueOfHandle(ctx, handle)
+	if err != nil {
+		return err
+	}
+	timer := broker.Effect{Kind: broker.EffectTimer, Conversation: handle, After: after, Cron: cron, Zone: zone}
+	_, err = ds.work(ctx, q, &effect.List{Holder: record.TokenReader(token)}, []broker.Effect{timer})
+	return err
 }
 
 // Move moves a conversation to a group of the same service (DG-9).

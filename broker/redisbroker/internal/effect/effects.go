@@ -36,6 +36,7 @@ type List struct {
 	Effects  []any
 	Neffects int
 	Ids      []string // of the messages that the effects send
+	Holder   string   // the lock token's reader under whose group lock they run, if they come from outside a handler
 }
 
 // OnTrial marks unit number u as run by a canary. It must precede the unit's effects.

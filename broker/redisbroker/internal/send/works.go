@@ -24,14 +24,15 @@ type works struct {
 
 // workCall is one call of the script apply_effects.
 type workCall struct {
-	args  []any
-	ids   []string
-	key   string // equal for a retry; "" if an identical call is a new one
-	done  chan struct{}
-	v     any
-	err   error
-	left  bool // its caller was told that the outcome is unknown
-	maybe bool
+	args   []any
+	ids    []string
+	holder string
+	key    string // equal for a retry; "" if an identical call is a new one
+	done   chan struct{}
+	v      any
+	err    error
+	left   bool // its caller was told that the outcome is unknown
+	maybe  bool
 }
 
 func newWorks() *works { return &works{turn: make(chan struct{}, 1), said: map[string]*workCall{}} }
@@ -44,7 +45,7 @@ func (s *sender) Work(ctx context.Context, c *effect.List, repeatKey string) (an
 	case <-ctx.Done():
 		return nil, fmt.Errorf("queue %q: nothing was done: %w", s.queue, ctx.Err())
 	}
-	call := &workCall{args: append([]any{c.Neffects}, c.Effects...), ids: c.Ids, key: repeatKey, done: make(chan struct{})}
+	call := &workCall{args: append([]any{c.Neffects}, c.Effects...), ids: c.Ids, holder: c.Holder, key: repeatKey, done: make(chan struct{})}
 	s.senders.sends.Go(func() {
 		defer func() { <-s.works.turn }()
 		s.doWork(call)
@@ -87,7 +88,11 @@ func (s *sender) doWork(call *workCall) {
 		return
 	}
 	w.number++
-	call.args = append([]any{s.senders.conn.Now(), s.senders.conn.Direct(), record.Escape(string(s.senders.conn.Keys())), s.senders.conn.Producer() + "/w", w.number}, call.args...)
+	flags := s.senders.conn.Direct()
+	if call.holder != "" {
+		flags += "@" + call.holder
+	}
+	call.args = append([]any{s.senders.conn.Now(), flags, record.Escape(string(s.senders.conn.Keys())), s.senders.conn.Producer() + "/w", w.number}, call.args...)
 	v, err := s.callWork(call)
 	if !errors.Is(err, conn.ErrNoAnswer) {
 		w.end(call, v, err)

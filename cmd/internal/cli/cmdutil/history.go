@@ -11,7 +11,7 @@ const historyAnnotation = "history"
 
 // WithHistoryFlag adds the flag with which Connector.Action also opens the job history and the dialog archive.
 func WithHistoryFlag(cmd *cobra.Command) *cobra.Command {
-	cmd.Flags().StringP("file", "f", "", "config file that defines the database of jobs.history (default: only Redis is read)")
+	cmd.Flags().StringP("file", "f", "", "config file that defines the databases of jobs.history and archive_database (default: only Redis is read)")
 	cmd.Flags().Lookup("file").Annotations = map[string][]string{historyAnnotation: nil}
 	return cmd
 }

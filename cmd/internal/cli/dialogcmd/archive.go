@@ -74,7 +74,7 @@ func (g commands) printArchive(cmd *cobra.Command, l *cmdutil.Link, req api.Arch
 		}
 		req.Cursor, req.Max = next, req.Max-len(dialogs)
 	}
-	err := p.End("no archived conversations match; a queue archives them only with retention: on and archive: on")
+	err := p.End("no archived conversations match; --service takes a service of this queue, which archives only with retention: on and archive: on")
 	if err == nil && req.Cursor != "" {
 		g.Out.Warn("there are more conversations: raise --max")
 	}

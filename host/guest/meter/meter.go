@@ -5,8 +5,12 @@ import (
 	"slices"
 )
 
-// Version changes whenever the same input and options would give other bytes or another count of units.
-const Version = 4
+// Version is the generation of the rewriter. To cache its output, use Options.Key.
+const Version = 3
+
+// revision changes whenever the same input and options would give other bytes or another count of units. Version cannot, because the value
+// of a released constant is part of the API.
+const revision = 1
 
 // Names of what a rewritten module has in addition. Modules that use a reserved name themselves are rejected.
 const (
@@ -47,7 +51,7 @@ func (o Options) withDefaults() Options {
 // CacheKey names the options and the version of the rewriter: with the digest of the input it identifies the output.
 func (o Options) CacheKey() string {
 	o = o.withDefaults()
-	key := fmt.Sprintf("meter%d/tables=%d/names=%t", Version, o.TableElements, !o.DropNames)
+	key := fmt.Sprintf("meter%d.%d/tables=%d/names=%t", Version, revision, o.TableElements, !o.DropNames)
 	if o.DetachPassiveData {
 		key += "/detached"
 	}

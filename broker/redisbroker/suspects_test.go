@@ -115,8 +115,9 @@ func TestASuspectDoesNotRunBesideTheOtherMessagesOfItsCrash(t *testing.T) {
 	}
 	x.settle("other", bystanders[:2], broker.Settlement{})
 	x.receiveAs("a", "q", 0)
-	x.settle("other", bystanders[2:], broker.Settlement{})
-	x.after(time.Second)
+	x.settle("other", bystanders[2:], broker.Settlement{Verdict: broker.VerdictRollback})
+	x.after(time.Minute)
+	x.receiveAs("a", "other", 1) // it has ended without a crash, so it keeps no suspect out
 	x.receiveAs("a", "q", 1)
 	x.wantDeliveryCounts("q", 1, 1)
 	x.audit()
@@ -129,6 +130,12 @@ func TestASuspectThatAReaderHadNotAdmittedIsNotCounted(t *testing.T) {
 	x.send("q", 3, broker.Outgoing{})
 	x.crashWith(3, "q")
 	x.crashWith(3, "q")
+	var admitted []broker.Delivery
+	for _, process := range []string{"a", "b", "c"} { // an admission ends with its delivery
+		admitted = append(admitted, x.receiveAs(process, "q", 1)...)
+		x.after(time.Second)
+	}
+	x.settle("q", admitted, broker.Settlement{Verdict: broker.VerdictRelease})
 	r, err := x.b.OpenReader(workernote.ForProcess(t.Context(), "host"), "q", broker.ReaderOptions{Slots: 3})
 	x.ok(err)
 	reply, err := r.Turn(t.Context(), broker.TurnRequest{Free: []int{0, 1, 2}, Empty: 3})

@@ -114,6 +114,7 @@ func FillAttempts(m *broker.Message, v, epoch string) (uncertain int) {
 // Suspicion says what the crashes of its processes have made of a message. See lazy/suspects.lua.
 type Suspicion uint8
 
+// The degrees of Suspicion, in rising order.
 const (
 	Unsuspected Suspicion = iota
 	Bystander

@@ -36,6 +36,9 @@ func ProcessName(client, random string) string { return hostReader + client + ":
 // ReaderName is the n-th reader of a process.
 func ReaderName(process string, n int64) string { return process + ":" + strconv.FormatInt(n, 10) }
 
+// ProcessPrefix returns what the name of a host's reader has in common with all others of its process.
+func ProcessPrefix(reader string) string { return reader[:strings.LastIndexByte(reader, ':')+1] }
+
 // InboxSuffix ends the name of a reader with broker.ReaderOptions.Inbox, for reap.lua.
 const InboxSuffix = "i"
 

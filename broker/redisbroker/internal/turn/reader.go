@@ -289,7 +289,7 @@ func (r *Reader) once(ctx context.Context, q *Request) (rep broker.TurnReply, er
 		r.returns, rep.Units, rep.Again = append(r.returns, rep.Units...), nil, true
 	}
 	if err == nil {
-		r.screenSuspects(ctx, t, &rep, func(*broker.Unit) string { return r.current })
+		r.screenSuspects(ctx, t, &rep, func(*broker.Unit) string { return record.ProcessPrefix(r.current) }) // a lost reply renames a reader
 	}
 	return rep, err
 }

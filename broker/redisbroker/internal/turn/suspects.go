@@ -29,7 +29,7 @@ const (
 	suspectWaits = "parley.suspect"
 )
 
-// screenSuspects sets aside the units of rep that the reader's process may not run now. holder names who holds a unit in Redis.
+// screenSuspects sets aside the units of rep that the reader's process may not run now. holder returns how the name of a unit's holder begins.
 func (r *Reader) screenSuspects(ctx context.Context, t *turnReply, rep *broker.TurnReply, holder func(*broker.Unit) string) {
 	if r.process == "" || !slices.ContainsFunc(t.units, func(h *held) bool { return h.suspicion != record.Unsuspected }) {
 		return

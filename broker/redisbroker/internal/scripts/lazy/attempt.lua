@@ -294,8 +294,8 @@ function fail(c, now, g, refs, why, ask, rnd, counted, died, changes)
     local is_suspect = suspect_state(changed) or died and becomes_suspect(c, g, errors[i], d + u + 1, p + u + 1)
     if is_suspect then
       changed = with_suspect_state(changed, 'waiting')
-    elseif died then
-      changed = as_bystander(changed)
+    else
+      changed = died and as_bystander(changed) or exonerated(changed)
     end
     if d > worst then worst = d end
     local kept = text ~= '' and not confirms_crash and attempted(errors[i], now, why, text) or errors[i] or ''

@@ -8,6 +8,9 @@
 -- as_bystander adds the mark to changed properties. It has the form of a removed property, so no release shows it.
 function as_bystander(changes) return put_over(changes, 'parley.bystander,-=') end
 
+-- exonerated removes that mark, from a message whose attempt has ended without a crash.
+function exonerated(changes) return sub((string.gsub('&' .. changes, '&parley%.bystander,%-=', '')), 2) end
+
 -- suspect_state returns the value of the mark among a message's changed properties, or nil.
 function suspect_state(changes) return string.match('&' .. changes, '&parley%.suspect=(%a+)') end
 
@@ -22,6 +25,14 @@ end
 function set_suspect_state(queue, ref, state)
   local deliveries, rollbacks, uncertain, changes = att_parse(call('HGET', queue.P .. 'att', ref), queue.epoch)
   call('HSET', queue.P .. 'att', ref, att_value(deliveries, rollbacks, queue.epoch, uncertain, with_suspect_state(changes, state)))
+end
+
+-- end_admission is for a message that its holder returns uncounted, postponed or not.
+function end_admission(queue, ref, is_postponed)
+  local deliveries, rollbacks, uncertain, before = att_parse(call('HGET', queue.P .. 'att', ref), queue.epoch)
+  local changes = is_postponed and exonerated(before) or before
+  if suspect_state(changes) == 'running' then changes = with_suspect_state(changes, 'waiting') end
+  if changes ~= before then call('HSET', queue.P .. 'att', ref, att_value(deliveries, rollbacks, queue.epoch, uncertain, changes)) end
 end
 
 -- becomes_suspect decides for a message whose process has just died. One crash is ordinary, unless another would end the message. The counts
@@ -43,7 +54,6 @@ local PAUSE_PER_WAITING_MS, MOST_ADDED_PAUSE_MS = 20, 10000
 
 -- delay_suspect puts back, uncounted, a suspect or bystander that its process may not run yet.
 function delay_suspect(queue, now, unit)
-  if stored_suspect_state(queue, unit.refs[1]) then set_suspect_state(queue, unit.refs[1], 'waiting') end
   local job = queue.jobs and active_job(queue, unit.group)
   local attempts = job and tonumber(job.attempts or '0')
   if attempts and attempts > 1 then update_job(queue, job, FIELD.attempts, int(attempts - 1)) end

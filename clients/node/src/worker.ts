@@ -61,6 +61,7 @@ export class Worker {
   readonly #poll = new AbortController();
   #receiving: Promise<unknown> | undefined;
   #hasConnected = false;
+  #lastFailure = "";
   #polledAt = 0;
   #running = 0;
   /** How many messages the receives in flight may bring. */
@@ -173,13 +174,12 @@ export class Worker {
 
   /**
    * During a backlog two loops share the free handlers, so that some run while the others wait for messages.
-   * Only the first makes long polls, and reports failures.
+   * Only the first makes long polls.
    */
   async #receive(isSecond: boolean): Promise<void> {
     const mayReceive = () => this.#room() > 0 && (this.#hasBacklog || !isSecond);
     const { signal: stopping } = this.#stopping;
     const poll = typeof this.#code === "function" ? "receive?one_per_group=true" : `tasks?parallel=${this.#code.parallelSteps}`;
-    let lastFailure = "";
     for (let failures = 0; ; ) {
       await this.#locks.changes.until(() => mayReceive() || stopping.aborted);
       await nextTurn();
@@ -199,7 +199,7 @@ export class Worker {
           timeout: wait + this.#transport.attemptTimeout,
         });
         const isCutShort = received.items.length === 0 && now() - polledAt < wait / 2; // by a host that shuts down
-        [this.#hasConnected, lastFailure, failures] = [true, "", isCutShort ? failures + 1 : 0];
+        [this.#hasConnected, this.#lastFailure, failures] = [true, "", isCutShort ? failures + 1 : 0];
         this.#hasBacklog = received.items.length === most;
         await this.#start(received, polledAt);
       } catch (error) {
@@ -207,8 +207,8 @@ export class Worker {
         if (this.#poll.signal.aborted) return;
         if (!(error instanceof ParleyError) || isDenied(error)) throw error;
         if (!this.#hasConnected && !isTransient(error) && error.code !== "QueueDisabled") throw error;
-        if (error.code !== lastFailure && !isSecond) this.#report(error);
-        [lastFailure, failures] = [error.code, now() - polledAt > longPoll / 4 ? 1 : failures + 1];
+        if (error.code !== this.#lastFailure) this.#report(error);
+        [this.#lastFailure, failures] = [error.code, now() - polledAt > longPoll / 4 ? 1 : failures + 1];
       } finally {
         this.#requested -= most;
         this.#locks.changes.notify();
@@ -233,7 +233,10 @@ export class Worker {
     this.#locks.hold(locks);
     if (!isFresh) await this.#locks.confirm(locks);
     for (const [i, lock] of locks.entries()) {
-      if (this.#stopping.signal.aborted || lock.interruption) this.#locks.settle(lock, { action: "release" });
+      const release = () => this.#locks.settle(lock, { action: "release" });
+      // The other loop's poll would receive the message again.
+      if (this.#stopping.signal.aborted) void this.#receiving?.then(release);
+      else if (lock.interruption) release();
       else if (typeof code === "function") void this.#handle(code, items[i] as wire.Message, lock);
       else void this.#runWorkflow(code, items[i] as wire.Task, lock);
     }

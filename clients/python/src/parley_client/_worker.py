@@ -91,6 +91,7 @@ class Worker(abc.ABC):
         self._has_backlog = False  # the last receive got all that it asked for
         self._running = 0
         self._has_connected = False
+        self._last_failure = ""
         self._polled_at = 0.0
         self.is_stopping = False
         self._is_impatient = False
@@ -208,13 +209,13 @@ class Worker(abc.ABC):
     async def _receive(self, is_second: bool) -> None:
         """During a backlog two loops share the free handlers, so that some run while the others wait for messages.
 
-        Only the first makes long polls, and reports failures.
+        Only the first makes long polls.
         """
 
         def may_receive() -> bool:
             return self._room() > 0 and (self._has_backlog or not is_second)
 
-        last_failure, failures = "", 0
+        failures = 0
         while True:
             await self._changes.until(lambda: may_receive() or self.is_stopping)
             if self.is_stopping:
@@ -230,12 +231,12 @@ class Worker(abc.ABC):
                 self._has_backlog = False
                 if is_denied(error) or not (self._has_connected or is_transient(error) or isinstance(error, errors.QueueDisabled)):
                     raise
-                if error.code != last_failure and not is_second:
+                if error.code != self._last_failure:
                     log.warning("%s: receiving failed, and is retried: %s: %s", self.queue, error.code, error)
-                last_failure, failures = error.code, 1 if time.monotonic() - polled_at > LONG_POLL / 4 else failures + 1
+                self._last_failure, failures = error.code, 1 if time.monotonic() - polled_at > LONG_POLL / 4 else failures + 1
             else:
                 is_cut_short = not received["items"] and time.monotonic() - polled_at < wait / 2  # by a host that shuts down
-                self._has_connected, last_failure, failures = True, "", failures + 1 if is_cut_short else 0
+                self._has_connected, self._last_failure, failures = True, "", failures + 1 if is_cut_short else 0
                 self._has_backlog = len(received["items"]) == most
                 await self._start(received, polled_at)
             finally:
@@ -267,11 +268,11 @@ class Worker(abc.ABC):
         if renewed_at > polled_at:
             await self.locks.confirm(locks)
         for raw, lock in zip(received["items"], locks, strict=True):
-            if self.is_stopping or lock.interrupted.is_set():
-                self.locks.settle(lock, lock.release())
-                continue
             self._running += 1
-            self._begin(raw, lock)
+            if self.is_stopping or lock.interrupted.is_set():
+                self.finish(lock, lock.release())
+            else:
+                self._begin(raw, lock)
 
 
 class MessageWorker(Worker):

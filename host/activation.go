@@ -123,10 +123,12 @@ func (a *activation) startReader(probe bool) {
 	a.count.started.Add(1)
 	a.hostReaders.Add(1)
 	a.tasks.start(func() {
+		defer func() { // a Runner may call runtime.Goexit
+			if left := a.removed(r); left == 0 {
+				a.onNoReader()
+			}
+		}()
 		a.runReader(r)
-		if left := a.removed(r); left == 0 {
-			a.onNoReader()
-		}
 	})
 }
 

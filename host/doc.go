@@ -38,4 +38,9 @@
 // (mayHaveMore), and receives again until it finds nothing or is full; then another reader is woken.
 //
 // decide holds the rules of this loop as a function of its state. Everything else in delivery.go and turn.go carries a decision out.
+//
+// # A lost lease
+//
+// A lease is lost when a call returns ErrLockLost, or when no renewal succeeds for as long as it lasts. The delivery cancels its attempts, waits for
+// them and reports their results as lost. Its reader opens again. The maintenance of any host counts those attempts and returns their messages.
 package host

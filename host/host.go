@@ -81,7 +81,7 @@ func (h *Host) drain(endCalls, endSettling context.CancelFunc, endGuests context
 	running := 0
 	for _, m := range h.allMonitors() {
 		running += m.running()
-		m.activation.drain()
+		m.drain()
 	}
 	h.cfg.Log.Info("host is draining", slog.Int("running", running), slog.Duration("at_most", max(h.cfg.Drain, 0)))
 	calls := time.AfterFunc(settleLimit, endCalls)
@@ -124,8 +124,8 @@ func (h *Host) left() string {
 // warnUnread logs a warning for each queue that may have no reader (AC-1: warning 9648).
 func (h *Host) warnUnread(monitors []*monitor) {
 	for _, m := range monitors {
-		if m.activation.maxSlots() == 0 {
-			m.log.write(slog.LevelWarn, "max_queue_readers is 0: no reader will be started")
+		if m.maxSlots() == 0 {
+			m.warn("max_queue_readers is 0: no reader will be started")
 		}
 	}
 }
@@ -137,7 +137,7 @@ func (h *Host) Activate(queue string, on bool) error {
 	if err != nil {
 		return err
 	}
-	m.activation.pause(!on)
+	m.pause(!on)
 	return nil
 }
 
@@ -151,7 +151,7 @@ func (h *Host) SetMaxReaders(queue string, n int) error {
 	if n < 0 || n > MaxReadersLimit {
 		return fmt.Errorf("%w: max readers %d is outside 0…%d", ErrConfig, n, MaxReadersLimit)
 	}
-	m.activation.setMax(n)
+	m.setMax(n)
 	return nil
 }
 
@@ -168,7 +168,7 @@ func (h *Host) SetRunner(queue string, r Runner) (old Runner, err error) {
 // EndBackoffs soon retries the messages that this host postponed for an unavailable destination, including those that wait for a Retry-After.
 func (h *Host) EndBackoffs() {
 	for _, m := range h.allMonitors() {
-		m.backoffs.recoverAll()
+		m.endBackoffs()
 	}
 }
 

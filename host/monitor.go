@@ -2,12 +2,13 @@ package host
 
 import (
 	"cmp"
+	"log/slog"
 	"time"
 
 	"parley/broker"
 )
 
-// monitor is the queue monitor of one activated queue. It holds the parts that serve the queue, and none of them knows it. See wiring.go.
+// monitor is the queue monitor of one activated queue. It holds the parts that serve the queue, and the Host reaches them only through its methods. See wiring.go.
 type monitor struct {
 	name, queue string
 	plugin      currentPlugin
@@ -28,9 +29,22 @@ type monitor struct {
 	backoffs  *backoffWatcher
 }
 
-func (m *monitor) wake(probe bool) { m.activation.wake(probe) }
+func (m *monitor) wake(probe bool)         { m.activation.wake(probe) }
+func (m *monitor) idle() bool              { return m.activation.idle() }
+func (m *monitor) pause(paused bool)       { m.activation.pause(paused) }
+func (m *monitor) maxSlots() int           { return m.activation.maxSlots() }
+func (m *monitor) setMax(slots int)        { m.activation.setMax(slots) }
+func (m *monitor) claimFreedSlots()        { m.activation.claimFreedSlots() }
+func (m *monitor) drain()                  { m.activation.drain() }
+func (m *monitor) remove(onDrained func()) { m.activation.remove(onDrained) }
 
-func (m *monitor) idle() bool { return m.activation.idle() }
+func (m *monitor) hasDatabase() bool { return m.database != nil }
+
+func (m *monitor) runner() Runner { return m.plugin.Load().runner }
+
+func (m *monitor) endBackoffs() { m.backoffs.recoverAll() }
+
+func (m *monitor) warn(text string) { m.log.write(slog.LevelWarn, text) }
 
 func (m *monitor) turns() int64 { return m.count.turns.Load() }
 

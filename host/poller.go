@@ -64,7 +64,7 @@ func (p *poller) schedule(m *monitor, next wakeUp) {
 // run polls until ctx ends.
 func (p *poller) run(ctx context.Context) {
 	for _, m := range p.monitors() {
-		if m.database != nil { // its reader must register the database with the broker before the first job, whose delivery Redis may lose
+		if m.hasDatabase() { // its reader must register the database with the broker before the first job, whose delivery Redis may lose
 			m.wake(true)
 		}
 	}

@@ -22,9 +22,9 @@ func (h *Host) ReplacePlugins(removeQueues []string, add []PluginConfig) (draine
 		}
 	}
 	for _, m := range removed {
-		m.activation.remove(func() {
+		m.remove(func() {
 			if successor, ok := h.monitorOf(m.queue); ok {
-				successor.activation.claimFreedSlots()
+				successor.claimFreedSlots()
 			}
 			oneDrained()
 		})
@@ -55,7 +55,7 @@ func (h *Host) swapMonitors(removeQueues []string, add []PluginConfig) (added, r
 			continue
 		}
 		kept = append(kept, m)
-		cfg.Plugins = append(cfg.Plugins, PluginConfig{Name: m.name, Queue: m.queue, Runner: m.plugin.Load().runner}) // so that its queue counts as taken
+		cfg.Plugins = append(cfg.Plugins, PluginConfig{Name: m.name, Queue: m.queue, Runner: m.runner()}) // so that its queue counts as taken
 	}
 	cfg = cfg.withDefaults()
 	if err := cfg.validate(); err != nil {
@@ -67,7 +67,7 @@ func (h *Host) swapMonitors(removeQueues []string, add []PluginConfig) (added, r
 	for i := range add {
 		m := h.newMonitor(&cfg.Plugins[i], leaving[cfg.Plugins[i].Queue])
 		if h.draining {
-			m.activation.drain()
+			m.drain()
 		}
 		h.monitors[m.queue], added = m, append(added, m)
 	}

@@ -10,7 +10,7 @@ import (
 	"parley/internal/workflow/journal"
 )
 
-// This file gives each part what it needs. No part holds the Host or its monitor.
+// This file gives each part what it needs. Parts call each other only through the functions and interfaces that they get here.
 
 // openingAtOnce limits how many readers open at the same time, so that ten thousand queues with work do not flood the broker.
 const openingAtOnce = 16

@@ -28,10 +28,11 @@ type directExport struct {
 // maxSpareSpans bounds what stays allocated after an attempt with many spans.
 const maxSpareSpans = 64
 
-// sendsJSON reports whether OpenTelemetry's client may use JSON, which has no unknown fields. The client reads these variables itself.
-func sendsJSON() bool {
+// clientReadsSpans reports whether OpenTelemetry's client may use JSON, which has no unknown fields, or count the spans of a request. The client
+// reads these variables itself.
+func clientReadsSpans() bool {
 	protocols := os.Getenv("OTEL_EXPORTER_OTLP_PROTOCOL") + os.Getenv("OTEL_EXPORTER_OTLP_TRACES_PROTOCOL")
-	return strings.Contains(strings.ToLower(protocols), "json")
+	return strings.Contains(strings.ToLower(protocols), "json") || os.Getenv("OTEL_GO_X_OBSERVABILITY") != ""
 }
 
 // spanOrigin is what the spans of one ScopeSpans have in common.

@@ -163,7 +163,7 @@ func (t *Telemetry) setupSpans(ctx context.Context, e *endpoint) error {
 			return err
 		}
 		t.exporters, t.spansTo = append(t.exporters, exp), e
-		if t.opt.Exporter == nil && !sendsJSON() {
+		if t.opt.Exporter == nil && !clientReadsSpans() {
 			t.direct = &directExport{client: client}
 		}
 	}

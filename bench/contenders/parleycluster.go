@@ -34,9 +34,6 @@ const (
 func ScaleOut(messages int, guests *Guests, binary string, settings ...string) []measure.Workload {
 	work := func(name string, masters, hosts int, does string) measure.Workload {
 		where := fmt.Sprintf("a Cluster with %d masters", masters)
-		if measure.HasRoundTrip(ctx) {
-			return nil, fmt.Errorf("%w: the nodes of a Cluster announce their own addresses, so -rtt cannot delay them", measure.ErrNotRun)
-		}
 		if masters == 1 {
 			where = "a single server"
 		}
@@ -44,6 +41,9 @@ func ScaleOut(messages int, guests *Guests, binary string, settings ...string) [
 			Name: name, Kind: measure.Rate, Count: max(share(messages, clusterShare)/clusterQueues, 1) * clusterQueues,
 			Does: fmt.Sprintf("plain messages on %d queues of %s; %s", clusterQueues, where, does),
 			Open: func(ctx context.Context, _ string) (measure.Side, error) {
+				if measure.HasRoundTrip(ctx) {
+					return nil, fmt.Errorf("%w: the nodes of a Cluster announce their own addresses, so -rtt cannot delay them", measure.ErrNotRun)
+				}
 				c, err := startMasters(ctx, masters, binary, settings)
 				if err != nil {
 					return nil, err

@@ -83,6 +83,7 @@ var timeOfDay = map[string]string{
 	"host/attempt.go":                                  "when an attempt began, for its span",
 	"host/circuitbreaker.go":                           "pauses",
 	"host/delivery.go":                                 "how long calls take, and since when nothing was heard",
+	"host/host.go":                                     "when monitors were first published",
 	"host/heartbeat.go":                                "how often monitors are published",
 	"host/idleinstances.go":                            "since when an instance is idle",
 	"host/inline.go":                                   "how long a unit may hold up the loop",

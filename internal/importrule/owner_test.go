@@ -21,7 +21,7 @@ var dependencies = []dependency{
 	{
 		"github.com/tetratelabs/wazero",
 		[]string{"host/guest"},
-		[]string{"plugins/examples", "sdk"},
+		[]string{"internal/testkit/sdks", "plugins/examples", "sdk"},
 		"one package knows the sandbox; the meter's tests run what it rewrote",
 	},
 	{

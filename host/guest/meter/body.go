@@ -235,7 +235,7 @@ func (d *decoder) open(b *body, i instruction) {
 	if i.code == opLoop {
 		b.loops++
 		inner.stretch, inner.label = len(b.stretches), int32(i.params)
-		b.stretches = append(b.stretches, stretch{pos: d.pos, cost: 1, toHere: 1, total: 1})
+		b.stretches = append(b.stretches, stretch{pos: d.pos, cost: 1, toHere: 1, total: 1, withCases: 1})
 	}
 	b.blocks = append(b.blocks, inner)
 }

@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// Version is the generation of the rewriter. To cache its output, use Options.Key.
+// Version is the generation of the rewriter. To cache its output, use Options.CacheKey.
 const Version = 3
 
 // revision changes whenever the same input and options would give other bytes or another count of units. Version cannot, because the value

@@ -19,6 +19,10 @@ type stretch struct {
 	toHere     int64 // the same, of the paths that reach the instruction that is being read
 	total      int64 // of all its instructions
 	dispatches bool  // it has the cases of an interpreter
+
+	// The cases that are split off a stretch count towards its length, so that splitting never makes a path more expensive.
+	withCases  int64 // total, and that of those cases
+	afterWhole int   // of such a case: how many stretches ago the one that it was split off began
 }
 
 func (s *stretch) add(cost int64) {
@@ -28,11 +32,7 @@ func (s *stretch) add(cost int64) {
 
 // hasNoRoom reports whether an instruction must begin a new stretch. A block does so early, because in a nearly full stretch each later block
 // would need its own check.
-func (s *stretch) hasNoRoom(cost int64, opensBlock bool) bool {
-	used, most := s.total, int64(maxStretch)
-	if s.dispatches {
-		used, most = s.toHere, maxDispatch
-	}
+func hasNoRoom(used, most, cost int64, opensBlock bool) bool {
 	overflows := cost > 0 && used+cost > most
 	return used > 0 && (overflows || opensBlock && used > most/2)
 }
@@ -41,11 +41,18 @@ func (s *stretch) hasNoRoom(cost int64, opensBlock bool) bool {
 // analyzing branches: the rest of the block is reached only through the new check, and after the block's end the enclosing stretch
 // continues.
 func (b *body) charge(top *block, i instruction, cost int64) {
-	if b.stretches[top.stretch].hasNoRoom(cost, i.prefix == 0 && i.imm == immBlock) {
-		top.stretch = len(b.stretches)
+	current, opensBlock := b.stretches[top.stretch], i.prefix == 0 && i.imm == immBlock
+	whole, next := top.stretch-current.afterWhole, len(b.stretches)
+	switch {
+	case hasNoRoom(b.stretches[whole].withCases, maxStretch, cost, opensBlock):
 		b.stretches = append(b.stretches, stretch{pos: i.start})
+		top.stretch, whole = next, next
+	case current.dispatches && hasNoRoom(current.toHere, maxDispatch, cost, opensBlock):
+		b.stretches = append(b.stretches, stretch{pos: i.start, afterWhole: next - whole})
+		top.stretch = next
 	}
 	b.stretches[top.stretch].add(cost)
+	b.stretches[whole].withCases += cost
 }
 
 // after returns the stretch that continues after the open block at depth, which must not be the function's own.

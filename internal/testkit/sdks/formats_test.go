@@ -3,6 +3,7 @@
 package sdks
 
 import (
+	"crypto/sha256"
 	"encoding/json"
 	"fmt"
 	"net/http"
@@ -117,12 +118,15 @@ func TestTypeScriptObjects(t *testing.T) {
 		report = append(report, numberedPiece(i)...)
 	}
 	store.Put(t, "report.bin", report)
-	for _, verb := range []string{"copyFile", "copyStream", "copyBytes"} {
+	for _, verb := range []string{"copyFile", "copyStream", "copyBytes", "copyInParts"} {
 		if got := store.Get(t, do(verb, "report.bin")); string(got) != string(report) {
 			t.Errorf("%s stored %d bytes that differ from the %d of the original", verb, len(got), len(report))
 		}
 	}
-	for _, verb := range []string{"postForm", "postFormData"} {
+	if got, want := do("hash", "report.bin"), fmt.Sprintf("%x", sha256.Sum256(report)); got != want {
+		t.Errorf("a piped hash is %s, want %s", got, want)
+	}
+	for _, verb := range []string{"postForm", "postFormData", "postFormStream", "postFormBuffer"} {
 		if got, want := do(verb, "report.bin"), "12 MiB, EOF, sized: true"; got != want {
 			t.Errorf("%s: the server got %q, want %q", verb, got, want)
 		}

@@ -70,3 +70,15 @@ export const largeBodies = {
     }
   },
 };
+
+/** @type {import("esbuild").Plugin} One require of a client, as in unzipper, would give every importer its CommonJS build, which is only for Node. */
+export const requireAsImport = {
+  name: "required clients",
+  setup(bundler) {
+    bundler.onResolve({ filter: /^@(?:aws-sdk|smithy)\//, namespace: "file" }, async ({ path, kind, resolveDir }) => {
+      if (kind !== "require-call") return undefined;
+      const found = await bundler.resolve(path, { kind: "import-statement", resolveDir });
+      return found.errors.length > 0 ? undefined : found;
+    });
+  },
+};

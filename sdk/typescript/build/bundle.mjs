@@ -5,11 +5,12 @@ import { decode } from "@jridgewell/sourcemap-codec";
 import { build } from "esbuild";
 import { assets } from "./assets.mjs";
 import { prepareAwaits } from "./awaits.mjs";
-import { exactTransport, hostChecksums, largeBodies } from "./aws.mjs";
+import { exactTransport, hostChecksums, largeBodies, requireAsImport } from "./aws.mjs";
 import { rewriteFiles } from "./chunks.mjs";
 import { ENVIRONMENT, environmentPrelude, PRODUCTION, productionPackages } from "./environment.mjs";
 import { withNodeVersion } from "./globals.mjs";
 import { manifestOf } from "./graph.mjs";
+import { httpClients } from "./httpclients.mjs";
 import { recordInputs } from "./inputs.mjs";
 import { checkLocale, LOCALE_MARK } from "./intl/index.mjs";
 import { LOCATION_MARKS, withLocation } from "./locations.mjs";
@@ -87,7 +88,7 @@ function explain({ text, location }) {
   const place = location ? `${location.file}:${location.line}:${location.column + 1}: ` : "";
   const { module, member } = absentMember(text) ?? {};
   if (member) return `${place}imports ${member} from the Node module "${module}", of which plugins have only a part: use ${module === "crypto" ? "crypto.subtle" : "a web API"}, or ${USE_A_WORKER}`;
-  const binary = /^No loader is configured for "\.(node|wasm)"/.exec(text)?.[1];
+  const binary = /^(?:No loader is configured for "|Could not resolve .*)\.(node|wasm)"/.exec(text)?.[1];
   if (binary) return `${place}imports ${binary === "node" ? "a native addon" : "WebAssembly"}, which plugins cannot load: ${USE_A_WORKER}`;
   if (text.startsWith("No loader is configured") || text.startsWith("Do not know how to load")) {
     return `${place}cannot import ${text.slice(text.indexOf(": ") + 2)} as code: add with { type: "text" } or with { type: "bytes" } to the import`;
@@ -136,8 +137,8 @@ export async function bundlePlugin(dir, entry) {
       metafile: true,
       define: { ...LOCATION_MARKS, "process.env.NODE_ENV": `${ENVIRONMENT}.env.NODE_ENV` },
       plugins: [
-        ...[recordInputs, assets, sdkModule, openTelemetry, stubsFor(missing, dir), nodeVariants(surveys, missing, dir), nodeModules],
-        ...[hostChecksums, exactTransport, largeBodies, productionPackages(inProduction), createdRequires],
+        ...[recordInputs, assets, sdkModule, openTelemetry, stubsFor(missing, dir, surveys.ownCode), requireAsImport, nodeVariants(surveys, missing, dir), nodeModules],
+        ...[hostChecksums, exactTransport, largeBodies, httpClients(surveys.ownCode), productionPackages(inProduction), createdRequires],
       ],
     }).catch((/** @type {import("esbuild").BuildFailure} */ failure) => {
       if (!failure.errors) throw failure;

@@ -33,10 +33,11 @@ export function resolveModule(name, kind) {
 /** @param {string} specifier */
 export const isSupplied = (specifier) => MODULE.test(specifier) || FS_MODULE.test(specifier);
 
+const HASH_STREAMS = /^(?=.*\bcreate(?:Hash|Hmac)\b)(?=.*\bpipe(?:line)?\()/s;
 const FILE_STREAMS = /(?:Read|Write)Stream\b|export \* from ["'](?:node:)?fs/;
 
 /** @type {Record<string, RegExp | undefined>} */
-const STREAMS_OF = { fs: FILE_STREAMS, "fs/promises": FILE_STREAMS, zlib: /(?:Gzip|Gunzip|Unzip|Deflate|Inflate)(?:Raw)?\b|zlib\w*\[|export \* from ["'](?:node:)?zlib/ };
+const STREAMS_OF = { crypto: HASH_STREAMS, fs: FILE_STREAMS, "fs/promises": FILE_STREAMS, zlib: /(?:Gzip|Gunzip|Unzip|Deflate|Inflate)(?:Raw)?\b|zlib\w*\[|export \* from ["'](?:node:)?zlib/ };
 
 /**
  * Returns the variant of a module for a file. Streams are large, so only a file that names them gets them.
@@ -59,8 +60,6 @@ export const nodeModules = {
       if (args.pluginData === NAMESPACE || (await resolveAsUsual(args)).errors.length === 0) return undefined;
       return resolveModule(variantFor(args), args.kind);
     });
-    bundler.onLoad({ filter: /node_modules[\\/]form-data[\\/]lib[\\/]browser\.js$/, namespace: "file" }, () => ({ contents: 'module.exports = require("parley:form-data");' }));
-    bundler.onResolve({ filter: /^parley:form-data$/ }, ({ kind }) => resolveModule("form-data", kind));
     // A package gets these from stubs.mjs.
     bundler.onResolve({ filter: FS_MODULE, namespace: "file" }, async (args) => {
       if (args.pluginData === NAMESPACE || isOfPackage(args.importer) || (await resolveAsUsual(args)).errors.length === 0) return undefined;

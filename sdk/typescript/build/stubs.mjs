@@ -7,6 +7,7 @@ import { isBuiltin } from "node:module";
 import { relative } from "node:path";
 import { isOfPackage, packageOf } from "./chunks.mjs";
 import { manifestFor } from "./graph.mjs";
+import { nodeFetch } from "./httpclients.mjs";
 import { isSupplied, resolveModule, variantFor } from "./modules.mjs";
 import { throwNotFound } from "./requires.mjs";
 
@@ -25,8 +26,8 @@ const SOCKET_MODULE = /^(?:dgram|dns|dns\/promises|http|http2|https|net|tls)$/;
 
 const NAMESPACE = "parley-stub";
 
-/** What version 2 of the package has for browsers. */
-const NODE_FETCH = "export default (...args) => fetch(...args); export const { Blob, File, FormData, Headers, Request, Response } = globalThis;";
+/** @type {(ownCode: string) => string} Version 3 of the package has no build for browsers. */
+const nodeFetchModule = (ownCode) => `export default ${nodeFetch(ownCode)}; export const { Blob, File, FormData, Headers, Request, Response } = globalThis;`;
 
 /** @param {string} module */
 export const isOfNode = (module) => isBuiltin(module) || module.startsWith("node:");
@@ -132,15 +133,16 @@ function isOptional({ path, kind, importer }) {
 /**
  * @param {Missing[]} missing
  * @param {string} dir
+ * @param {string} ownCode
  * @returns {import("esbuild").Plugin}
  */
-export function stubsFor(missing, dir) {
+export function stubsFor(missing, dir, ownCode) {
   return {
     name: "stubs",
     setup(bundler) {
       if (missing.some(({ importer }) => packageOf(importer) === "node-fetch")) {
         bundler.onResolve({ filter: /^node-fetch$/ }, ({ path }) => ({ namespace: `${NAMESPACE}-fetch`, path }));
-        bundler.onLoad({ filter: /^/, namespace: `${NAMESPACE}-fetch` }, () => ({ contents: NODE_FETCH }));
+        bundler.onLoad({ filter: /^/, namespace: `${NAMESPACE}-fetch` }, () => ({ contents: nodeFetchModule(ownCode) }));
       }
       if (missing.length > 0) {
         bundler.onResolve({ filter: /^/, namespace: "file" }, (args) => {

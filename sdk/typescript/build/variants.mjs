@@ -20,10 +20,14 @@ const ABSENT_MEMBERS = {
 
 /** @type {Record<string, RegExp | undefined>} What a plugin's code contains if it was written for an API that only the build for browsers has. */
 const BROWSER_APIS = {
+  jimp: /\b(?:globalThis|self|window)\b.*\.Jimp\b|import ["']jimp\b/,
   mammoth: /[{,]\s*["']?arrayBuffer["']?\s*[:,}]/,
   pdfkit: /\bregisterStdFonts\b/,
   pdfmake: /\bvfs(?:_fonts)?\b|\baddVirtualFileSystem\b|\baddFontContainer\b/,
 };
+
+/** Before version 1, jimp's build for browsers only sets a global. */
+const JIMP_SCRIPT = "browser/lib/jimp.js";
 
 const COMMENT_LINE = /^[ \t]*(?:\/\/|\* ).*/gm;
 
@@ -44,6 +48,7 @@ const hasVariants = (file) => isOfPackage(file) && hasVariantsIn(rootOf(file));
  * @property {import("./graph.mjs").Graph} node
  * @property {Set<string>} broken packages that do not build for Node
  * @property {Record<string, string | undefined>} chosen "browser" or "node", by the name of a package
+ * @property {string} ownCode the plugin's source, without its packages
  */
 
 /** @param {import("./graph.mjs").Import} each */
@@ -59,7 +64,8 @@ export async function surveyVariants(options, chosen) {
   const mayDiffer = browser.broken.size > 0 || [...browser.graph].some(([file, imports]) => hasVariants(file) || imports.some(isUnresolved));
   const { graph, broken } = mayDiffer ? await survey({ ...options, platform: "node" }) : browser;
   const withoutChoice = [...browser.broken].filter((name) => !broken.has(name)).map((name) => [name, "node"]);
-  return { browser: browser.graph, node: graph, broken, chosen: { ...Object.fromEntries(withoutChoice), ...chosen } };
+  const ownCode = [...new Set([...browser.graph.keys(), ...graph.keys()])].filter((file) => !isOfPackage(file)).map(sourceOf).join("\n");
+  return { browser: browser.graph, node: graph, broken, ownCode, chosen: { ...Object.fromEntries(withoutChoice), ...chosen } };
 }
 
 /**
@@ -83,9 +89,8 @@ function cannotRun(file, { node, broken }) {
  * @param {string[]} failed files that import a member that plugins lack
  */
 function packagesForBrowsers(surveys, failed) {
-  const { browser, node, broken, chosen } = surveys;
+  const { browser, node, broken, chosen, ownCode } = surveys;
   const files = [...new Set([...browser.keys(), ...node.keys()])];
-  const ownCode = files.filter((file) => !isOfPackage(file)).map(sourceOf).join("\n");
   const isObstacle = memoized((file) => failed.includes(file) || cannotRun(file, surveys));
   const lacksModule = memoized((file) => node.get(file)?.some(({ specifier }) => isOfNode(specifier) && !isSupplied(specifier)));
   const candidates = files.filter(hasVariants);
@@ -94,6 +99,7 @@ function packagesForBrowsers(surveys, failed) {
     const own = candidates.filter((file) => file.startsWith(root) && rootOf(file) === root);
     if (chosen[name]) return chosen[name] === "browser" ? own : [];
     if (broken.has(name) || BROWSER_APIS[name]?.test(ownCode)) return own;
+    if (manifestOf(root).browser === JIMP_SCRIPT) return [];
     // A dependency with two builds falls back by itself. But one that does without sockets has another API, as in the AWS SDK.
     const onlyForNode = reachable(node, own, (file) => !browser.has(file));
     const withoutFallback = reachable(node, own, (file) => !browser.has(file) && (!hasVariants(file) || rootOf(file) === root));
@@ -111,14 +117,17 @@ function packagesForBrowsers(surveys, failed) {
  * @returns {import("esbuild").Plugin}
  */
 export function nodeVariants(surveys, missing, dir) {
-  const { browser, node, chosen } = surveys;
+  const { browser, node, chosen, ownCode } = surveys;
   const forBrowsers = packagesForBrowsers(surveys, missing.filter(({ module }) => isSupplied(module)).map(({ importer }) => resolve(dir, importer)));
 
   /** @param {import("esbuild").OnResolveArgs} args */
   function redirect(args) {
     const { path, kind, importer } = args;
-    if (args.pluginData || forBrowsers.has(rootOf(importer))) return undefined;
+    if (args.pluginData) return undefined;
     const replacements = manifestFor(importer).browser;
+    // With its own copy of the streams, a package would not recognize those of the plugin.
+    const copiesStreams = replacements?.[path] === "stream-browserify" && !ownCode.includes("stream-browserify");
+    if (forBrowsers.has(rootOf(importer)) && !copiesStreams) return undefined;
     if (isSupplied(path)) {
       if (!isOfPackage(importer)) return undefined;
       if (FS_MODULE.test(path)) return READS_OWN_FILES.test(sourceOf(importer)) && chosen[packageOf(importer)] !== "node" ? undefined : resolveStub(args, dir);

@@ -1,6 +1,7 @@
 // The body that a Blob or FormData makes. It is read as it is sent, and again after a redirect.
 import { encode } from "./bytes";
 import { type Chunks, chunksOf } from "./chunks";
+import { multipartParts } from "./multipart";
 import { CHUNKS } from "./pieces";
 
 async function* read(parts: (Uint8Array | Blob)[]): AsyncGenerator<unknown> {
@@ -20,15 +21,5 @@ export class Blobs {
 }
 
 export function encodeMultipart(form: FormData, boundary: string): Blobs {
-  const quoted = (name: string) => `"${name.replace(/["\r\n]/g, encodeURIComponent)}"`;
-  const parts: (Uint8Array | Blob)[] = [];
-  for (const [name, value] of form) {
-    const head = `--${boundary}\r\nContent-Disposition: form-data; name=${quoted(name.replace(/\r\n?|\n/g, "\r\n"))}`;
-    if (typeof value === "string") {
-      parts.push(encode(`${head}\r\n\r\n${value.replace(/\r\n?|\n/g, "\r\n")}\r\n`));
-    } else {
-      parts.push(encode(`${head}; filename=${quoted(value.name)}\r\nContent-Type: ${value.type || "application/octet-stream"}\r\n\r\n`), value, encode("\r\n"));
-    }
-  }
-  return new Blobs([...parts, encode(`--${boundary}--\r\n`)]);
+  return new Blobs(multipartParts(form, boundary).map((part) => (typeof part === "string" ? encode(part) : part)));
 }

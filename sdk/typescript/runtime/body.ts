@@ -3,6 +3,7 @@ import { Blobs, encodeMultipart } from "./blobs";
 import { decode, encode, viewOf } from "./bytes";
 import { Chunks, chunksOf } from "./chunks";
 import type { Bytes } from "./host";
+import { newBoundary } from "./multipart";
 import { helper } from "./parts";
 
 export type Content = string | Uint8Array | Chunks | Blobs | null;
@@ -23,7 +24,7 @@ export function extractBody(body: unknown): Extracted {
   if (tag === "URLSearchParams") return { content: String(body), type: "application/x-www-form-urlencoded;charset=UTF-8" };
   if (tag === "Blob" || tag === "File") return { content: new Blobs([body as Blob]), type: (body as Blob).type };
   if (tag === "FormData") {
-    const boundary = `parley-${Math.random().toString(36).slice(2)}${Math.random().toString(36).slice(2)}`;
+    const boundary = Object(body).getBoundary?.() ?? newBoundary(); // a form of the package form-data has told it already
     return { content: encodeMultipart(body as FormData, boundary), type: `multipart/form-data; boundary=${boundary}` };
   }
   if (isPending(body)) return { content: body };

@@ -1,4 +1,5 @@
 // Starts the plugin and runs its attempts. build/adapter.wat calls the hooks at the end.
+import "./generators";
 import type * as declared from "parley";
 import * as api from "./api";
 import { currentAttempt, endAttempt } from "./attempt";

@@ -32,6 +32,7 @@ export const copyFile = withCallback(sync.copyFileSync);
 export const fstat = withCallback(sync.fstatSync);
 export const fsync = withCallback(sync.fsyncSync);
 export const ftruncate = withCallback(sync.ftruncateSync);
+export const futimes = withCallback(sync.futimesSync);
 export const lstat = withCallback(sync.lstatSync);
 export const mkdir = withCallback(sync.mkdirSync);
 export const mkdtemp = withCallback(sync.mkdtempSync);

@@ -140,3 +140,7 @@ function nanosecondsOf(time: Date | number | string): number {
 export function utimesSync(path: PathLike, accessed: Date | number, modified: Date | number): void {
   pathCall("utime", "path_filestat_set_times", 0, pathOf(path), nanosecondsOf(accessed), nanosecondsOf(modified), SET_BOTH_TIMES);
 }
+
+export function futimesSync(fd: number, accessed: Date | number, modified: Date | number): void {
+  descriptorCall("futime", "fd_filestat_set_times", fd, nanosecondsOf(accessed), nanosecondsOf(modified), SET_BOTH_TIMES);
+}

@@ -1,11 +1,14 @@
 // A job's input names a function and an object. The functions that store an object return its key.
+import { createHash } from "node:crypto";
 import { createReadStream, createWriteStream } from "node:fs";
 import type { Readable } from "node:stream";
-import { pipeline } from "node:stream/promises";
+import { finished, pipeline } from "node:stream/promises";
 import { GetObjectCommand, PutObjectCommand, S3Client } from "@aws-sdk/client-s3";
+import { Upload } from "@aws-sdk/lib-storage";
 import axios from "axios";
 import FormData from "form-data";
 import { workflow } from "parley";
+import "./required.cjs";
 import { stamp } from "./stamp.js";
 
 type Task = Record<"verb" | "bucket" | "key" | "api", string>;
@@ -34,6 +37,29 @@ const verbs: Record<string, (task: Task) => Promise<string>> = {
   async copyStream(task) {
     const { Body, ContentLength } = await get(task);
     return put(task, Body as Readable, ContentLength);
+  },
+  async copyInParts(task) {
+    await finished(((await get(task)).Body as Readable).pipe(createWriteStream(task.key)));
+    const Key = `${task.verb}/${task.key}`;
+    await new Upload({ client: s3, params: { Bucket: task.bucket, Key, Body: createReadStream(task.key) } }).done();
+    return Key;
+  },
+  async hash(task) {
+    const hash = createHash("sha256");
+    await pipeline(await download(task), hash);
+    return hash.digest("hex");
+  },
+  async postFormStream(task) {
+    const form = new FormData();
+    form.append("file", await download(task));
+    const headers = form.getHeaders({ "content-length": form.getLengthSync() });
+    return (await axios.post(`${task.api}/form`, form, { headers, maxBodyLength: 1e9, responseType: "arraybuffer" })).data.toString("utf8");
+  },
+  async postFormBuffer(task) {
+    const form = new FormData();
+    form.append("file", Buffer.from(await bytesOf(task)), task.key);
+    const { data } = await axios.post(`${task.api}/form`, form.getBuffer(), { headers: form.getHeaders(), responseType: "stream" });
+    return (await data.setEncoding("utf8").toArray()).join("");
   },
   postForm: async (task) => (await axios.postForm(`${task.api}/form`, { file: await download(task) })).data,
   async postFormData(task) {

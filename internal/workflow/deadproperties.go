@@ -2,6 +2,7 @@ package workflow
 
 import (
 	"encoding/json"
+	"fmt"
 	"math"
 
 	"parley/api"
@@ -59,7 +60,7 @@ func (t *taskRound) parseProperties(text string) (m api.Outgoing, err error) {
 			err = m.SetProperty(name, value)
 		}
 		if err != nil {
-			return m, err
+			return m, fmt.Errorf("the property %q: %w", name, err)
 		}
 		size += len(name) + len(m.Properties[name])
 	}

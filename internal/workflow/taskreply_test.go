@@ -15,7 +15,7 @@ import (
 type storedJob struct{ broker.JournalPart }
 
 func (s *storedJob) ReadJournal(_ context.Context, _, _ string, first int, _ bool) (broker.JournalPart, error) {
-	return broker.JournalPart{JournalHead: s.JournalHead, Read: s.Read[min(first, len(s.Read)):]}, nil
+	return broker.JournalPart{JournalHead: s.JournalHead, LastReason: s.LastReason, Read: s.Read[min(first, len(s.Read)):]}, nil
 }
 
 func (s *storedJob) apply(effects []broker.Effect) {
@@ -25,6 +25,24 @@ func (s *storedJob) apply(effects []broker.Effect) {
 				s.Read = append(s.Read[:c.Pages-1], c.Page)
 			}
 		}
+	}
+}
+
+func TestTheStepsOfAJobThatKeepsKillingItsWorkerRunInTurn(t *testing.T) {
+	job, unit := new(storedJob), &broker.Unit{Messages: []broker.Message{{MessageID: "j", JobUID: "1"}}}
+	job.Now, job.LastReason = time.UnixMilli(1_800_000_000_000), broker.ReasonLeaseLost
+	engine, lease := &Engine{Store: job}, Lease{Settings: &broker.QueueSettings{MaxDelivery: 10}, Unit: unit, Now: job.Now}
+	round, _ := engine.Task(t.Context(), lease, 10)
+	job.apply(round.Checkpoint)
+	unit.Messages[0].Journal = &job.JournalHead
+	round, err := engine.Complete(t.Context(), lease, &TaskReply{Stamp: round.Task.Stamp, Calls: []TaskCall{{Kind: "step", Name: "a"}, {Kind: "step", Name: "b"}}})
+	for crashes, want := range []int{2, 2, 2, 1} {
+		if err != nil || len(round.Task.Steps) != want {
+			t.Fatalf("after %d crashes: steps %v, error %v; want %d steps", crashes, round.Task.Steps, err, want)
+		}
+		job.apply(round.Checkpoint)
+		unit.Messages[0].DeliveryCount++
+		round, err = engine.Task(t.Context(), lease, 10)
 	}
 }
 

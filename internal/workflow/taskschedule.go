@@ -156,7 +156,7 @@ func (j *liveJournal) awaitsStoppedSteps() int64 {
 }
 
 func (t *taskRound) parallel() int {
-	if t.isPaced() || t.journal.End != 0 { // an undo waits for the steps that were running
+	if t.isPaced() || t.journal.KillsItsWorker() || t.journal.End != 0 { // an undo waits for the steps that were running
 		return 1
 	}
 	return cmp.Or(t.reply.Parallel, defaultParallel)

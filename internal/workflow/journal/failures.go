@@ -1,8 +1,11 @@
 package journal
 
-import "parley/broker"
+import (
+	"bytes"
+	"slices"
 
-import "slices"
+	"parley/broker"
+)
 
 // StepFailures counts the attempts at one step of a worker. Parallel steps share a message, so its count cannot serve.
 type StepFailures struct {
@@ -28,6 +31,18 @@ func (j *Journal) stepsCountAlone() bool {
 		return j.Command(n).AttemptLimit() == 0 && j.Failures[n].Counted >= j.Worker.DeliveryCount
 	}
 	return len(j.Worker.Running) > 0 && !slices.ContainsFunc(j.Worker.Running, followsMessage)
+}
+
+// crashesOfACulprit is reached when a job's worker has died although the broker had set the job apart, which it does after two crashes.
+const crashesOfACulprit = 3
+
+// KillsItsWorker reports whether an open step has failed that often, lately by its worker's death. Only running the steps in turn shows which
+// of them is the cause.
+func (j *Journal) KillsItsWorker() bool {
+	return len(j.Failures) > 0 && slices.ContainsFunc(j.WantedSteps(), func(n int) bool {
+		failures := j.Failures[n]
+		return failures.Counted >= crashesOfACulprit && bytes.HasPrefix(j.Entries[failures.last].Data, []byte(broker.ReasonLeaseLost+":"))
+	})
 }
 
 // WantedSteps returns the open steps that are still to succeed. Undo steps run one at a time.

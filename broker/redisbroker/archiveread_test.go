@@ -101,7 +101,7 @@ func TestTheArchiveSaysHowEachSideEnded(t *testing.T) {
 	x.archiveOf("from", asItIs)
 	x.archiveOf("to", asItIs)
 	start := time.UnixMilli(x.clock.Load())
-	for _, ending := range []broker.Ending{{}, {Code: 7, Text: "unread"}, {Code: 8, Text: "read"}, {Cleanup: true}} {
+	for _, ending := range []broker.Ending{{}, {Code: 7, Text: "\x1b[31munread\x00"}, {Code: 8, Text: "read"}, {Cleanup: true}} {
 		e := x.dialog(1)
 		if x.endLater(e.Handle, ending); ending.Text == "read" {
 			x.drain("to", 1, 10, alwaysCommit)

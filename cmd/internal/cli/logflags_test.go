@@ -52,7 +52,7 @@ func TestTheStartLine(t *testing.T) {
 		t.Errorf("its plugin is %v", plugin)
 	}
 	text := start()
-	if want := `queues="a, b" plugins="p@` + plugin["sha256"].(string)[:12] + ` on a (3 readers, 2 MiB, 30s)"`; !strings.Contains(text, want) {
+	if want := `queues="a, b" plugins="p@` + plugin["sha256"].(string)[:12] + ` on a (3 readers, 2 MiB, 5m0s)"`; !strings.Contains(text, want) {
 		t.Errorf("the log lacks %s:\n%s", want, text)
 	}
 	if quiet := start("--log-level", "error"); quiet != "" {

@@ -2,7 +2,7 @@
 -- checks whether a claim in its way has ended.
 -- KEYS 1: version of the namespace.
 -- ARGV 1: the process, escaped  2: 1 for a suspect  3: an earlier claim that has ended, or ''  4: for how many ms a claim stands
---   5 and later: the suspect's claim, or those of the bystanders.
+--   5: the claim, then those of further bystanders.
 -- RETURNS a claim that is in the way, or '' if the new ones stand. The call can be repeated.
 local MOST_BYSTANDERS = 1000
 local prefix = string.sub(KEYS[1], 1, -#'version' - 1)

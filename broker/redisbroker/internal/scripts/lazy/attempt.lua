@@ -2,18 +2,27 @@
 -- attempt: counting failed attempts and what follows. The decisions (verdict, pause) are pure; broker/rules.go states the same
 -- rules in Go and a test compares the two.
 -- lib: suspects
+
+-- Release 0b9ef68 fails on changed properties, and a crash must not stop it during a rolling upgrade. So a mark of lazy/suspects.lua that stands
+-- alone is stored as so many zeros before the uncertain attempts.
+local MARK_OF_ZEROS = {'parley.bystander,-=', 'parley.suspect=waiting', 'parley.suspect=running'}
+
 -- att_parse reads it: deliveries, rollbacks in that epoch, uncertain attempts, and the properties that receivers changed.
 function att_parse(v, epoch)
   if not v then return 0, 0, 0, '' end
   local d, p, e, u, changes = string.match(v, '^(%d+),(%d+),(%d+),(%d+),?(.*)$')
   if e ~= epoch then p = 0 end
-  return tonumber(d), tonumber(p), tonumber(u), changes
+  return tonumber(d), tonumber(p), tonumber(u), MARK_OF_ZEROS[#string.match(u or '0', '^(0*)%d')] or changes
 end
 
 -- att_value writes what att keeps of a message: deliveries, rollbacks in a row, the epoch in which they count, uncertain attempts, changed properties. These
 -- are a list as in a header, which stands over that of the message; name,-= is a property that is gone.
 function att_value(d, p, epoch, u, changes)
-  return int(d) .. ',' .. int(p) .. ',' .. epoch .. ',' .. int(u) .. (changes ~= '' and ',' .. changes or '')
+  local counts = int(d) .. ',' .. int(p) .. ',' .. epoch .. ','
+  for zeros, mark in ipairs(MARK_OF_ZEROS) do
+    if changes == mark then return counts .. string.rep('0', zeros) .. int(u) end
+  end
+  return counts .. int(u) .. (changes ~= '' and ',' .. changes or '')
 end
 
 -- put_over is a list of properties with changes over it: what both have is that of changes.

@@ -1,6 +1,6 @@
 -- link: lazy
 -- suspects: messages that may have killed their process. A worker that screens its deliveries (turn/suspects.go) runs one of them at a time, so
--- that only the culprit reaches a limit. The mark is a changed property in att, where older releases preserve it. Its value is waiting, or running once
+-- that only the culprit reaches a limit. The mark is a changed property in att. Its value is waiting, or running once
 -- a worker's process has been admitted to run the message.
 --
 -- Any other message that was in a crash is a bystander. Bystanders run together, but not beside a suspect: the culprit may be among them.

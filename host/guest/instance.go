@@ -194,6 +194,7 @@ func (in *instance) start(ctx context.Context, inv *host.Invocation, deadline in
 	}
 	in.starting, in.startUsedTmp = false, in.files.Peak.Files > 0
 	in.startMemory = in.memory.counted
+	in.files.KeepFolders()
 	in.files.Reset()
 	in.freeBuffers()
 	return nil

@@ -116,3 +116,22 @@ func TestTypeScriptReadsItsEnvironment(t *testing.T) {
 		wantLogged(t, r, "the build chose the production code of modes")
 	}
 }
+
+func TestAFolderFromTheStartRemainsWithoutItsFiles(t *testing.T) {
+	t.Parallel()
+	wasm, err := compileScript(t, map[string]string{"handler.js": `import fs from "node:fs";
+		fs.mkdirSync("/tmp/cache/pages", { recursive: true });
+		fs.writeFileSync("/tmp/cache/old", "");
+		export default (_, unit) => {
+			unit.send("own", fs.readdirSync("/tmp/cache", { recursive: true }).join());
+			fs.renameSync("/tmp/cache/pages", "/tmp/cache/moved");
+			fs.writeFileSync("/tmp/cache/moved/new", "");
+		};`})
+	if err != nil {
+		t.Fatal(err)
+	}
+	p := load(t, wasm, guest.Options{})
+	for range 3 {
+		wantSent(t, run(t, p, plain("", "")), "pages")
+	}
+}

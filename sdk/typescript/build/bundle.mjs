@@ -13,7 +13,7 @@ import { manifestOf } from "./graph.mjs";
 import { httpClients } from "./httpclients.mjs";
 import { recordInputs } from "./inputs.mjs";
 import { checkLocale, LOCALE_MARK } from "./intl/index.mjs";
-import { LOCATION_MARKS, withLocation } from "./locations.mjs";
+import { LOCATION_MARKS, withLocation, withRootAsTarget } from "./locations.mjs";
 import { nodeModules } from "./modules.mjs";
 import { createdRequires, withNodeErrors } from "./requires.mjs";
 import { absentMember, browserWarnings, isOfNode, missingInPackages, stubsFor, USE_A_WORKER, warningsAbout } from "./stubs.mjs";
@@ -149,7 +149,7 @@ export async function bundlePlugin(dir, entry) {
     });
   const { outputFiles, warnings, metafile } = await attempt();
   const [bundleMap, marked] = [".map", ".js"].map((suffix) => outputFiles.find((file) => file.path.endsWith(suffix))?.text ?? "");
-  const bundle = rewriteFiles(withNodeErrors(withNodeVersion(marked)), metafile.inputs, withLocation);
+  const bundle = rewriteFiles(withRootAsTarget(withNodeErrors(withNodeVersion(marked))), metafile.inputs, withLocation);
   const environment = environmentPrelude({ inProduction, readsNodeEnv: bundle.includes(ENVIRONMENT) }, BRIDGE);
   const forNode = Object.keys(metafile.inputs).map((name) => resolve(dir, name)).filter((file) => surveys.node.has(file) && !surveys.browser.has(file));
   // The bundler warns only of the plugin's own code, as for a key that an object has twice.

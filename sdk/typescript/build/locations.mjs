@@ -24,3 +24,9 @@ export function withLocation(code, file) {
   const meta = { filename, dirname: posix.dirname(filename), url: `file://${encodeURI(filename).replace(/[?#]/g, encodeURIComponent)}` };
   return code.replace(MARK, (_, name) => `(${JSON.stringify(meta[name] ?? meta)})`);
 }
+
+/**
+ * The package tar would silently skip every entry in the working directory, which is /, because no path begins with //.
+ * @param {string} bundle
+ */
+export const withRootAsTarget = (bundle) => bundle.replaceAll('.absolute.indexOf(this.cwd + "/")', '.absolute.indexOf(this.cwd === "/" ? "/" : this.cwd + "/")');

@@ -48,6 +48,12 @@ export function variantFor({ path, importer }) {
   return STREAMS_OF[name]?.test(readFileSync(importer, "utf8")) ? `${name}-streams` : name;
 }
 
+/**
+ * readable-stream flushes a new stream's buffer one tick after it begins to take writes directly, so a write in between would overtake the others.
+ * @param {string} source
+ */
+const withOrderedWrites = (source) => source.replace("process.nextTick(emitConstructNT, stream)", "emitConstructNT(stream)");
+
 /** @type {import("esbuild").Plugin} */
 export const nodeModules = {
   name: "node",
@@ -72,7 +78,7 @@ export const nodeModules = {
       return errors.length > 0 ? { errors } : locate(path);
     });
     bundler.onLoad({ filter: /^/, namespace: NAMESPACE }, ({ pluginData: { file } }) => ({
-      contents: readFileSync(file, "utf8").replace(/^\/\/# sourceMappingURL=.*/m, ""), // its sources would have the toolchain's path
+      contents: withOrderedWrites(readFileSync(file, "utf8")).replace(/^\/\/# sourceMappingURL=.*/m, ""), // its sources would have the toolchain's path
       loader: file.endsWith(".ts") ? "ts" : file.endsWith(".json") ? "json" : "js",
       resolveDir: dirname(file),
     }));

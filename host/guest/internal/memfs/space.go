@@ -68,6 +68,7 @@ type FS struct {
 	owner       Owner
 	limit, used Space
 	changed     map[*node]*node // its own copies of the folders of tree; nil until one is changed
+	kept        map[*node]*node // what Reset makes of changed
 	heap, held  int64           // bytes of the first chunks of files, and how many the owner holds for them
 	lastInode   sys.Inode
 	open        []*handle
@@ -84,7 +85,8 @@ func (f *FS) Reset() {
 	if f.changed == nil {
 		return
 	}
-	f.changed, f.used, f.heap, f.held = nil, Space{}, 0, 0
+	f.changed, f.used.Files = foldersOf(f.kept)
+	f.used.Bytes, f.heap, f.held = 0, 0, 0
 	for _, h := range f.open {
 		if h.node != nil && h.node.writable {
 			h.node = nil

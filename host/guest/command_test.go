@@ -89,7 +89,8 @@ func TestCommandEnvironment(t *testing.T) {
 	inv.Unit.Messages[0].Subject, inv.Unit.Messages[0].ReplyTo = "order", "answers"
 	r := p.Run(t.Context(), inv)
 	wantCommit(t, r)
-	const want = `PARLEY_ATTEMPT=3
+	want := "GOMEMLIMIT=" + p.collectorLimit() + `
+PARLEY_ATTEMPT=3
 PARLEY_CONFIG_STOCK=gear=4
 PARLEY_CONTRACT=//shop/Stock
 PARLEY_CONVERSATION=c-1

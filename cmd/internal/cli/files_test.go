@@ -31,14 +31,14 @@ func TestAPrebuiltModuleGetsFilesAndItsEnvironment(t *testing.T) {
 	write("tool/texts/a", "first text")
 	write("tool/cases/a.yaml", `
 args: [-x]
-env: {A: file}
+env: {A: file, GOMEMLIMIT: 1GiB}
 secrets: {KEY: a test value}
 cases:
   - name: reads
     env: {B: case}
     steps:
       - messages: [{body: "start;read texts/a"}]
-        want: {logs: ['stdout ["plugin" "-x"] ["A=file" "B=case" "KEY=***"]', stdout first text]}
+        want: {logs: ['stdout ["plugin" "-x"] ["A=file" "B=case" "GOMEMLIMIT=1GiB" "KEY=***"]', stdout first text]}
 `)
 	s.must("plugin", "test", folder)
 

@@ -40,9 +40,9 @@ const (
 	stockConfig = "gear-7=10 shaft-2=4" // what inventory has at the start
 )
 
-// fuelLimit is over ten times what the dearest of the real webhook bodies needs, and
+// fuelLimit is several times what the dearest of the real webhook bodies needs, and
 // less than half of what the dear one does.
-const fuelLimit = 500_000_000
+const fuelLimit = 100_000_000
 
 // patience is how long the demo waits for anything that should happen at once.
 const patience = 30 * time.Second

@@ -13,6 +13,7 @@ type machineCase struct {
 	work        int // in units
 	jumpTo      int // below 64; beyond the last case, it takes the default
 	conditional bool
+	skipped     int // units in a block that never runs
 }
 
 // stateMachine is a module whose export f runs so many cases. The global trace hashes their order, and work sums their units.
@@ -29,6 +30,9 @@ func stateMachine(local byte, steps byte, cases []machineCase) []byte {
 			[]byte{0x23, 0, 0x41, 37, 0x6c, 0x41, byte(i + 1), 0x6a, 0x24, 0},              // trace = 37 trace + i + 1
 			[]byte{0x23, 1, 0x41, byte(c.work) | 0x80, byte(c.work >> 7), 0x6a, 0x24, 1},   // work += c.work
 			[]byte{0x23, 2, 0x41, 1, 0x6b, 0x24, 2, 0x23, 2, 0x45, 0x04, 0x40, 0x0f, 0x0b}) // return after the last step
+		if c.skipped > 0 {
+			code = cat(code, []byte{0x02, 0x40, 0x41, 1, 0x0d, 0, 0x02, 0x40}, bytes.Repeat([]byte{0x41, 0, 0x1a}, c.skipped), []byte{0x0b, 0x0b})
+		}
 		jump := []byte{0x41, byte(c.jumpTo), 0x21, local, 0x0c}
 		if c.conditional {
 			code = cat(code, []byte{0x23, 0, 0x41, 16, 0x71, 0x04, 0x40}, jump, []byte{toLoop + 1, 0x0b})
@@ -60,7 +64,7 @@ func TestRandomStateMachinesDoTheSameAndPayForIt(t *testing.T) {
 		random := rand.New(rand.NewPCG(seed, 0))
 		cases := make([]machineCase, 1+random.IntN(40))
 		for i := range cases {
-			cases[i] = machineCase{random.IntN(1 << random.IntN(12)), random.IntN(len(cases) + 2), random.IntN(2) == 0}
+			cases[i] = machineCase{random.IntN(1 << random.IntN(12)), random.IntN(len(cases) + 2), random.IntN(2) == 0, 0}
 		}
 		module := stateMachine(byte(seed%2), byte(1+random.IntN(60)), cases)
 		bare := newPrepared(t, wazero.NewRuntimeConfigInterpreter(), module, func(b []byte) ([]byte, error) { return b, nil }).module
@@ -91,5 +95,15 @@ func TestOnlyBackwardJumpsOfGoAreChecked(t *testing.T) {
 	in, _ := runMachine(t, stateMachine(0, 60, []machineCase{{jumpTo: 1}, {jumpTo: 2}, {jumpTo: 0}}))
 	if in.checkpoints != 1+20 {
 		t.Errorf("got %d checks, want one on entry and one in each of 20 rounds", in.checkpoints)
+	}
+}
+
+func TestACaseDoesNotPayForAllOfALargeBlockThatItSkips(t *testing.T) {
+	cases := make([]machineCase, 20)
+	cases[0].jumpTo = 4
+	cases[1].work, cases[2].work, cases[3].work = 8000, 8000, 8000
+	cases[4] = machineCase{work: 500, skipped: 40_000}
+	if _, used := runMachine(t, stateMachine(1, 3, cases)); used >= int64(cases[4].skipped) {
+		t.Errorf("three short cases used %d units", used)
 	}
 }

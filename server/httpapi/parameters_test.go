@@ -86,6 +86,8 @@ func (f probeFixture) observe(op *specOperation, parameters ...string) (seen str
 		queue = "extra"
 	case op.ID == "call":
 		query = url.Values{"from": {"//shop/Web"}, "to": {"//shop/Stock"}, "wait": {"1ms"}}
+	case op.ID == "setTimer":
+		body = `{"after":"1h"}`
 	case op.ID == "plan", op.ID == "apply":
 		body = `{name: probed, queues: [{name: extra}]}`
 	case strings.HasPrefix(op.ID, "sendBatch"):

@@ -104,7 +104,8 @@ end
 
 -- outgrows_header reports whether the changes make the properties too large. m is nil for a scheduled message.
 local function outgrows_header(m)
-  local properties, earlier_changes, _ = '', '', nil
+  local properties, _
+  local earlier_changes = ''
   if m then
     properties = fields(m.h)[9]
     _, _, _, earlier_changes = att_parse(call('HGET', P .. 'att', m.ref), c.epoch)

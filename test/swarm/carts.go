@@ -110,7 +110,11 @@ func (c *checker) checkCart(cart *client) {
 		for _, start := range c.find(sendMessage, cart.messages[i].ID) {
 			t := task{Program: cart.messages[i].Program, queue: cart.queue, since: start.begin}
 			sent, _ := c.happened(signalJob, item.value)
-			c.checkSignalFate(t, item.value, sent, c.removal(t))
+			mayVanish := c.removal(t)
+			if mayVanish == nil && c.stillWaits(cart.queue, item.value, sent) {
+				mayVanish = evictedJob
+			}
+			c.checkSignalFate(t, item.value, sent, mayVanish)
 			if len(c.find(lateSignal, item.value)) > 0 && c.hasDrainedEachTime(cart) {
 				c.fail(3, "the signal %q became a dead letter, although the last wait of each job %q had found nothing", item.value, cart.name)
 			}

@@ -56,12 +56,19 @@ func (c *checker) checkListener(l *listener) {
 		if call.begin.Before(t.since) {
 			t.since = call.begin
 		}
-		mayStillWait := l.queue.evicts && r.name == ignoredSignal && c.stranded[l.queue.name] < c.early[l.queue.name]
-		if mayStillWait && sent == surely && len(c.find(lateSignal, r.value)) == 0 {
-			c.stranded[l.queue.name]++
-		}
-		c.checkSignalFate(t, r.value, sent, evictedJob.onlyIf(mayStillWait))
+		c.checkSignalFate(t, r.value, sent, evictedJob.onlyIf(r.name == ignoredSignal && c.stillWaits(l.queue, r.value, sent)))
 	}
+}
+
+// stillWaits matches a signal that has no fate yet with one of those that its queue still stores. An unread signal waits there for the next job
+// with the id if its own was evicted before it came back.
+func (c *checker) stillWaits(q *entity, value string, sent certainty) bool {
+	hasFate := c.heard[value] || len(c.find(lateSignal, value)) > 0
+	if sent != surely || hasFate || !q.evicts || c.stranded[q.name] >= c.early[q.name] {
+		return false
+	}
+	c.stranded[q.name]++
+	return true
 }
 
 // checkSignalFate checks that a signal from a handler, a webhook or a start was heard or became a dead letter, and only one of them.

@@ -1,6 +1,7 @@
 package record
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 
@@ -16,6 +17,9 @@ type Attempts struct {
 	Changes    string // properties that receivers changed, encoded as in a header; "" if none
 }
 
+// markOfZeros has the Changes that are stored as so many zeros before Uncertain. lazy/attempt.lua says why.
+var markOfZeros = []string{"", "parley.bystander,-=", "parley.suspect=waiting", "parley.suspect=running"}
+
 // ParseAttempts parses "deliveries,rollbacks,epoch,uncertain[,changes]"; ok is false if v is malformed.
 func ParseAttempts(v string) (a Attempts, ok bool) {
 	f := strings.SplitN(v, ",", 5)
@@ -29,13 +33,18 @@ func ParseAttempts(v string) (a Attempts, ok bool) {
 	a.Deliveries, _ = strconv.Atoi(f[0])
 	a.Rollbacks, _ = strconv.Atoi(f[1])
 	a.Uncertain, _ = strconv.Atoi(f[3])
+	if zeros := len(f[3]) - len(strconv.Itoa(a.Uncertain)); zeros > 0 && zeros < len(markOfZeros) {
+		a.Changes = markOfZeros[zeros]
+	}
 	return a, true
 }
 
 // String writes the counts.
 func (a Attempts) String() string {
 	f := []string{strconv.Itoa(a.Deliveries), strconv.Itoa(a.Rollbacks), a.Epoch, strconv.Itoa(a.Uncertain)}
-	if a.Changes != "" {
+	if zeros := slices.Index(markOfZeros, a.Changes); zeros >= 0 {
+		f[3] = strings.Repeat("0", zeros) + f[3]
+	} else {
 		f = append(f, a.Changes)
 	}
 	return strings.Join(f, ",")

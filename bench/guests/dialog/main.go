@@ -19,7 +19,7 @@ func handle(u *sdk.Unit) error {
 // handleOne leaves the initiator's END to the host, which makes it at the EndDialog.
 func handleOne(u *sdk.Unit, m sdk.Message) error {
 	switch {
-	case u.Queue() == "source":
+	case m.Queue() == "source":
 		if err := m.Reply(sdk.Outgoing{Body: m.Body()}); err != nil {
 			return err
 		}

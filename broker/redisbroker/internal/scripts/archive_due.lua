@@ -1,5 +1,5 @@
 -- archive_due: maintain the archive: index new rows, delete expired conversations, and report a move to the database that makes no progress.
--- lib: names base entry lock stored foreign waits notify park dead giveback dialog transmit scheduled reach gate fairindex tasks archive
+-- lib: names base entry lock stored foreign waits notify park giveback dialog transmit scheduled reach gate fairindex tasks archive
 -- KEYS 1: meta of the queue.
 -- ARGV 1: now in ms, '' for the server's  2: archive_retention in ms  3: archive_database, escaped, or ''
 -- RETURNS MORE or DONE.

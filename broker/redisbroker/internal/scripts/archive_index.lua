@@ -1,5 +1,5 @@
 -- archive_index: bring the index of the archive up to date, for a read.
--- lib: names base entry lock stored foreign waits notify park dead giveback dialog transmit scheduled reach gate fairindex archive
+-- lib: names base entry lock stored foreign waits notify park giveback dialog transmit scheduled reach gate fairindex archive
 -- KEYS 1: meta of the queue.
 -- ARGV 1: now in ms, '' for the server's  2: the conversation to be read, or ''. The rows that its END has left are archived first.
 -- RETURNS DONE; MORE while that conversation has rows left; or BEHIND, the last id that is indexed and the last id of the stream.

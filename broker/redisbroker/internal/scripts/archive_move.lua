@@ -1,5 +1,5 @@
 -- archive_move: list the oldest part of the archive for its copy to the database, or delete a part whose copy has committed. A repeat changes nothing.
--- lib: names base entry lock stored foreign waits notify park dead giveback dialog transmit scheduled reach gate fairindex archive
+-- lib: names base entry lock stored foreign waits notify park giveback dialog transmit scheduled reach gate fairindex archive
 -- KEYS 1: meta of the queue.
 -- ARGV 1: now in ms, '' for the server's  2: archive_retention in ms  3: the host that copies  4: to delete, the number of spans; these follow,
 --   and then entries of archive:order.

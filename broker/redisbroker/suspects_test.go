@@ -143,7 +143,28 @@ func TestASuspectThatAReaderHadNotAdmittedIsNotCounted(t *testing.T) {
 	if len(reply.Units) != 1 || !reply.Again {
 		t.Fatalf("got %d units, again %v", len(reply.Units), reply.Again)
 	}
-	x.after(2 * time.Minute) // the host has died before the turn that would return the other two
+	x.after(2 * time.Minute) // the host has died
 	x.wantDeliveryCounts("q", 3, 2, 2)
+	x.audit()
+}
+
+func TestABystanderThatWaitsForASuspectIsNotCounted(t *testing.T) {
+	t.Parallel()
+	x := newRig(t, nil)
+	for queue, limit := range map[string]int{"q": 2, "other": 10} {
+		x.configure(queue, func(q *broker.QueueSettings) { q.MaxDelivery = limit })
+		x.send(queue, 3, broker.Outgoing{})
+	}
+	x.crashWith(3, "q", "other")
+	x.receiveAs("host", "q", 1)
+	r, err := x.b.OpenReader(workernote.ForProcess(t.Context(), "host"), "other", broker.ReaderOptions{Slots: 3})
+	x.ok(err)
+	reply, err := r.Turn(t.Context(), broker.TurnRequest{Free: []int{0, 1, 2}, Empty: 3})
+	x.ok(err)
+	if len(reply.Units) != 0 {
+		t.Fatalf("%d bystanders run beside the suspect", len(reply.Units))
+	}
+	x.after(2 * time.Minute) // the suspect has killed the host before its next turn
+	x.wantDeliveryCounts("other", 1, 1, 1)
 	x.audit()
 }

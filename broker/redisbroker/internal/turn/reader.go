@@ -155,7 +155,9 @@ func (r *Reader) Slots() int { return r.slots }
 // Turn implements broker.Reader. On a durable queue, settlements count even if the replicas do not confirm them.
 func (r *Reader) Turn(ctx context.Context, req broker.TurnRequest) (broker.TurnReply, error) {
 	if len(req.Settle) == 0 {
-		return r.turn(ctx, req)
+		rep, err := r.turn(ctx, req)
+		r.returnWaitingSuspects(ctx, &rep)
+		return rep, err
 	}
 	if slices.ContainsFunc(req.Settle, func(s broker.Settlement) bool {
 		return s.Verdict == broker.VerdictDefer || len(s.Properties)+len(s.Removed) > 0
@@ -174,6 +176,7 @@ func (r *Reader) Turn(ctx context.Context, req broker.TurnRequest) (broker.TurnR
 	if err == nil {
 		r.readers.replicas.Settled(ctx, r.entity, sure)
 		r.readers.published(asked, rep.Results)
+		r.returnWaitingSuspects(ctx, &rep)
 	}
 	if r.dead {
 		refuseBurials(asked, rep.Results)

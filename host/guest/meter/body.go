@@ -188,9 +188,8 @@ func (b *body) close() {
 	if top.op != opLoop {
 		moved -= inRegisters
 	}
-	next := b.after(last)
-	next.toHere = max(top.toStart, top.toEnd)
-	next.add(values(max(moved, 0)))
+	b.after(last).toHere = max(top.toStart, top.toEnd)
+	b.addTo(b.blocks[last-1].stretch, values(max(moved, 0)))
 }
 
 // cost returns the price of one instruction, including the values that it moves. A call also pays for a callee that has no check of

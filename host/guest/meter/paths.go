@@ -25,7 +25,10 @@ type stretch struct {
 	afterWhole int   // of such a case: how many stretches ago the one that it was split off began
 }
 
-func (s *stretch) add(cost int64) {
+// addTo adds cost to a stretch, and to the length of the one that it was split off.
+func (b *body) addTo(index int, cost int64) {
+	s := &b.stretches[index]
+	b.stretches[index-s.afterWhole].withCases += cost
 	s.total, s.toHere = s.total+cost, s.toHere+cost
 	s.cost = max(s.cost, s.toHere)
 }
@@ -46,13 +49,12 @@ func (b *body) charge(top *block, i instruction, cost int64) {
 	switch {
 	case hasNoRoom(b.stretches[whole].withCases, maxStretch, cost, opensBlock):
 		b.stretches = append(b.stretches, stretch{pos: i.start})
-		top.stretch, whole = next, next
+		top.stretch = next
 	case current.dispatches && hasNoRoom(current.toHere, maxDispatch, cost, opensBlock):
 		b.stretches = append(b.stretches, stretch{pos: i.start, afterWhole: next - whole})
 		top.stretch = next
 	}
-	b.stretches[top.stretch].add(cost)
-	b.stretches[whole].withCases += cost
+	b.addTo(top.stretch, cost)
 }
 
 // after returns the stretch that continues after the open block at depth, which must not be the function's own.

@@ -8,6 +8,7 @@ import (
 	"io"
 	"strconv"
 
+	"parley/host/internal/limittext"
 	"parley/sdk/abi"
 )
 
@@ -126,8 +127,7 @@ func (c *call) numberOr(name string, fallback, least, most int64) (int64, error)
 }
 
 func (c *call) errTooLarge() error {
-	return failf(abi.ErrTooLarge, "the result is larger than limits.memory, which is %d bytes: set limits: {memory: %dMiB} for the plugin in the config file",
-		c.MaxResult, max(2*(c.MaxResult>>20), 2))
+	return failf(abi.ErrTooLarge, "the result is larger than limits.memory, which is %d bytes: %s", c.MaxResult, limittext.RaiseSize("memory", c.MaxResult))
 }
 
 // paidWriter charges fuel for each step before it writes it.

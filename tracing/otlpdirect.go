@@ -20,9 +20,9 @@ type directExport struct {
 	client otlptrace.Client
 
 	// These belong to the goroutine that makes spans.
-	spans   []*span // of which the current job has the first used
-	used    int
-	scratch wire
+	spans []*span // of which the current job has the first used
+	used  int
+	room  wire // the unused end of a block that encoded spans share
 }
 
 // maxSpareSpans bounds what stays allocated after an attempt with many spans.
@@ -80,8 +80,13 @@ func (d *directExport) recycle() {
 
 func (d *directExport) encode(s *span) finishedSpan {
 	library := s.InstrumentationScope()
-	d.scratch = d.scratch[:0].span(s)
-	return finishedSpan{origin: spanOrigin{s.Resource(), library.Name, library.Version}, encoded: slices.Clone(d.scratch)}
+	const blockSize, usualSpan = 32 << 10, 1 << 10
+	if cap(d.room) < usualSpan {
+		d.room = make(wire, 0, blockSize)
+	}
+	encoded := d.room.span(s)
+	d.room = encoded[len(encoded):]
+	return finishedSpan{origin: spanOrigin{s.Resource(), library.Name, library.Version}, encoded: slices.Clip(encoded)}
 }
 
 func (d *directExport) upload(ctx context.Context, batch []finishedSpan) error {

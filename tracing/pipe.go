@@ -43,6 +43,9 @@ func (p *pipe[T]) run() {
 		select {
 		case i := <-p.items:
 			p.add(i)
+			for range len(p.items) { // a select for each costs several times as much
+				p.add(<-p.items)
+			}
 		case <-p.due:
 			p.flush()
 		case <-p.stop:

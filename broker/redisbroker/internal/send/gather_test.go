@@ -15,7 +15,7 @@ func TestGatherWaitsForTheCallersThatReturn(t *testing.T) {
 			for range returning {
 				go s.submit(&sendJob{})
 			}
-			s.gather(8, 0)
+			s.gather(8, 0, 0)
 			if got := s.Waiting(); got != returning {
 				t.Errorf("the next call has %d sends, want %d", got, returning)
 			}

@@ -165,7 +165,7 @@ func (s *sender) run() {
 				s.reject(err)
 			}
 			if err == nil {
-				s.gather(len(open.jobs), waiting)
+				s.gather(len(open.jobs), waiting, time.Since(open.since))
 			}
 			open = nil
 			continue

@@ -79,6 +79,7 @@ var dependencies = []dependency{
 	{"github.com/opencontainers/", []string{"host/registry", "host/signature"}, nil, "manifests of registries, and what is signed of them"},
 	{"github.com/secure-systems-lab/", []string{"host/signature"}, nil, "it opens the keys that cosign encrypts"},
 	{"github.com/agnivade/levenshtein", []string{"broker/near"}, nil, "one package finds the name that was meant"},
+	{"github.com/kljensen/snowball", []string{"cmd/internal/cli/manual"}, nil, "the manual's search matches other forms of a word"},
 	{"github.com/moby/sys/atomicwriter", []string{"host/deploy", "sdk/build"}, nil, "files that others read while they are replaced"},
 	{"github.com/robfig/cron/v3", []string{"broker/cronspec"}, nil, "its odd specs are checked before they reach it"},
 	{"github.com/santhosh-tekuri/jsonschema/v6", []string{"broker/validate"}, nil, "one package validates bodies"},

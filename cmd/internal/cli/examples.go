@@ -10,7 +10,8 @@ import (
 // commandExamples are the examples of the commands that are used most, by their
 // words. A test reads each line as the command would.
 var commandExamples = map[string][]string{
-	"":               {"parley demo", "parley serve -f shop.yaml", "parley send orders --body hello"},
+	"":               {"parley demo", "parley send orders --body hello"},
+	"docs":           {"parley docs guide", "parley docs deploy from CI", "parley docs reference/filters"},
 	"init":           {"parley init", "parley init shop --lang python"},
 	"sdk":            {"parley sdk", "parley sdk shop --lang node"},
 	"dev":            {"parley dev", "parley dev orders --clock", "parley dev -f shop.yaml --data .parley"},

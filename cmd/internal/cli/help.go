@@ -2,6 +2,8 @@ package cli
 
 import (
 	"cmp"
+	"fmt"
+	"io"
 	"regexp"
 	"strings"
 
@@ -21,6 +23,8 @@ func help(cmd *cobra.Command, _ []string) {
 	usage := strings.TrimLeft(cmd.UsageString(), "\n")
 	if cmd.HasParent() {
 		usage = strings.Replace(usage, "Global Flags:\n"+strings.TrimRight(cmd.InheritedFlags().FlagUsages(), " \n"), globalFlagsNote, 1)
+	} else {
+		usage = strings.Replace(usage, "\nFlags:\n", topicList()+"\nFlags:\n", 1)
 	}
 	if cmd.HasAvailableSubCommands() { // alone it is a usage error
 		usage = strings.Replace(usage, "\n  "+cmd.UseLine()+"\n", "\n", 1)
@@ -31,12 +35,32 @@ func help(cmd *cobra.Command, _ []string) {
 	_ = term.WriteText(w, text+"\n\n"+usage)
 }
 
-// helpCommand is cobra's, but for a command that there is not.
+func topicList() string {
+	list := "\nHelp topics (parley help TOPIC):\n"
+	for _, topic := range helpTopics() {
+		list += fmt.Sprintf("  %-14s %s\n", topic.name, topic.summary)
+	}
+	return list
+}
+
+func writeTopic(w io.Writer, topic helpTopic) error {
+	if width := term.WidthOf(w); width > 0 {
+		return term.WriteText(w, wrapLines(paragraphs(topic.text), width))
+	}
+	return term.WriteText(w, topic.text+"\n")
+}
+
+// helpCommand differs from cobra's: it has topics, and fails for an unknown command.
 func helpCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "help [COMMAND...]",
-		Short: "Show help for a command",
+		Short: "Show help for a command or a topic",
 		RunE: func(cmd *cobra.Command, args []string) error {
+			for _, topic := range helpTopics() {
+				if len(args) == 1 && args[0] == topic.name {
+					return writeTopic(cmd.OutOrStdout(), topic)
+				}
+			}
 			found, rest, err := cmd.Root().Find(args)
 			if err != nil {
 				return cmdutil.UnknownCommand(cmd.Root(), args[0])

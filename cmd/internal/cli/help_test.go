@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"parley/cmd/internal/cli/manual"
 	"parley/host/config"
 )
 
@@ -42,9 +43,25 @@ func TestRootHelpGroupsEveryCommand(t *testing.T) {
 		}
 	}
 	text := offline(t).table("--help")
-	for _, want := range []string{"\nMessages:\n  bulk ", "--redis-ca string", "except --help, --version, --yes, --force and --allow:"} {
+	for _, want := range []string{"\nMessages:\n  bulk ", "--redis-ca string", "\n  exit-codes "} {
 		if !strings.Contains(text, want) {
 			t.Errorf("parley --help lacks %q:\n%s", want, text)
+		}
+	}
+}
+
+func TestHelpBeginsWithTheFirstCommandsAndHasTopics(t *testing.T) {
+	t.Parallel()
+	s := offline(t)
+	first := regexp.MustCompile(`parley \w+`).FindAllString(s.table("--help"), 3)
+	if !slices.Equal(first, []string{"parley init", "parley dev", "parley serve"}) {
+		t.Errorf("parley --help begins with %q", first)
+	}
+	for topic, want := range map[string]string{
+		"environment": "except --help, --version, --yes, --force and --allow:", "exit-codes": "  8  the awaited job is not done", "urls": "sentinel",
+	} {
+		if text := s.table("help", topic); !strings.Contains(text, want) {
+			t.Errorf("parley help %s lacks %q:\n%s", topic, want, text)
 		}
 	}
 }
@@ -77,8 +94,8 @@ func TestHelpRefersOnlyToEmbeddedPages(t *testing.T) {
 		t.Fatal("found no reference to a page")
 	}
 	for _, m := range append(references, []string{1: "upgrading"}, []string{1: "abi"}, []string{1: "json"}) { // errors name these
-		if _, err := manualPage(m[1]); err != nil {
-			t.Error(err)
+		if _, found := manual.Find(m[1]); !found {
+			t.Errorf("parley docs %s prints no page", m[1])
 		}
 	}
 }
@@ -100,6 +117,9 @@ func TestDocsPrintsTheManual(t *testing.T) {
 	}
 	if list := s.table("docs"); !slices.Contains(strings.Fields(list), "reference/filters") {
 		t.Errorf("parley docs printed:\n%s", list)
+	}
+	if hits := s.table("docs", "deploy", "from", "CI"); !strings.HasPrefix(hits, "guide/") {
+		t.Errorf("parley docs deploy from CI printed:\n%s", hits)
 	}
 	s.refused(2, []string{"docs", "filtrs"}, "InvalidValue", "filters")
 }

@@ -1,19 +1,16 @@
 package cli
 
 import (
-	"cmp"
+	"fmt"
 	"io"
-	"io/fs"
-	"path"
-	"regexp"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"parley/broker/near"
 	"parley/cmd/internal/cli/cmdutil"
+	"parley/cmd/internal/cli/manual"
 	"parley/cmd/internal/cli/term"
-	"parley/docs"
 	"parley/host/config"
 )
 
@@ -32,10 +29,11 @@ func sampleConfigCommand() *cobra.Command {
 // docsCommand prints the embedded manual. Help texts and errors refer to it, because an installed user has no checkout.
 func docsCommand() *cobra.Command {
 	return &cobra.Command{
-		Use:   "docs [PAGE]",
-		Short: "Print a page of the manual, or list the pages",
-		Long:  "Print a page of the manual as Markdown, or list the pages. PAGE is a name such as filters or a path such as reference/filters.md.",
-		Args:  cmdutil.Between(0, "PAGE"),
+		Use:   "docs [PAGE | WORD...]",
+		Short: "Search the manual, print a page, or list the pages",
+		Long: "Search the manual, print a page as Markdown, or list the pages. PAGE is a name such as filters or a path such as reference/filters.md.\n" +
+			"Any other words, or a question, list the pages that match best.",
+		Args: cobra.ArbitraryArgs,
 		ValidArgsFunction: func(_ *cobra.Command, args []string, _ string) ([]string, cobra.ShellCompDirective) {
 			if len(args) > 0 {
 				return nil, cobra.ShellCompDirectiveNoFileComp
@@ -46,81 +44,52 @@ func docsCommand() *cobra.Command {
 			if len(args) == 0 {
 				return listManual(cmd.OutOrStdout())
 			}
-			text, err := manualPage(args[0])
-			if err != nil {
-				return err
+			query := strings.Join(args, " ")
+			if page, found := manual.Find(query); found {
+				return term.WriteText(cmd.OutOrStdout(), page.Text())
 			}
-			return term.WriteText(cmd.OutOrStdout(), text)
+			return searchManual(cmd.OutOrStdout(), query)
 		},
 	}
 }
 
-// manualPaths returns the path of every page, without .md.
-func manualPaths() []string {
-	top, _ := fs.Glob(docs.Pages, "*.md") // Glob fails only on a malformed pattern
-	sections, _ := fs.Glob(docs.Pages, "*/*.md")
-	paths := append(top, sections...)
-	for i := range paths {
-		paths[i] = strings.TrimSuffix(paths[i], ".md")
-	}
-	return paths
-}
-
-// manualNames returns the name of every page, without its section.
-func manualNames() []string {
-	names := manualPaths()
-	for i := range names {
-		names[i] = path.Base(names[i])
+func manualNames() (names []string) {
+	for _, page := range manual.Index() {
+		names = append(names, page.Name())
 	}
 	return names
 }
 
-// hiddenText matches the HTML comments that hold a page's checks.
-var hiddenText = regexp.MustCompile(`(?ms)^<!--.*?-->\n| <!--.*?-->`)
-
-// movedPages maps the pages that a release had to where their text is now.
-var movedPages = map[string]string{"upgrading-early": "upgrading"}
-
-// manualPage finds a page by its name, its path, or a link to it copied from another page.
-func manualPage(name string) (string, error) {
-	wanted, _, _ := strings.Cut(name, "#")
-	wanted = strings.TrimPrefix(path.Join("/", strings.TrimSuffix(wanted, ".md")), "/") // drops a leading ../
-	wanted = strings.TrimPrefix(wanted, "docs/")
-	wanted = cmp.Or(movedPages[strings.ToLower(wanted)], wanted)
-	var found []string
-	for _, page := range manualPaths() {
-		if strings.EqualFold(page, wanted) {
-			found = []string{page}
-			break
-		}
-		if strings.EqualFold(path.Base(page), wanted) {
-			found = append(found, page)
-		}
+func listManual(w io.Writer) error {
+	var all []manual.Hit
+	for _, page := range manual.Index() {
+		all = append(all, manual.Hit{Page: page})
 	}
-	switch len(found) {
-	case 0:
-		return "", cmdutil.Usagef("the manual has no page %q; %s", name, near.Hint(path.Base(wanted), manualNames(), "parley docs lists the pages"))
-	case 1:
-		text, err := docs.Pages.ReadFile(found[0] + ".md")
-		return hiddenText.ReplaceAllString(string(text), ""), err
-	}
-	return "", cmdutil.Usagef("several pages are named %q: use %s", name, strings.Join(found, " or "))
+	return term.WriteText(w, pageList(all))
 }
 
-// listManual prints the path and title of each page.
-func listManual(w io.Writer) error {
-	paths, width := manualPaths(), 0
-	for _, page := range paths {
-		width = max(width, len(page))
+func searchManual(w io.Writer, query string) error {
+	const mostHits = 8
+	hits := manual.Search(query)
+	if len(hits) == 0 {
+		return cmdutil.Usagef("the manual has nothing on %q; %s", query, near.Hint(query, manualNames(), "parley docs lists the pages"))
+	}
+	return term.WriteText(w, pageList(hits[:min(len(hits), mostHits)])+"\nTo read one: parley docs "+string(hits[0].Page)+"\n")
+}
+
+// pageList has a line for each hit, with its path, title and heading.
+func pageList(hits []manual.Hit) string {
+	width := 0
+	for _, hit := range hits {
+		width = max(width, len(hit.Page))
 	}
 	var list strings.Builder
-	for _, page := range paths {
-		text, err := manualPage(page)
-		if err != nil {
-			return err
+	for _, hit := range hits {
+		about := hit.Page.Title()
+		if hit.Heading != "" {
+			about += " > " + hit.Heading
 		}
-		title, _, _ := strings.Cut(text, "\n")
-		list.WriteString(page + strings.Repeat(" ", width+2-len(page)) + strings.TrimLeft(title, "# ") + "\n")
+		fmt.Fprintf(&list, "%-*s  %s\n", width, hit.Page, about)
 	}
-	return term.WriteText(w, list.String())
+	return list.String()
 }

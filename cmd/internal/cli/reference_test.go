@@ -59,11 +59,10 @@ var escapeMarkdown = strings.NewReplacer(`\`, `\\`, "*", `\*`, "<", `\<`, "$", `
 
 func cliReference(*testing.T) string {
 	root := fullCommandTree()
-	_, conventions, _ := strings.Cut(root.Long, "\n\n")
 	page := "# CLI reference\n\nThis page lists every command and flag. `parley COMMAND --help` describes each flag and gives examples.\n" +
 		"`--flag=VALUE` shows a default; S stands for a string and N for a number. " +
-		"See also [JSON output](json.md) and [errors](errors.md).\n\n" +
-		strings.Replace(paragraphs(conventions), redisForms(), "\n```text\n"+redisForms()+"\n```", 1) + "\n"
+		"See also [JSON output](json.md) and [errors](errors.md), and [the CLI in scripts](scripting.md) for exit codes and Redis URLs.\n\n" +
+		paragraphs(helpTopics()[0].text) + "\n"
 	for _, section := range root.Groups() {
 		page += "\n## " + section.ID + "\n" + tableHead("Command", "Purpose", "Other flags")
 		for _, top := range root.Commands() {

@@ -1,8 +1,6 @@
 package cli
 
 import (
-	"strings"
-
 	"github.com/spf13/cobra"
 
 	"parley/client"
@@ -33,18 +31,11 @@ func rootCommand(d cmdutil.Deps) *cobra.Command {
 		Short: "Run event-driven workers written as WebAssembly plugins, on queues in Redis",
 		Long: `Run event-driven workers written as WebAssembly plugins, on queues in Redis.
 
-Every flag has an environment variable, except ` + flagsWithoutVariable() + `: --redis is PARLEY_REDIS and --body-file is
-PARLEY_BODY_FILE. A flag overrides its variable, and a variable overrides the config file. To read the Redis URL or a password from
-a file, add _FILE to the variable's name, as in PARLEY_REDIS_FILE.
-
-With --remote URL and PARLEY_TOKEN, commands work through a host's HTTP API instead of Redis: see parley docs remote.
-
-Redis URLs (write rediss for TLS, which also applies to the Sentinels):
-` + redisForms() + `
-
-Exit codes: 0 success; 1 failure, or a limit was exceeded; 2 invalid flag, file or module; 3 not allowed in the entity's current
-state; 4 entity, handle or sequence number not found; 5 a server is unreachable,
-or denies access. After waiting for a job: 6 it failed; 7 it was cancelled; 8 it is not done.`,
+Get started:
+  parley init shop             Write a project
+  parley dev shop              Run it without Redis, and reload it as you edit
+  parley serve -f parley.yaml  Run it in production, on Redis
+  parley docs guide            Read the guide; other words search the manual`,
 		Version:       buildinfo.Current().String(),
 		SilenceUsage:  true,
 		SilenceErrors: true,
@@ -62,7 +53,7 @@ or denies access. After waiting for a job: 6 it failed; 7 it was cancelled; 8 it
 	root.InitDefaultVersionFlag()
 	root.Flags().Lookup("version").Usage = "print the version"
 	f := root.PersistentFlags()
-	f.StringVar(&d.Settings.Redis, "redis", "", "Redis URL, redis://[user][:password]@host:port/db or another form listed above; prefer PARLEY_REDIS if it has a password (default "+client.DefaultURL+")")
+	f.StringVar(&d.Settings.Redis, "redis", "", "Redis URL, redis://[user][:password]@host:port/db or another form in parley help urls; prefer PARLEY_REDIS if it has a password (default "+client.DefaultURL+")")
 	d.Settings.AddAccess(f)
 	d.Settings.AddRemote(f)
 	f.StringVar(&d.Settings.Namespace, "namespace", "", "namespace to use (default \""+client.DefaultNamespace+"\")")
@@ -94,19 +85,4 @@ func addSection(root *cobra.Command, title string, commands ...*cobra.Command) {
 		cmd.GroupID = title
 		root.AddCommand(cmd)
 	}
-}
-
-// flagsWithoutVariable lists the flags that the environment cannot set.
-func flagsWithoutVariable() string {
-	last := len(cmdutil.WithoutTwin) - 1
-	return "--" + strings.Join(cmdutil.WithoutTwin[:last], ", --") + " and --" + cmdutil.WithoutTwin[last]
-}
-
-// redisForms are the forms of --redis, a line each.
-func redisForms() string {
-	var lines []string
-	for _, form := range client.URLForms() {
-		lines = append(lines, "  "+form)
-	}
-	return strings.Join(lines, "\n")
 }

@@ -1,0 +1,147 @@
+package manual
+
+import (
+	"cmp"
+	"math"
+	"regexp"
+	"slices"
+	"strings"
+	"unicode"
+
+	"github.com/kljensen/snowball/english"
+)
+
+// Sections are ranked by BM25, with a bonus for a word in the heading or in the page's title. The manual is small enough to need no index.
+const (
+	saturation   = 1.2  // BM25's k1
+	lengthWeight = 0.75 // BM25's b
+	headingBonus = 1.5
+	titleBonus   = 1.0
+	guideFactor  = 1.35 // the guide comes first, unless another page matches much better
+)
+
+// Hit is the section of a page that matches a query best.
+type Hit struct {
+	Page    Page
+	Heading string // "" for the text before the first one
+	score   float64
+}
+
+type section struct {
+	Hit
+	title, heading, body []string // stems
+}
+
+// Search returns the pages for users that have a word of the query, the best first.
+func Search(query string) []Hit {
+	stems := stemmer{}
+	var sections []*section
+	for _, page := range Index() {
+		if page != "README" { // the list of pages has every word, and no answer
+			sections = append(sections, sectionsOf(page, stems)...)
+		}
+	}
+	for _, term := range queryTerms(query, stems) {
+		addScores(sections, term)
+	}
+	slices.SortStableFunc(sections, func(a, b *section) int { return cmp.Compare(b.score, a.score) })
+	var hits []Hit
+	listed := map[Page]bool{}
+	for _, s := range sections {
+		if s.score > 0 && !listed[s.Page] {
+			hits, listed[s.Page] = append(hits, s.Hit), true
+		}
+	}
+	return hits
+}
+
+// significant are stop words in English, and terms here: a queue is off, delivery is exactly once.
+var significant = []string{"off", "once", "down", "up", "out"}
+
+func queryTerms(query string, stems stemmer) []string {
+	meaningful := slices.DeleteFunc(words(query), func(word string) bool { return english.IsStopWord(word) && !slices.Contains(significant, word) })
+	if len(meaningful) > 0 {
+		query = strings.Join(meaningful, " ")
+	}
+	return slices.Compact(slices.Sorted(slices.Values(stems.of(query))))
+}
+
+func addScores(sections []*section, term string) {
+	var having, totalLength float64
+	for _, s := range sections {
+		totalLength += float64(len(s.body))
+		if slices.Contains(s.body, term) {
+			having++
+		}
+	}
+	all := float64(len(sections))
+	rarity := math.Log(1 + (all-having+0.5)/(having+0.5))
+	for _, s := range sections {
+		s.score += rarity * s.weight(term, totalLength/all)
+	}
+}
+
+// weight says how much the section is about term.
+func (s *section) weight(term string, meanLength float64) float64 {
+	var count float64
+	for _, stem := range s.body {
+		if stem == term {
+			count++
+		}
+	}
+	length := 1 - lengthWeight + lengthWeight*float64(len(s.body))/meanLength
+	weight := count * (saturation + 1) / (count + saturation*length)
+	switch {
+	case slices.Contains(s.heading, term):
+		weight += headingBonus
+	case slices.Contains(s.title, term):
+		weight += titleBonus
+	}
+	if s.Page.isGuide() {
+		weight *= guideFactor
+	}
+	return weight
+}
+
+var linkTarget = regexp.MustCompile(`\]\([^)]*\)`)
+
+func sectionsOf(page Page, stems stemmer) []*section {
+	title := stems.of(page.Title())
+	sections := []*section{{Hit: Hit{Page: page}, title: title, heading: title}}
+	inCode := false
+	for line := range strings.Lines(linkTarget.ReplaceAllString(page.Text(), "]")) {
+		if strings.HasPrefix(line, "```") {
+			inCode = !inCode
+			continue
+		}
+		if !inCode && strings.HasPrefix(line, "##") {
+			heading := strings.Trim(line, "# \r\n")
+			sections = append(sections, &section{Hit: Hit{Page: page, Heading: heading}, title: title, heading: stems.of(heading)})
+		}
+		last := sections[len(sections)-1]
+		last.body = append(last.body, stems.of(line)...)
+	}
+	return sections
+}
+
+// words keeps a name such as max_delivery whole.
+func words(text string) []string {
+	return strings.FieldsFunc(strings.ToLower(text), func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) && r != '_' })
+}
+
+// stemmer remembers stems, since most words repeat.
+type stemmer map[string]string
+
+// of returns the stems of the words in text, and of the parts of each name such as max_delivery.
+func (known stemmer) of(text string) (stems []string) {
+	for _, word := range words(text) {
+		if known[word] == "" {
+			known[word] = english.Stem(word, false)
+		}
+		stems = append(stems, known[word])
+		if strings.Contains(word, "_") {
+			stems = append(stems, known.of(strings.ReplaceAll(word, "_", " "))...)
+		}
+	}
+	return stems
+}

@@ -9,7 +9,7 @@ import (
 // excuse lets the checker pass over a loss or a repeat. A nil one does not apply.
 type excuse struct {
 	name     string
-	sentence string // of docs/concepts/guarantees.md, which allows it
+	sentence string // of docs/concepts/guarantees.md or docs/operations/failover.md, which allows it
 }
 
 var allExcuses []*excuse

@@ -9,14 +9,17 @@ import (
 
 func TestEachExcuseQuotesTheGuarantees(t *testing.T) {
 	t.Parallel()
-	page, err := os.ReadFile("../../docs/concepts/guarantees.md")
-	if err != nil {
-		t.Fatal(err)
+	var unwrapped string
+	for _, name := range []string{"concepts/guarantees.md", "operations/failover.md"} {
+		page, err := os.ReadFile("../../docs/" + name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		unwrapped += strings.Join(strings.Fields(string(page)), " ") + "\n"
 	}
-	unwrapped := strings.Join(strings.Fields(string(page)), " ")
 	for _, e := range allExcuses {
 		if !strings.HasSuffix(e.sentence, ".") || !strings.Contains(unwrapped, " "+e.sentence) {
-			t.Errorf("the excuse %s quotes %q, which is no sentence of guarantees.md", e.name, e.sentence)
+			t.Errorf("the excuse %s quotes %q, which is no sentence of guarantees.md or failover.md", e.name, e.sentence)
 		}
 	}
 }

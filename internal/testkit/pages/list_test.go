@@ -57,14 +57,13 @@ func TestLostPartsAreFound(t *testing.T) {
 	}
 }
 
-// TestLinks: what a page links to is there, and docs/README.md links to every page.
+// TestLinks: what a page links to is there, and docs/README.md links to every page but the internals, which CONTRIBUTING.md lists.
 func TestLinks(t *testing.T) {
 	tree, err := filepath.Abs("../../..")
 	if err != nil {
 		t.Fatal(err)
 	}
 	list := filepath.Join(tree, "docs", "README.md")
-	listed := strings.Join(links(t, list), "\n") + "\n"
 	for _, path := range documents(t, tree) {
 		for _, to := range links(t, path) {
 			if _, err := os.Stat(to); err != nil {
@@ -74,8 +73,12 @@ func TestLinks(t *testing.T) {
 		for _, lost := range lostParts(t, path) {
 			t.Errorf("%s links to a heading that is not there: %s", path, lost)
 		}
-		if path != list && path != filepath.Join(tree, "README.md") && !strings.Contains(listed, path+"\n") {
-			t.Errorf("%s is not in docs/README.md", path)
+		index := list
+		if filepath.Base(filepath.Dir(path)) == "internals" {
+			index = filepath.Join(tree, "CONTRIBUTING.md")
+		}
+		if path != list && path != filepath.Join(tree, "README.md") && !slices.Contains(links(t, index), path) {
+			t.Errorf("%s is not in %s", path, index)
 		}
 	}
 }

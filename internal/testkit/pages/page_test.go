@@ -12,8 +12,9 @@ import (
 type step struct {
 	line     int // in the page, from 1
 	command  string
-	shows    bool // it stands in a console block
-	from, to int  // the lines of output that the page shows, as a slice of them
+	shows    bool  // it stands in a console block
+	from, to int   // the lines of output that the page shows, as a slice of them
+	edit     *edit // in place of a command
 }
 
 // page is a Markdown file.
@@ -90,6 +91,10 @@ func (p *page) hidden(i int) (int, error) {
 
 // block reads the lines from from to before to, which stand in a block of that kind.
 func (p *page) block(kind string, from, to int) error {
+	if e := readEdit(kind, p.lines[from:to]); e != nil && inGuide(p.path) {
+		p.steps = append(p.steps, step{line: from + 1, edit: e})
+		return nil
+	}
 	switch kind {
 	case "sh":
 		p.steps = append(p.steps, step{line: from + 1, command: strings.Join(p.lines[from:to], "\n")})

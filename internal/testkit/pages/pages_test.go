@@ -43,13 +43,17 @@ func TestPages(t *testing.T) {
 		t.Fatal(err)
 	}
 	env := []string{"PATH=" + build(t, tree) + ":" + os.Getenv("PATH"), "PARLEY_TREE=" + tree, "TZ=UTC"}
+	t.Run("docs/guide", func(t *testing.T) {
+		t.Parallel()
+		followGuide(t, tree, env)
+	})
 	for _, path := range documents(t, tree) {
 		p, err := readPage(path)
 		if err != nil {
 			t.Error(err)
 			continue
 		}
-		if name, _ := filepath.Rel(tree, path); len(p.steps) > 0 {
+		if name, _ := filepath.Rel(tree, path); len(p.steps) > 0 && !inGuide(path) {
 			t.Run(name, func(t *testing.T) {
 				t.Parallel()
 				servers := []string{"PARLEY_REDIS=" + redistest.Borrow(t).URL()}
@@ -59,7 +63,7 @@ func TestPages(t *testing.T) {
 				if strings.Contains(read(t, path), "parley sdk --lang python") { // the Python of .ci/tools has the client's dependencies
 					servers = append(servers, "PIP_NO_INDEX=1", "PATH="+build(t, tree)+":/opt/pyclient/bin:"+os.Getenv("PATH"))
 				}
-				follow(t, p, startShell(t, folder(t, tree, name), slices.Concat(env, servers)...))
+				follow(t, p, startShell(t, folder(t, tree, name), patience, slices.Concat(env, servers)...))
 			})
 		}
 	}
@@ -117,6 +121,12 @@ func folder(t *testing.T, tree, name string) string {
 func follow(t *testing.T, p *page, s *shell) {
 	real := map[int]string{}
 	for i, step := range p.steps {
+		if step.edit != nil {
+			if err := step.edit.apply(s.dir(t)); err != nil {
+				t.Fatalf("%s:%d: %v", p.path, step.line, err)
+			}
+			continue
+		}
 		printed, failed, ok := s.follow(t, p, step)
 		switch {
 		case failed != "" && strings.TrimSpace(printed) == "", failed != "" && !step.shows:

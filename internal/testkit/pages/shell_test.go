@@ -37,9 +37,9 @@ type shell struct {
 	ends  *bufio.Reader
 }
 
-func startShell(t *testing.T, dir string, env ...string) *shell {
+func startShell(t *testing.T, dir string, timeout time.Duration, env ...string) *shell {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	cmd := exec.CommandContext(ctx, "bash", "--norc", "--noprofile")
 	cmd.Dir, cmd.Env = dir, append(os.Environ(), env...)
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
@@ -78,9 +78,16 @@ func (s *shell) run(t *testing.T, text string) (printed, failed string) {
 	fmt.Fprintf(s.in, "failed=; . %s </dev/null >%s 2>&1; printf '%%s\\0' \"$failed\"\n", file, printed)
 	failed, err := s.ends.ReadString(0)
 	if err != nil {
-		t.Fatalf("the session ended, or took longer than %v, in\n%s\n%s", patience, text, read(t, printed))
+		t.Fatalf("the session ended, or timed out, in\n%s\n%s", text, read(t, printed))
 	}
 	return printed, strings.TrimRight(failed, "\n\x00")
+}
+
+// dir returns the session's working directory.
+func (s *shell) dir(t *testing.T) string {
+	t.Helper()
+	printed, _ := s.run(t, "pwd")
+	return strings.TrimSpace(read(t, printed))
 }
 
 func read(t *testing.T, file string) string {

@@ -54,7 +54,7 @@ Handlers see the same clock. It does not jump while a Node or Python worker hold
 plugins. With -o json, the first line has the API's URL and a token for such a worker. Finished jobs are kept,
 unless the queue sets a retention.
 
---fixture is what the test fixtures start; see parley docs testing. Each line of stdin is a duration by which to advance
+--fixture is what the test fixtures start; see parley docs guide/08-test. Each line of stdin is a duration by which to advance
 the clock, and optionally a JSON array of the queues that have workers. A JSON line with the API's URL and token answers it
 once everything that became due has happened. Logs and failed attempts go to stderr. The end of stdin, or
 a failed build, ends the command. A fixture keeps Parley's PostgreSQL tables in a temporary schema.`,

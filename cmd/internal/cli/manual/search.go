@@ -17,7 +17,7 @@ const (
 	lengthWeight = 0.75 // BM25's b
 	headingBonus = 1.5
 	titleBonus   = 1.0
-	guideFactor  = 1.35 // the guide comes first, unless another page matches much better
+	guideFactor  = 1.5  // the guide comes first, unless another page matches much better
 )
 
 // Hit is the section of a page that matches a query best.

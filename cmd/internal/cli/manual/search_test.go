@@ -1,0 +1,55 @@
+package manual
+
+import (
+	"slices"
+	"strings"
+	"testing"
+)
+
+func TestTheFirstHitAnswersAQuestion(t *testing.T) {
+	t.Parallel()
+	for question, answer := range map[string]string{
+		"How do I deploy from CI?":                     "--role deploy",
+		"Where does a 20 MB file go?":                  "object store",
+		"How do I test with PostgreSQL?":               "freshDatabases",
+		"Why is my handler slow?":                      "latency percentiles",
+		"Is a deploy safe for waiting jobs?":           "version that began it",
+		"How do I batch events into a digest?":         "sessionId",
+		"How do I verify a webhook's signature?":       "provider:",
+		"How do I retry a failed job?":                 "job retry",
+		"How do I run something every night?":          "cron",
+		"How do I give a handler a secret?":            "secret(",
+		"How do I roll back a bad deploy?":             "plugin rollback",
+		"What happens when Redis restarts?":            "Redis restarts",
+		"How do I see a trace in Jaeger?":              "OTEL_EXPORTER_OTLP_ENDPOINT",
+		"How do I limit the rate of calls to an API?":  "rate_limit",
+		"How do I process messages in order?":          "session id",
+		"How do I wait for an approval in a workflow?": "w.signal",
+		"archive_retention":                            "archive_retention",
+	} {
+		hits := Search(question)
+		if len(hits) == 0 || !strings.Contains(hits[0].Page.Text(), answer) {
+			t.Errorf("%s: the first of %v lacks %q", question, hits[:min(len(hits), 3)], answer)
+		}
+	}
+}
+
+func TestTheGuideComesFirstAndInternalsAreLeftOut(t *testing.T) {
+	t.Parallel()
+	for _, word := range []string{"jobs", "workflows", "Deploying", "traces", "webhook", "tests"} {
+		hits := Search(word)
+		hasInternals := slices.ContainsFunc(hits, func(h Hit) bool { return h.Page.isInternal() })
+		if len(hits) < 2 || !hits[0].Page.isGuide() || hasInternals {
+			t.Errorf("%s: %v", word, hits)
+		}
+	}
+}
+
+func TestAQueryWithoutAKnownWordFindsNothing(t *testing.T) {
+	t.Parallel()
+	for _, query := range []string{"", " ", "?", "([*", "\xff", "how do I xyzzy"} {
+		if hits := Search(query); len(hits) > 0 {
+			t.Errorf("%q found %v", query, hits[0])
+		}
+	}
+}

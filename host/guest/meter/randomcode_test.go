@@ -120,7 +120,7 @@ func (p *program) atom(of string) {
 
 // simple is a statement without calls and loops.
 func (p *program) simple() {
-	switch p.IntN(5) {
+	switch p.IntN(6) {
 	case 0:
 		of := []string{typeI32, typeI64, typeV128, typeRef}[p.IntN(4)]
 		p.value(of, 2)
@@ -143,6 +143,12 @@ func (p *program) simple() {
 		}
 		p.put(0, "\x05")
 		p.simple()
+		p.put(0, "\x0b")
+	case 5: // only a branch reaches this block's end
+		p.put(0, "\x02\x40")
+		p.simple()
+		p.simple()
+		p.put(1, "\x0c\x00")
 		p.put(0, "\x0b")
 	}
 }

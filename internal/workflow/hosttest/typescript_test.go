@@ -58,6 +58,7 @@ func TestTypeScriptWorkflows(t *testing.T) {
 		"headers":    `{"retry-after":"3"}`,
 		"allFail":    `child "a" failed: thrown; child "b" failed: thrown`,
 		"date":       "a Date becomes a string",
+		"noSupport":  "integrity is not supported in plugins",
 		"bug":        `outside a step, after step "empty": TypeError at handler.ts:`,
 	} {
 		x.start(id, "")

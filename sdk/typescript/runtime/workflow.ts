@@ -68,7 +68,8 @@ class Step extends Unit implements api.Step {
 
 /** A bug must wait for its fix. Any other error is the workflow's decision to fail, and starts the undo steps. */
 const isBug = (error: unknown) =>
-  [TypeError, ReferenceError, RangeError, HostError, DeadLetter, Postpone].some((kind) => error instanceof kind) || (error instanceof Error && error.name === "InternalError");
+  [TypeError, ReferenceError, RangeError, HostError, DeadLetter, Postpone].some((kind) => error instanceof kind) ||
+  (error instanceof Error && ["InternalError", "NotSupportedError"].includes(error.name));
 
 const SHARED_STATE =
   "the workflow was continued by another job; a limiter, lock or promise at module level, such as p-limit, is shared by jobs, so create it inside the workflow's function";

@@ -137,6 +137,10 @@ const scenarios: Record<string, (w: Workflow) => Promise<unknown>> = {
   uuid: async () => crypto.randomUUID(),
   nested: (w) => w.step("outer", () => w.step("inner", () => 1)),
   duration: (w) => w.sleep("a while", "5s" as never),
+  async noSupport(w) {
+    w.undo("never", (s) => s.send("out", "", { id: "never" }));
+    await fetch("http://127.0.0.1/", { integrity: "sha256-" } as never);
+  },
   async bug(w) {
     w.undo("never", (s) => s.send("out", "", { id: "never" }));
     return (await w.step<{ a: { b: 1 } }>("empty", () => ({}) as never)).a.b;

@@ -121,6 +121,8 @@ func TestDocsPrintsTheManual(t *testing.T) {
 	if hits := s.table("docs", "deploy", "from", "CI"); !strings.HasPrefix(hits, "guide/") {
 		t.Errorf("parley docs deploy from CI printed:\n%s", hits)
 	}
+	s.refused(2, []string{"docs", "../../plugins/examples/shop/README.md"}, "InvalidValue", "source")
+	s.refused(2, []string{"docs", "--canary"}, "InvalidValue", "leave out the dashes")
 	s.refused(2, []string{"docs", "filtrs"}, "InvalidValue", "filters")
 }
 

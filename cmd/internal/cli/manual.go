@@ -1,11 +1,13 @@
 package cli
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"strings"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"parley/broker/near"
 	"parley/cmd/internal/cli/cmdutil"
@@ -28,7 +30,7 @@ func sampleConfigCommand() *cobra.Command {
 
 // docsCommand prints the embedded manual. Help texts and errors refer to it, because an installed user has no checkout.
 func docsCommand() *cobra.Command {
-	return &cobra.Command{
+	docs := &cobra.Command{
 		Use:   "docs [PAGE | WORD...]",
 		Short: "Search the manual, print a page, or list the pages",
 		Long: "Search the manual, print a page as Markdown, or list the pages. PAGE is a name such as filters or a path such as reference/filters.md.\n" +
@@ -48,9 +50,19 @@ func docsCommand() *cobra.Command {
 			if page, found := manual.Find(query); found {
 				return term.WriteText(cmd.OutOrStdout(), page.Text())
 			}
+			if isLink := strings.HasPrefix(query, "../") || strings.HasSuffix(query, ".md"); isLink {
+				return cmdutil.Usagef("the manual has no page %q; parley docs lists the pages, and other links lead to Parley's source", query)
+			}
 			return searchManual(cmd.OutOrStdout(), query)
 		},
 	}
+	docs.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {
+		if unknown, is := errors.AsType[*pflag.NotExistError](err); is {
+			return cmdutil.Usagef("%v; to search for it, leave out the dashes", unknown)
+		}
+		return cmdutil.BadFlag(cmd, err)
+	})
+	return docs
 }
 
 func manualNames() (names []string) {

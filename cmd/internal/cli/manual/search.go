@@ -2,6 +2,7 @@ package manual
 
 import (
 	"cmp"
+	_ "embed"
 	"math"
 	"regexp"
 	"slices"
@@ -11,14 +12,29 @@ import (
 	"github.com/kljensen/snowball/english"
 )
 
-// Sections are ranked by BM25, with a bonus for a word in the heading or in the page's title. The manual is small enough to need no index.
+// Sections are ranked by Okapi's best-match formula, with a bonus for a word in the heading, the page's title or its keywords. The manual is small enough to need no index.
 const (
-	saturation   = 1.2  // BM25's k1
-	lengthWeight = 0.75 // BM25's b
+	saturation   = 1.2  // its k1
+	lengthWeight = 0.75 // its b
 	headingBonus = 1.5
-	titleBonus   = 1.0
-	guideFactor  = 1.5  // the guide comes first, unless another page matches much better
+	keywordBonus = 2.5
+	titleBonus   = 1.5
+
+	// A section of the guide comes first if it is about the whole query. Otherwise it only wins a near tie, because it mentions much in passing.
+	guideTopicFactor = 3
+	guideFactor      = 1.1
 )
+
+// keywords has a line for a page, with the words that users ask for it by. The manual itself uses one term for each thing.
+//
+//go:embed keywords.txt
+var keywords string
+
+func keywordsOf(page Page) string {
+	_, rest, _ := strings.Cut("\n"+keywords, "\n"+string(page)+":")
+	line, _, _ := strings.Cut(rest, "\n")
+	return line
+}
 
 // Hit is the section of a page that matches a query best.
 type Hit struct {
@@ -29,7 +45,7 @@ type Hit struct {
 
 type section struct {
 	Hit
-	title, heading, body []string // stems
+	keywords, title, heading, body []string // stems
 }
 
 // Search returns the pages for users that have a word of the query, the best first.
@@ -41,8 +57,12 @@ func Search(query string) []Hit {
 			sections = append(sections, sectionsOf(page, stems)...)
 		}
 	}
-	for _, term := range queryTerms(query, stems) {
+	terms := queryTerms(query, stems)
+	for _, term := range terms {
 		addScores(sections, term)
+	}
+	for _, s := range sections {
+		s.score *= s.preference(terms)
 	}
 	slices.SortStableFunc(sections, func(a, b *section) int { return cmp.Compare(b.score, a.score) })
 	var hits []Hit
@@ -58,8 +78,15 @@ func Search(query string) []Hit {
 // significant are stop words in English, and terms here: a queue is off, delivery is exactly once.
 var significant = []string{"off", "once", "down", "up", "out"}
 
+// filler is what questions have besides stop words.
+var filler = strings.Fields("get give goes happen happens keep let make need one others see something stay still sure tell use want way without would could")
+
+func isNoise(word string) bool {
+	return slices.Contains(filler, word) || english.IsStopWord(word) && !slices.Contains(significant, word)
+}
+
 func queryTerms(query string, stems stemmer) []string {
-	meaningful := slices.DeleteFunc(words(query), func(word string) bool { return english.IsStopWord(word) && !slices.Contains(significant, word) })
+	meaningful := slices.DeleteFunc(words(query), isNoise)
 	if len(meaningful) > 0 {
 		query = strings.Join(meaningful, " ")
 	}
@@ -91,23 +118,36 @@ func (s *section) weight(term string, meanLength float64) float64 {
 	}
 	length := 1 - lengthWeight + lengthWeight*float64(len(s.body))/meanLength
 	weight := count * (saturation + 1) / (count + saturation*length)
-	switch {
-	case slices.Contains(s.heading, term):
+	if slices.Contains(s.heading, term) {
 		weight += headingBonus
-	case slices.Contains(s.title, term):
+	}
+	if slices.Contains(s.title, term) {
 		weight += titleBonus
 	}
-	if s.Page.isGuide() {
-		weight *= guideFactor
+	if slices.Contains(s.keywords, term) {
+		weight += keywordBonus
 	}
 	return weight
+}
+
+func (s *section) preference(terms []string) float64 {
+	if !s.Page.isGuide() {
+		return 1
+	}
+	topics := slices.Concat(s.keywords, s.title, s.heading)
+	for _, term := range terms {
+		if !slices.Contains(topics, term) {
+			return guideFactor
+		}
+	}
+	return guideTopicFactor
 }
 
 var linkTarget = regexp.MustCompile(`\]\([^)]*\)`)
 
 func sectionsOf(page Page, stems stemmer) []*section {
-	title := stems.of(page.Title())
-	sections := []*section{{Hit: Hit{Page: page}, title: title, heading: title}}
+	title, askedBy := stems.of(page.Title()), stems.of(keywordsOf(page))
+	sections := []*section{{Hit: Hit{Page: page}, keywords: askedBy, title: title}}
 	inCode := false
 	for line := range strings.Lines(linkTarget.ReplaceAllString(page.Text(), "]")) {
 		if strings.HasPrefix(line, "```") {
@@ -116,7 +156,7 @@ func sectionsOf(page Page, stems stemmer) []*section {
 		}
 		if !inCode && strings.HasPrefix(line, "##") {
 			heading := strings.Trim(line, "# \r\n")
-			sections = append(sections, &section{Hit: Hit{Page: page, Heading: heading}, title: title, heading: stems.of(heading)})
+			sections = append(sections, &section{Hit: Hit{Page: page, Heading: heading}, keywords: askedBy, title: title, heading: stems.of(heading)})
 		}
 		last := sections[len(sections)-1]
 		last.body = append(last.body, stems.of(line)...)

@@ -33,7 +33,7 @@ func TestPM_3_real_failures(t *testing.T) {
 	for i, w := range ways {
 		fmt.Fprintf(&queues, "  - {name: q%d}\n", i)
 		fmt.Fprintf(&services, "  - {name: //t/S%d, queue: q%d}\n", i, i)
-		fmt.Fprintf(&plugins, "  - {name: p%d, source: %s, queue: q%d, limits: {time: %s, memory: 1MiB}}\n", i, module, i, w.time)
+		fmt.Fprintf(&plugins, "  - {name: p%d, source: %s, queue: q%d, limits: {time: %s, memory: 1MiB, host_calls: 100000}}\n", i, module, i, w.time)
 	}
 	queues.WriteString("  - {name: triaged}\n") // where the module sends to
 	file := writeFile(t, "f.yaml", "queues:\n"+queues.String()+"services:\n"+services.String()+"plugins:\n"+plugins.String())

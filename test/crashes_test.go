@@ -74,12 +74,19 @@ func TestOnlyAJobThatKillsItsProcessIsDeadLettered(t *testing.T) {
 					jobs = append(jobs, must(c.StartJob(ctx, "in", api.Outgoing{MessageID: id})).JobRef)
 				}
 				superviseWorker(t, strings.Join([]string{kind, options.URL, options.Namespace}, " "))
+				// A suspect can wait through several crashes of another, so those count as progress too.
+				crashes := func() (attempts int) {
+					for _, i := range crashing {
+						attempts += must(c.Job(ctx, jobs[i])).Attempts
+					}
+					return attempts
+				}
 				for i, ref := range jobs {
 					var job api.Job
-					for before := -1; !job.Status.Done(); before = job.Attempts {
-						redistest.Eventually(t, "the end of a job, or its next attempt", func() bool {
+					for before := -1; !job.Status.Done(); before = crashes() {
+						redistest.Eventually(t, "the end of a job, or the next crash", func() bool {
 							job = must(c.Job(ctx, ref))
-							return job.Status.Done() || job.Attempts > before
+							return job.Status.Done() || crashes() > before
 						})
 					}
 					if completed := job.Status == broker.JobCompleted; completed == slices.Contains(crashing, i) {

@@ -169,11 +169,11 @@ export class Worker {
   /** Receiving overlaps settling, but stops when settlements fall behind. */
   #room(): number {
     const free = Math.min(this.#concurrency - this.#running, 2 * this.#concurrency - this.#locks.size) - this.#requested;
-    return Math.min(free, this.#hasBacklog ? Math.ceil(this.#concurrency / 2) : free, maxBatch);
+    return Math.min(free, maxBatch);
   }
 
   /**
-   * During a backlog two loops share the free handlers, so that some run while the others wait for messages.
+   * During a backlog a second loop serves the handlers that become free while a receive is in flight.
    * Only the first makes long polls.
    */
   async #receive(isSecond: boolean): Promise<void> {

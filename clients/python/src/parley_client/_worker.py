@@ -204,10 +204,10 @@ class Worker(abc.ABC):
     def _room(self) -> int:
         """Receiving overlaps settling, but stops when settlements fall behind."""
         free = min(self._concurrency - self._running, 2 * self._concurrency - len(self.locks.held)) - self._requested
-        return min(free, (self._concurrency + 1) // 2 if self._has_backlog else free, MAX_BATCH)
+        return min(free, MAX_BATCH)
 
     async def _receive(self, is_second: bool) -> None:
-        """During a backlog two loops share the free handlers, so that some run while the others wait for messages.
+        """During a backlog a second loop serves the handlers that become free while a receive is in flight.
 
         Only the first makes long polls.
         """

@@ -42,6 +42,9 @@ func widest(slots, offered int, units []*broker.Unit, waiting int64, stretch int
 	}
 	bytes := 0
 	for _, u := range units {
+		if u.Group != "" {
+			stretch = 1 // locking more groups costs more than the round trips that it saves
+		}
 		for i := range u.Messages {
 			bytes += len(u.Messages[i].Body)
 		}

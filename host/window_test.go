@@ -30,6 +30,15 @@ func TestWidest(t *testing.T) {
 	}
 }
 
+func TestARoundTripWidensOnlyTurnsOfPlainMessages(t *testing.T) {
+	for group, want := range map[string]int{"": 125, "s:1": 32} {
+		units := slices.Repeat([]*broker.Unit{{Group: group}}, 128)
+		if got := widest(8, len(units), units, 0, maxStretch); got != want {
+			t.Errorf("group %q: got %d, want %d", group, got, want)
+		}
+	}
+}
+
 func TestTheWindowKnowsTheRoundTrip(t *testing.T) {
 	const near, far = 100 * time.Microsecond, time.Millisecond
 	for _, c := range []struct {

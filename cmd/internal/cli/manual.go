@@ -95,13 +95,13 @@ func pageList(hits []manual.Hit) string {
 	for _, hit := range hits {
 		width = max(width, len(hit.Page))
 	}
-	var list strings.Builder
+	list := ""
 	for _, hit := range hits {
 		about := hit.Page.Title()
 		if hit.Heading != "" {
 			about += " > " + hit.Heading
 		}
-		fmt.Fprintf(&list, "%-*s  %s\n", width, hit.Page, about)
+		list += fmt.Sprintf("%-*s  %s\n", width, hit.Page, about)
 	}
-	return list.String()
+	return list
 }

@@ -1,25 +1,28 @@
 package server
 
 import (
+	"hash/maphash"
 	"os"
 	"reflect"
 	"slices"
 
 	"parley/broker"
 	"parley/host/config"
-	"parley/host/deploy"
 )
 
 // loadedConfig is a config file, with what the files that it names contained when it was read.
 type loadedConfig struct {
 	file        *config.File
 	definitions broker.Definitions
-	modules     map[string]string // digests of the sources that are readable .wasm files, by source
+	modules     map[string]uint64 // digests of the sources that are readable .wasm files, by source
 }
+
+// Those digests never leave the process, so they need not be SHA-256, which is slow on a CPU without instructions for it.
+var digestSeed = maphash.MakeSeed()
 
 // loadConfig leaves errors to the steps that use the schemas and modules. Without digests it reads no module.
 func loadConfig(f *config.File, digests bool) loadedConfig {
-	c := loadedConfig{file: f, modules: map[string]string{}}
+	c := loadedConfig{file: f, modules: map[string]uint64{}}
 	c.definitions, _ = f.Definitions(nil)
 	for i := range f.Plugins {
 		source := f.Plugins[i].Source
@@ -27,7 +30,7 @@ func loadConfig(f *config.File, digests bool) loadedConfig {
 			continue
 		}
 		if code, err := config.ReadFile(f.Path(source), config.MaxModuleBytes); err == nil {
-			c.modules[source] = deploy.Digest(code)
+			c.modules[source] = maphash.Bytes(digestSeed, code)
 		}
 	}
 	return c

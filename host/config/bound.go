@@ -1,6 +1,7 @@
 package config
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"io"
@@ -29,14 +30,17 @@ func ReadFile(path string, limit int) ([]byte, error) {
 		return nil, bare(err)
 	}
 	defer func() { _ = f.Close() }()
-	data, err := io.ReadAll(io.LimitReader(f, int64(limit)+1))
-	if err != nil {
+	var data bytes.Buffer
+	if info, err := f.Stat(); err == nil { // only a hint: a pipe has no size
+		data.Grow(int(min(info.Size(), int64(limit))) + bytes.MinRead)
+	}
+	if _, err := data.ReadFrom(io.LimitReader(f, int64(limit)+1)); err != nil {
 		return nil, bare(err)
 	}
-	if len(data) > limit {
+	if data.Len() > limit {
 		return nil, fmt.Errorf("it is larger than the limit of %d bytes; check the file name", limit)
 	}
-	return data, nil
+	return data.Bytes(), nil
 }
 
 // bare strips the file name from err, since the caller adds it.

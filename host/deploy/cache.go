@@ -33,15 +33,13 @@ func newModuleCache(cache string) *moduleCache {
 	return m
 }
 
-// put stores a module that Redis may not have, in memory if necessary, and returns its digest.
-func (m *moduleCache) put(code []byte) string {
-	digest := Digest(code)
+// put stores a module that Redis may not have, in memory if necessary.
+func (m *moduleCache) put(digest string, code []byte) {
 	if m.read(digest) == nil && !m.write(digest, code) {
 		m.mu.Lock()
 		defer m.mu.Unlock()
 		m.memory[digest] = code
 	}
-	return digest
 }
 
 // get returns a module, from Redis on a cache miss.

@@ -14,7 +14,12 @@ func TestOnlyUnusedModulesAreEvicted(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	running, read, unused := cache.put([]byte("running")), cache.put([]byte("read")), cache.put([]byte("unused"))
+	put := func(code string) string {
+		digest := Digest([]byte(code))
+		cache.put(digest, []byte(code))
+		return digest
+	}
+	running, read, unused := put("running"), put("read"), put("unused")
 	leftover := filepath.Join(cache.dir, ".tmp-"+unused+".wasm123")
 	if err := os.WriteFile(leftover, nil, 0o600); err != nil {
 		t.Fatal(err)

@@ -115,7 +115,6 @@ func (mgr *Manager) loadSources(ctx context.Context, wanted func(i int) bool) er
 			if m, err = mgr.source(ctx, i); err != nil {
 				return err
 			}
-			mgr.cache.put(m.Code)
 			if !InRegistry(source) {
 				m.From = p.Source
 			}
@@ -127,6 +126,9 @@ func (mgr *Manager) loadSources(ctx context.Context, wanted func(i int) bool) er
 		v, err := mgr.check(i, m)
 		if err != nil {
 			return err
+		}
+		if !loaded {
+			mgr.cache.put(v.source.Digest, m.Code)
 		}
 		if InRegistry(source) {
 			mgr.Log.Info("loaded a plugin from a registry", slog.String("plugin", p.Name), slog.String("module", m.From))
@@ -150,7 +152,9 @@ func (mgr *Manager) Check(i int, m Module) (*guest.Plugin, error) {
 
 func (mgr *Manager) check(i int, m Module) (*pluginState, error) {
 	p := &mgr.File.Plugins[i]
-	mgr.verifier.add(Digest(m.Code), m.Signatures)
+	if len(m.Signatures) > 0 { // hashing is much of the time that loading takes
+		mgr.verifier.add(Digest(m.Code), m.Signatures)
+	}
 	provide, err := mgr.Provide(i)
 	if err != nil {
 		return nil, err

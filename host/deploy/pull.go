@@ -64,7 +64,8 @@ func (m *moduleCache) pullRecordPath(source string) string {
 
 // recordPull caches a pulled module under its reference, if there is a cache folder with room.
 func (m *moduleCache) recordPull(source string, got *Module) {
-	digest := m.put(got.Code)
+	digest := Digest(got.Code)
+	m.put(digest, got.Code)
 	if m.dir == "" {
 		return
 	}

@@ -85,6 +85,9 @@ func TestHelpRefersOnlyToEmbeddedPages(t *testing.T) {
 			texts = append(texts, cmd.Long+"\n"+cmd.LocalFlags().FlagUsages())
 		}
 	}
+	for _, topic := range helpTopics() {
+		texts = append(texts, topic.text)
+	}
 	all := strings.Join(texts, "\n")
 	if files := regexp.MustCompile(`docs/\S+|sample\.yaml`).FindAllString(all, -1); files != nil {
 		t.Errorf("help names the files %q: refer to parley docs PAGE or parley sample-config", files)
@@ -124,6 +127,7 @@ func TestDocsPrintsTheManual(t *testing.T) {
 	s.refused(2, []string{"docs", "../../plugins/examples/shop/README.md"}, "InvalidValue", "source")
 	s.refused(2, []string{"docs", "--canary"}, "InvalidValue", "leave out the dashes")
 	s.refused(2, []string{"docs", "filtrs"}, "InvalidValue", "filters")
+	s.refused(2, []string{"docs", "filtrs.md"}, "InvalidValue", "filters")
 }
 
 func TestSampleConfigPrintsTheSample(t *testing.T) {

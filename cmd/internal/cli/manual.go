@@ -51,7 +51,9 @@ func docsCommand() *cobra.Command {
 				return term.WriteText(cmd.OutOrStdout(), page.Text())
 			}
 			if isLink := strings.HasPrefix(query, "../") || strings.HasSuffix(query, ".md"); isLink {
-				return cmdutil.Usagef("the manual has no page %q; parley docs lists the pages, and other links lead to Parley's source", query)
+				name := strings.TrimSuffix(query, ".md")
+				hint := near.Hint(name, manualNames(), "parley docs lists the pages, and other links lead to Parley's source")
+				return cmdutil.Usagef("the manual has no page %q; %s", query, hint)
 			}
 			return searchManual(cmd.OutOrStdout(), query)
 		},

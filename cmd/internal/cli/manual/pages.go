@@ -25,14 +25,16 @@ func (p Page) isInternal() bool { return path.Dir(string(p)) == "internals" }
 var hiddenText = regexp.MustCompile(`(?ms)^<!--.*?-->\n| <!--.*?-->`)
 
 // Text returns the page as Markdown.
-func (p Page) Text() string {
+func (p Page) Text() string { return hiddenText.ReplaceAllString(p.source(), "") }
+
+func (p Page) source() string {
 	text, _ := docs.Pages.ReadFile(string(p) + ".md") // every Page names an embedded file
-	return hiddenText.ReplaceAllString(string(text), "")
+	return string(text)
 }
 
 // Title returns the page's first heading.
 func (p Page) Title() string {
-	title, _, _ := strings.Cut(p.Text(), "\n")
+	title, _, _ := strings.Cut(p.source(), "\n")
 	return strings.TrimLeft(title, "# ")
 }
 

@@ -58,8 +58,9 @@ func Search(query string) []Hit {
 		}
 	}
 	terms := queryTerms(query, stems)
+	usualLength := meanLength(sections)
 	for _, term := range terms {
-		addScores(sections, term)
+		addScores(sections, term, usualLength)
 	}
 	for _, s := range sections {
 		s.score *= s.preference(terms)
@@ -93,10 +94,17 @@ func queryTerms(query string, stems stemmer) []string {
 	return slices.Compact(slices.Sorted(slices.Values(stems.of(query))))
 }
 
-func addScores(sections []*section, term string) {
-	var having, totalLength float64
+func meanLength(sections []*section) float64 {
+	total := 0
 	for _, s := range sections {
-		totalLength += float64(len(s.body))
+		total += len(s.body)
+	}
+	return float64(total) / float64(len(sections))
+}
+
+func addScores(sections []*section, term string, usualLength float64) {
+	var having float64
+	for _, s := range sections {
 		if slices.Contains(s.body, term) {
 			having++
 		}
@@ -104,19 +112,19 @@ func addScores(sections []*section, term string) {
 	all := float64(len(sections))
 	rarity := math.Log(1 + (all-having+0.5)/(having+0.5))
 	for _, s := range sections {
-		s.score += rarity * s.weight(term, totalLength/all)
+		s.score += rarity * s.weight(term, usualLength)
 	}
 }
 
 // weight says how much the section is about term.
-func (s *section) weight(term string, meanLength float64) float64 {
+func (s *section) weight(term string, usualLength float64) float64 {
 	var count float64
 	for _, stem := range s.body {
 		if stem == term {
 			count++
 		}
 	}
-	length := 1 - lengthWeight + lengthWeight*float64(len(s.body))/meanLength
+	length := 1 - lengthWeight + lengthWeight*float64(len(s.body))/usualLength
 	weight := count * (saturation + 1) / (count + saturation*length)
 	if slices.Contains(s.heading, term) {
 		weight += headingBonus

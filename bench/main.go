@@ -125,15 +125,13 @@ func parse(args []string) (options, error) {
 // when that was asked for.
 func run(ctx context.Context, o options, out, progress io.Writer) (err error) {
 	var r report
-	if o.from != "" {
+	switch {
+	case o.from != "":
 		r, err = readReport(o.from)
-	} else {
+	case o.pages != "":
+		r, err = measureForPages(ctx, o, progress)
+	default:
 		r, err = measureAll(ctx, o, progress)
-	}
-	if err == nil && o.pages != "" && o.from == "" {
-		if r.Density, err = measureDensity(ctx, o.pages); err == nil {
-			err = saveReport(o.save, r)
-		}
 	}
 	if err == nil {
 		err = write(out, o.output, r)
@@ -173,6 +171,20 @@ func saveReport(path string, r report) error {
 		return err
 	}
 	return os.WriteFile(path, append(content, '\n'), 0o644)
+}
+
+// measureForPages measures density first, because its failure would waste all the rounds.
+func measureForPages(ctx context.Context, o options, progress io.Writer) (report, error) {
+	plugins, err := measureDensity(ctx, o.pages)
+	if err != nil {
+		return report{}, err
+	}
+	r, err := measureAll(ctx, o, progress)
+	if err != nil {
+		return report{}, err
+	}
+	r.Density = plugins
+	return r, saveReport(o.save, r)
 }
 
 // measureAll runs the workloads of the chosen rows.

@@ -9,7 +9,7 @@ FUZZTIME ?= 30s
 
 # These targets share their compiled packages.
 CHECKS := demo test test-rules test-slow test-variants test-libxml2 test-servers test-sdks test-console test-api test-clients test-frameworks test-bench test-deploy \
-	test-stack test-compat race lint lint-format fuzz chaos swarm compile-other reference
+	test-oci test-jaeger test-stack test-compat race lint lint-format fuzz random formats failovers chaos swarm compile-other reference
 $(CHECKS): export GOFLAGS := $(shell . ./.ci/goenv && echo "$$GOFLAGS")
 $(CHECKS): export GOGC := $(shell . ./.ci/goenv && echo "$$GOGC")
 

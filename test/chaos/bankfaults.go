@@ -3,6 +3,7 @@ package main
 import (
 	"errors"
 	"fmt"
+	"math"
 	"math/rand/v2"
 	"os"
 	"syscall"
@@ -59,6 +60,7 @@ func fillRedis(b *bank) error {
 	for range 3 { // each relay can commit one batch before it notices
 		b.request()
 	}
+	b.awaitEmptyQueue()
 	redistest.Eventually(b.t, "the queue to drain, and the report to show the rest", func() bool {
 		b.rest(100 * time.Millisecond)
 		in, err := b.check.Queue(b.t.Ctx, "in")
@@ -66,6 +68,21 @@ func fillRedis(b *bank) error {
 		return err == nil && in.Counts.Total == 0 && len(reports) == 1 && reports[0].PendingReceipts > 0 && reports[0].OutboxLag > 0
 	})
 	return b.do("CONFIG", "SET", "maxmemory", 0)
+}
+
+// awaitEmptyQueue fails only if the backlog stops shrinking, because its size depends on the scenario's length.
+func (b *bank) awaitEmptyQueue() {
+	for left := int64(math.MaxInt64); left > 0; {
+		redistest.Eventually(b.t, "the backlog to shrink", func() bool {
+			b.rest(100 * time.Millisecond)
+			in, err := b.check.Queue(b.t.Ctx, "in")
+			if err != nil || in.Counts.Total >= left {
+				return false
+			}
+			left = in.Counts.Total
+			return true
+		})
+	}
 }
 
 // loseCommits runs a fault that must undo the latest booking, and then requests new transfers, whose receipts get the lost ordinals.

@@ -10,6 +10,7 @@ import (
 	"runtime/debug"
 	"sync"
 	"sync/atomic"
+	"unique"
 
 	"github.com/tetratelabs/wazero"
 	"github.com/tetratelabs/wazero/experimental"
@@ -36,11 +37,12 @@ type sharedCode struct {
 	code      wazero.CompiledModule
 }
 
-// codeKey is what two modules must have in common to share code. The hash covers every byte that the compiler's input is made from.
+// codeKey is what two modules must have in common to share code. It covers every byte that the compiler's input is made from.
 type codeKey struct {
 	cacheSettings
-	hash      [sha256.Size]byte
-	rewritten bool // hash is of the meter's output, and not of its input. No module can pose as one that was checked
+	rewritten bool                  // hash is set, and not input. No module can pose as one that was checked
+	hash      [sha256.Size]byte     // of the meter's output
+	input     unique.Handle[string] // the meter's input, which is faster to compare than to hash
 }
 
 type cacheSettings struct {

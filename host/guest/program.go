@@ -1,13 +1,14 @@
 package guest
 
 import (
+	"bytes"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
+	"unique"
 
 	"github.com/tetratelabs/wazero/api"
 
@@ -110,12 +111,9 @@ func (g *program) findCodeBeforeRewriting(wasm []byte) bool {
 	if len(passiveData) == 0 {
 		return false
 	}
-	hash := sha256.New()
-	for _, part := range rest {
-		hash.Write(part)
-	}
-	key := codeKey{cacheSettings: g.key.cacheSettings, hash: [sha256.Size]byte(hash.Sum(nil))}
-	code, err := codeOf(key, func() (meter.Module, error) { return decode(slices.Concat(rest...)) })
+	input := bytes.Join(rest, nil)
+	key := codeKey{cacheSettings: g.key.cacheSettings, input: unique.Make(string(input))}
+	code, err := codeOf(key, func() (meter.Module, error) { return decode(input) })
 	if err != nil {
 		return false
 	}

@@ -185,6 +185,15 @@ func (s *modelSide) fire(got broker.Message) (*modelMessage, error) {
 	return msg, msg.meet(got, s.group)
 }
 
+// cancelTimer disarms the timer of s, and withdraws a firing that still waits (TM-9).
+func (s *modelSide) cancelTimer() {
+	s.timer = zeroTime
+	if firing := s.pendingTimer(); firing != nil {
+		s.queue.m.seen["firing withdrawn"]++
+		firing.fate = dropped
+	}
+}
+
 // pendingTimer returns the timer message of s that nobody has received, or nil.
 func (s *modelSide) pendingTimer() *modelMessage {
 	for _, o := range s.queue.m.system {

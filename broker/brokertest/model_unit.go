@@ -256,11 +256,7 @@ func (u *modelUnit) effect(e broker.Effect) {
 	case broker.EffectTimer:
 		s.timer = m.now.Add(e.After)
 	case broker.EffectCancelTimer:
-		s.timer = zeroTime
-		if firing := s.pendingTimer(); firing != nil {
-			m.seen["firing withdrawn"]++
-			firing.fate = dropped
-		}
+		s.cancelTimer()
 	case broker.EffectPutState, broker.EffectDeleteState:
 		u.reader.queue.put(u.unit.Group, e.Key, string(e.Value))
 	}

@@ -200,7 +200,7 @@ func (d clients) arm() {
 	if err == nil {
 		s.timer = d.m.now.Add(after)
 		if after == 0 {
-			s.timer = zeroTime
+			s.cancelTimer()
 		}
 	}
 }

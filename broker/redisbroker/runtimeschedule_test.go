@@ -357,7 +357,9 @@ func TestAQueueHasAQuotaOfRuntimeSchedules(t *testing.T) {
 	for i := range others {
 		others[i].Member = fmt.Sprint("q\nother-", i)
 	}
-	x.ok(x.b.conn.Redis().ZAdd(t.Context(), index, others...).Err())
+	for batch := range slices.Chunk(others, 1000) { // one command could outlast the write timeout on a busy machine
+		x.ok(x.b.conn.Redis().ZAdd(t.Context(), index, batch...).Err())
+	}
 	x.setSchedule(everyMinute("last", "q"))
 	x.setSchedule(everyMinute("elsewhere", "out"))
 	for _, name := range []string{"new", "elsewhere"} {

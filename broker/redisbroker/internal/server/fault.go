@@ -15,7 +15,7 @@ import (
 
 // Fault converts a go-redis error to a broker error that names the server but never a password.
 func (s *Server) Fault(op string, err error) error {
-	if err == nil || errors.Is(err, context.Canceled) || errors.Is(err, context.DeadlineExceeded) {
+	if err == nil || callerGaveUp(err) {
 		return err
 	}
 	var be *broker.Error
@@ -46,6 +46,13 @@ func (s *Server) Fault(op string, err error) error {
 		return broker.ErrUnreachable.With("%sno answer from %s: is Redis running there?", during(op), redact(s.opt.URL))
 	}
 	return fmt.Errorf("%s: %w", op, err)
+}
+
+// callerGaveUp reports whether err is that of an ended context. A dial that times out can match context.DeadlineExceeded too.
+func callerGaveUp(err error) bool {
+	var network *net.OpError
+	isOwnDeadline := errors.Is(err, context.DeadlineExceeded) && !errors.As(err, &network)
+	return isOwnDeadline || errors.Is(err, context.Canceled)
 }
 
 // silentNode is the error for one node of a Cluster, whose other nodes may be working.

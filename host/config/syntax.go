@@ -29,7 +29,7 @@ func located(name string, data []byte, err error) error {
 	if len(data) <= maxSearched {
 		line = badLine(data)
 	}
-	for at := max(1, line-1); at <= line; at++ { // the parser takes such a key for a string, and may fail only in the next line
+	for _, at := range []int{contentBefore(data, line), line} { // the parser takes such a key for a string, and may fail only in the next line
 		if bytes.Contains(lineOf(data, at), []byte(":\u00a0")) {
 			return refuse(name, at, "a non-breaking space (U+00A0) follows the colon; replace it with a plain space")
 		}
@@ -54,6 +54,20 @@ func located(name string, data []byte, err error) error {
 
 func indentedByTab(data []byte, line int) bool {
 	return bytes.HasPrefix(bytes.TrimLeft(lineOf(data, line), " -"), []byte("\t"))
+}
+
+// contentBefore returns the number of the last line before line that is neither blank nor a comment, or 0.
+func contentBefore(data []byte, line int) (last int) {
+	number := 0
+	for text := range bytes.Lines(data) {
+		if number++; number >= line {
+			break
+		}
+		if text = bytes.TrimSpace(text); len(text) > 0 && text[0] != '#' {
+			last = number
+		}
+	}
+	return last
 }
 
 // lineOf returns a line of data, counted from 1, or nil.

@@ -119,9 +119,14 @@ func TestThousandsOfChildrenAreCountedAndBoundAPlan(t *testing.T) {
 	_, err := x.Receive(x.ctx, "kids", broker.ReceiveOptions{Max: 1, Top: 1})
 	x.check(err)
 
-	found, err := admin.New(x.client).SearchJobs(x.ctx, api.JobSearchRequest{TopLevelFirst: true, Max: 10})
-	x.check(err)
-	x.equal("the list", fmt.Sprint(found.Jobs[0].ID, found.Jobs[0].Children, len(found.Jobs), found.MoreChildren), "amap[queued:1199 running:1] 10 1191")
+	var list string
+	x.eventually("a search counts the children within its time limit", func() bool {
+		found, err := admin.New(x.client).SearchJobs(x.ctx, api.JobSearchRequest{TopLevelFirst: true, Max: 10})
+		x.check(err)
+		list = fmt.Sprint(found.Jobs[0].ID, found.Jobs[0].Children, len(found.Jobs), found.MoreChildren)
+		return found.Jobs[0].Children["queued"] > 0
+	})
+	x.equal("the list", list, "amap[queued:1199 running:1] 10 1191")
 
 	_, err = x.client.ForceCancelJob(x.ctx, jobA)
 	x.check(err)

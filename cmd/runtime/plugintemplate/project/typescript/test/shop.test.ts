@@ -2,7 +2,10 @@ import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { type Dev, startDev } from "parley/testing";
-import { afterEach, beforeEach, expect, test } from "vitest";
+import { afterEach, beforeEach, expect, test, vi } from "vitest";
+
+// The first build downloads the compiler, and a busy CI runner can need more than vitest's 5 seconds for a test.
+vi.setConfig({ hookTimeout: 180_000, testTimeout: 60_000 });
 
 const DAY = 24 * 60 * 60 * 1000;
 const order = { email: "ada@example.com", cents: 90_000 };
@@ -14,12 +17,11 @@ const shippingApi = createServer((request, response) => {
 
 let dev: Dev;
 
-// The timeout allows for the first build, which downloads the compiler.
 beforeEach(async () => {
   await once(shippingApi.listen(0, "127.0.0.1"), "listening");
   const mock = `http://127.0.0.1:${(shippingApi.address() as AddressInfo).port}`;
   dev = await startDev({ env: { SHIPPING_KEY: "test-key" }, mocks: { "https://api.example.com": mock } });
-}, 180_000);
+});
 
 afterEach(async () => {
   shippingApi.close();

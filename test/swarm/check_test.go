@@ -95,6 +95,18 @@ func (e *example) cancel(undoAt int) {
 	}
 }
 
+// restartBeforeChild has the order commit a step after its signal, restart, and be cancelled before its child commits.
+func (e *example) restartBeforeChild() {
+	order := e.plan.clients[0].messages[0].Program
+	step := order.Calls[1]
+	order.Calls = []program.Call{{Kind: program.Sleep}, step, order.Calls[2], step, {Kind: program.Restart}, order.Calls[3], step}
+	e.commit(2, program.Mark{Program: "order", Job: "o", Call: 3, Attempt: "book", Heard: "+s1", Outcomes: []program.Outcome{{}, {Value: "charge"}, {Value: "s1"}}})
+	e.cancel(0)
+	e.remove("pack", "sink", sqlTable)
+	e.remove("ship", "sink", sqlTable)
+	e.jobs["flows"] = e.jobs["flows"][:1]
+}
+
 // attempt logs one at a program's first action, which has a key of its own and did not commit.
 func (e *example) attempt(id string) {
 	e.attempts = append(e.attempts, program.Mark{Program: id, Key: "lost key of " + id})
@@ -160,6 +172,8 @@ func TestChecker(t *testing.T) {
 			e.attempt("parcel")
 			e.plan.entity("flows").database = true
 		}, "none of its commits was lost"},
+		{"child after a restart that no mark reports", func(e *example) { e.restartBeforeChild(); e.attempt("parcel+s1/") }, ""},
+		{"child that missed such a restart", func(e *example) { e.restartBeforeChild(); e.attempt("parcel+s1") }, "none of its commits was lost"},
 		{"effect of a lost child", func(e *example) { loseRun(e); e.commit(1, program.Mark{Program: "parcel", Attempt: "lost"}) }, "parcel was never started"},
 		{"key of a start after other signals", func(e *example) { loseRun(e); e.sendInvoice(false); e.attempt("invoice"); e.attempt("mail") }, ""},
 		{"key of a start after the same signals", func(e *example) { loseRun(e); e.sendInvoice(false); e.attempt("mail+s1") }, "has the key"},

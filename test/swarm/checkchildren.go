@@ -33,7 +33,9 @@ func (w *trace) checkChildCall(index int) *childTrace {
 	var known []string
 	reported := min(index, len(w.outcomes))
 	if !slices.ContainsFunc(w.Calls[reported:index], func(c program.Call) bool { return c.Kind == program.Signal }) {
-		known = append(known, w.Heard(w.outcomes[:reported]))
+		outcomes := make([]program.Outcome, index) // a restart counts even if no mark reports it
+		copy(outcomes, w.outcomes)
+		known = append(known, w.Heard(outcomes))
 	}
 	all := w.heardAtStarts(w.task, w.Calls[index].Child, known...)
 	awaited := &childTrace{mayFail: true} // it stays so if no mark tells which child is that of the last run

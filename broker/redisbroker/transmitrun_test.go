@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/redis/go-redis/v9"
 
@@ -75,9 +76,10 @@ func TestARunCostsThreeCalls(t *testing.T) {
 	})
 }
 
-// behindRun has lose happen behind the next run that goes from home to work, before home hears of it.
+// behindRun calls lose once, between the next call of a script and its reply.
 type behindRun struct {
 	client *Broker
+	script string
 	lose   func()
 }
 
@@ -86,7 +88,7 @@ func (h *behindRun) DialHook(next redis.DialHook) redis.DialHook { return next }
 func (h *behindRun) ProcessHook(next redis.ProcessHook) redis.ProcessHook {
 	return func(ctx context.Context, cmd redis.Cmder) error {
 		err := next(ctx, cmd)
-		if a := cmd.Args(); h.lose != nil && err == nil && a[0] == "evalsha" && a[1] == h.client.conn.DigestOf("arrive") {
+		if a := cmd.Args(); h.lose != nil && err == nil && a[0] == "evalsha" && a[1] == h.client.conn.DigestOf(h.script) {
 			lose := h.lose
 			h.lose = nil
 			lose()
@@ -104,12 +106,61 @@ func inARun(t *testing.T) (*fixture, *behindRun) {
 	t.Helper()
 	fx := lossFixture(t)
 	say(t, fx.b, begin(t, fx.b), "m0", "m1", "m2", "m3", "m4", "m5")
-	if err := fx.b.conn.Redis().ScriptLoad(t.Context(), fx.b.conn.TextOf("arrive")).Err(); err != nil {
+	return fx, hookAfter(t, fx.b, "arrive")
+}
+
+func hookAfter(t *testing.T, b *Broker, script string) *behindRun {
+	t.Helper()
+	if err := b.conn.Redis().ScriptLoad(t.Context(), b.conn.TextOf(script)).Err(); err != nil {
 		t.Fatal(err)
 	}
-	h := &behindRun{client: fx.b}
-	fx.b.conn.Redis().AddHook(h)
-	return fx, h
+	h := &behindRun{client: b, script: script}
+	b.conn.Redis().AddHook(h)
+	return h
+}
+
+// A transmitter stalls with a run. Another takes over, delivers a longer one, and dies before it tells the source.
+func TestARunThatALongerOneOvertookIsNotRepeated(t *testing.T) {
+	fx := lossFixture(t)
+	home := fx.b.conn.Keys().Prefix("home")
+	sendLater(t, fx.b, "p0", "p1")
+	hookAfter(t, fx.b, "txhead").lose = func() {
+		sendLater(t, fx.b, "p2")
+		fx.clock.Add(65_000)
+		a, err := fx.b.conn.RepeatStrings(t.Context(), "txhead", home+"meta", fx.b.conn.Now(), "queue:work", "another transmitter", 0, "", "", "", "", transmit.TransmitRun)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if n, _, err := fx.b.transmitter.Arrive(t.Context(), home+"queue:work", "work", transmit.ParseRun(a[1:])); n != 3 {
+			t.Fatalf("%d entries arrived: %v", n, err)
+		}
+	}
+	fx.arrives(t)
+	wantReady(t, fx.b, "each arrives once", "work", "[p0 p1 p2]")
+	wantEvents(t, fx.b, "home", "transmission_repeats", "target")
+}
+
+// A failover loses an arrival. The same client's drain then starts, and is cancelled at the latest when it has the lease.
+func TestADrainDoesNotRenewTheLeaseOfALostArrival(t *testing.T) {
+	fx := lossFixture(t)
+	home := fx.b.conn.Keys().Prefix("home")
+	sendLater(t, fx.b, "p0", "p1")
+	setStatus(t, fx.b, "work", broker.QueueActive)
+	loseArrival, leased := remember(t, fx.b, "work"), hookAfter(t, fx.b, "txhead")
+	var drainErr error
+	hookAfter(t, fx.b, "arrive").lose = func() {
+		loseArrival()
+		fx.do(t, "HSET", home+"txl", "queue:work", fx.b.conn.Incarnation()+"|0|the earlier server")
+		ctx, cancel := context.WithTimeout(t.Context(), 200*time.Millisecond)
+		defer cancel()
+		leased.lose = cancel
+		drainErr = fx.b.transmitter.Drain(ctx, home, func(string) bool { return true })
+	}
+	fx.arrives(t)
+	if drainErr == nil {
+		t.Error("no drain was cancelled")
+	}
+	wantReady(t, fx.b, "the run is sent again", "work", "[p0 p1]")
 }
 
 func TestASourceThatLosesTheEndOfARunWhileItArrives(t *testing.T) {

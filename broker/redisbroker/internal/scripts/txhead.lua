@@ -2,23 +2,23 @@
 -- lib: names base history ids stored tasks
 -- KEYS 1: meta of the source queue.
 -- ARGV 1: now in ms, '' for the server's  2: target  3: transmitter  4: lease ms, and when the target has called an entry behind:
---   5: its id  6: its digest  7: the era it was sent in  8: a name for a new era, else ''  9: how many entries at most
+--   5: its id  6: its digest  7: the era it was sent in  8: a name for a new era, else ''  9: how many entries at most  10: how many its run had
 -- RETURNS EMPTY; WAIT and the ms of the next try, or of the end of another's lease; ENTRY, the era to send in, 1 when the first has waited
 --   since one was refused for a gap, and a run of entries: of each its id, its digest, how many flat fields it has, and these.
 -- A run ends with the entry that makes it a million bytes. From the first on that nobody wants any more, entries come without their fields and
 -- are not sent with these: they only tell what the source still has. So whoever looks again before any of a run is removed finds it whole.
 -- A server that lost its last writes may have an entry that it had sent before, or give an id again. The target then has seen what comes
 -- later; it calls the entry behind. If that is still the head, a new era begins: a name of its own for this stream at the target. What is
--- moved in it may come twice, so an event tells.
+-- moved in it may come twice, so an event tells. A run that has grown is first tried again, because another transmitter may have delivered the longer one.
 local now = clock(ARGV[1])
 local c = open(sub(KEYS[1], 1, -5))
 if not c then return {'EMPTY'} end
 local P, target, me = c.P, ARGV[2], ARGV[3]
-local out, bytes = {'ENTRY'}, 0
+local out, bytes, run_length = {'ENTRY'}, 0, 0
 local function add(id, f, bare)
   local text = table.concat(f, '\n')
   local mark = redis.sha1hex(text)
-  bytes = bytes + #text
+  bytes, run_length = bytes + #text, run_length + 1
   out[#out + 1] = id
   out[#out + 1] = mark
   out[#out + 1] = int(bare and 0 or #f)
@@ -84,13 +84,15 @@ while not exhausted() do
   if not upto or id_after(id, upto) then
     out[2], out[3] = '', ''
     local era, mark = call('HGET', P .. 'txe', target) or '', add(id, f)
-    if ARGV[5] and ARGV[5] == id and ARGV[6] == mark and ARGV[7] == era then
+    more(id, (tonumber(ARGV[9]) or 1) - 1)
+    local was_behind = ARGV[5] == id and ARGV[6] == mark and ARGV[7] == era
+    local has_grown = run_length > (tonumber(ARGV[10]) or 1)
+    if was_behind and not has_grown then
       era = ARGV[8]
       call('HSET', P .. 'txe', target, era)
       event(c, now, 'transmission_repeats', 'target', target)
     end
     out[2], out[3] = era, waited and not id_after(id, waited) and '1' or '0'
-    more(id, (tonumber(ARGV[9]) or 1) - 1)
     flush()
     return out
   end

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"parley/broker"
@@ -30,6 +31,7 @@ type Transmitter struct {
 	status   *define.Status
 	receiver *turn.Receiver
 	topics   *publish.Publisher
+	passes   sync.Map // by stream: a channel that is closed when the running pass ends
 
 	// Together is the batch size of a transmission. It is TransmitRun, unless a benchmark changes it.
 	Together int
@@ -74,10 +76,16 @@ type Transmission struct {
 
 // TransmitStream moves one stream strictly in order until it is empty, rejected by the target, or leased by another transmitter.
 func (t *Transmitter) TransmitStream(ctx context.Context, prefix, target string, rep *broker.MaintenanceReport) (int64, error) {
+	endPass, err := t.beginPass(ctx, prefix+target)
+	if err != nil {
+		return 0, t.conn.Fault("transmit", err)
+	}
+	defer endPass()
 	var behind Transmission // the entry for which the target has just answered "behind"
+	var run []Transmission
 	for n := 0; n < transmitBatch; {
 		a, err := t.conn.RepeatStrings(ctx, "txhead", prefix+"meta", t.conn.Now(), target, t.conn.Incarnation(), TransmitLease.Milliseconds(),
-			behind.ID, behind.Digest, behind.era, rand.Text(), t.Together)
+			behind.ID, behind.Digest, behind.era, rand.Text(), t.Together, len(run))
 		if err != nil {
 			return 0, err
 		}
@@ -87,7 +95,7 @@ func (t *Transmitter) TransmitStream(ctx context.Context, prefix, target string,
 		case "WAIT":
 			return strconv.ParseInt(a[1], 10, 64)
 		}
-		run := ParseRun(a[1:])
+		run = ParseRun(a[1:])
 		through, at, err := t.transmitSome(ctx, prefix, target, run)
 		rep.Transmitted += through
 		if err != nil || at != 0 {
@@ -100,6 +108,26 @@ func (t *Transmitter) TransmitStream(ctx context.Context, prefix, target string,
 		n += max(1, through)
 	}
 	return promote.AtOnce, nil
+}
+
+// beginPass waits until this client has no other pass over a stream. Maintenance and Drain hold the lease under one name, so after a failover
+// one could renew it, and txdone would then let the other remove entries whose arrival was lost.
+func (t *Transmitter) beginPass(ctx context.Context, stream string) (end func(), err error) {
+	ended := make(chan struct{})
+	for {
+		other, isBusy := t.passes.LoadOrStore(stream, ended)
+		if !isBusy {
+			return func() {
+				t.passes.Delete(stream)
+				close(ended)
+			}, nil
+		}
+		select {
+		case <-other.(chan struct{}):
+		case <-ctx.Done():
+			return nil, ctx.Err()
+		}
+	}
 }
 
 func flatFields(a []string) map[string]string {

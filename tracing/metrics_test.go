@@ -207,6 +207,7 @@ func TestHostileHandlersMakeNoLargePage(t *testing.T) {
 
 // TestEveryQueueIsOnThePage, also of more than the OpenTelemetry SDK shows when nobody tells it otherwise.
 func TestEveryQueueIsOnThePage(t *testing.T) {
+	tier.NoRace(t) // five times slower there, the scrape can reach the write timeout
 	const queues = 2500
 	b := setup(t, func(o *Options) {
 		o.Exporter, o.Prometheus = nil, "127.0.0.1:0"

@@ -37,6 +37,9 @@ func (a *Admin) RollBackPlugin(ctx context.Context, req api.RollbackRequest, pro
 	}
 	result, err := a.awaitDeployed(ctx, deployed, req.Wait, progress)
 	result.Warnings = append(warnings, result.Warnings...)
+	if err == nil {
+		result.Warnings = append(result.Warnings, a.stayingChildWarnings(ctx, &d, req.Wait)...)
+	}
 	return result, err
 }
 

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"time"
 
@@ -21,7 +20,7 @@ import (
 type treeUpgrade struct {
 	admin   *Admin
 	req     *api.UpgradeRequest
-	plugin  *guest.Plugin
+	target  *workflow.Target
 	report  func(api.JobUpgrade) error
 	visited map[string]bool // uids of the jobs of trees with several
 }
@@ -63,7 +62,7 @@ func (a *Admin) versionParent(ctx context.Context, queue string, job *broker.Job
 
 // visit upgrades the tree that has job.
 func (u *treeUpgrade) visit(ctx context.Context, job *broker.Job) error {
-	if u.visited[job.UID] || job.Version == u.plugin.Digest() && u.req.ID == "" {
+	if u.visited[job.UID] || job.Version == u.target.Digest && u.req.ID == "" {
 		return nil
 	}
 	root := job
@@ -86,7 +85,7 @@ func (u *treeUpgrade) visit(ctx context.Context, job *broker.Job) error {
 		switch {
 		case member.Outcome == api.UpgradeStays:
 		case blocker >= 0:
-			member.Outcome, member.Error = api.UpgradeStays, fmt.Sprintf("it moves only with its parent and children, and job %q does not replay", members[blocker].ID)
+			member.Outcome, member.Error = api.UpgradeStays, fmt.Sprintf("it moves only with its parent and children, and job %q cannot move", members[blocker].ID)
 		case !u.req.DryRun:
 			moved, err := u.admin.broker.PinJob(ctx, u.req.Queue, member.UID, member.position, member.To)
 			if isJobGone(err) {
@@ -118,8 +117,12 @@ func (u *treeUpgrade) replayTree(ctx context.Context, root *broker.Job) (members
 			continue
 		case err != nil && !errors.Is(err, broker.ErrCorrupt):
 			return nil, err
-		case job.Version != u.plugin.Digest():
-			members = append(members, u.replay(ctx, job, history, err))
+		case job.Version != u.target.Digest:
+			member, err := u.check(ctx, job, history, err)
+			if err != nil {
+				return nil, err
+			}
+			members = append(members, member)
 		}
 		children, err := u.childrenOf(ctx, history)
 		if err != nil {
@@ -137,10 +140,7 @@ func (u *treeUpgrade) childrenOf(ctx context.Context, history *journal.Journal) 
 	if history == nil {
 		return nil, nil
 	}
-	for _, n := range slices.Sorted(maps.Values(history.Children)) {
-		if history.Command(n).Queue() != u.req.Queue || !workflow.SharesVersion(history, n) {
-			continue
-		}
+	for _, n := range workflow.TiedChildren(history, u.req.Queue) {
 		child, err := u.admin.broker.Job(ctx, u.req.Queue, history.ChildID(n), "")
 		if err == nil {
 			children = append(children, child)
@@ -151,20 +151,34 @@ func (u *treeUpgrade) childrenOf(ctx context.Context, history *journal.Journal) 
 	return children, nil
 }
 
-// replay takes the error of a damaged journal in its place.
-func (u *treeUpgrade) replay(ctx context.Context, job *broker.Job, history *journal.Journal, err error) treeMember {
+// check finds out whether a workflow may move. obstacle is the error of a damaged journal, or nil.
+func (u *treeUpgrade) check(ctx context.Context, job *broker.Job, history *journal.Journal, obstacle error) (treeMember, error) {
 	ref := api.JobRef{Queue: u.req.Queue, ID: job.ID, UID: job.UID}
-	member := treeMember{JobUpgrade: api.JobUpgrade{JobRef: ref, From: job.Version, To: u.plugin.Digest(), Outcome: api.UpgradeReplays}}
-	if err == nil {
+	member := treeMember{JobUpgrade: api.JobUpgrade{JobRef: ref, From: job.Version, To: u.target.Digest, Outcome: api.UpgradeReplays}}
+	if obstacle == nil {
 		member.position = history.Position()
-		unit := &broker.Unit{Messages: []broker.Message{{MessageID: job.ID, JobUID: job.UID, SessionID: job.ID, Kind: broker.KindApp, Type: broker.TypeDefault}}}
-		history.RestoreType(&unit.Messages[0])
-		err = workflow.Replay(history, nil, func(call *workflow.Call) broker.Settlement {
-			return u.plugin.Run(ctx, &host.Invocation{Queue: ref.Queue, Unit: unit, Attempt: 1, Now: time.Now, Workflow: call}).Settlement
-		})
+		obstacle = u.target.Replay(ctx, job, history)
 	}
-	if err != nil {
-		member.Outcome, member.Error = api.UpgradeStays, err.Error()
+	if obstacle == nil {
+		switch isStarted, err := u.target.WouldStart(ctx, job); {
+		case err != nil:
+			return member, err
+		case !isStarted:
+			obstacle = errors.New("this version would not start it and its ancestors with the same type and input")
+		}
 	}
-	return member
+	if obstacle != nil {
+		member.Outcome, member.Error = api.UpgradeStays, obstacle.Error()
+	}
+	return member, nil
+}
+
+// moveTarget checks the jobs of a queue against a version that this process has loaded.
+func (a *Admin) moveTarget(queue string, plugin *guest.Plugin) *workflow.Target {
+	return &workflow.Target{
+		Store: a.broker, Queue: queue, Digest: plugin.Digest(), Parents: new(workflow.ParentCache),
+		Run: func(ctx context.Context, unit *broker.Unit, call *workflow.Call) broker.Settlement {
+			return plugin.Run(ctx, &host.Invocation{Namespace: a.broker.Namespace(), Queue: queue, Unit: unit, Attempt: 1, Now: time.Now, Workflow: call}).Settlement
+		},
+	}
 }

@@ -25,8 +25,7 @@ func (a *Admin) pinnedWarnings(ctx context.Context, d *api.Deployed) (warnings [
 	for _, v := range held {
 		if v.Plugin == d.Plugin && v.Digest != d.SHA256 && v.Jobs > 0 {
 			jobs[v.Queue], versions[v.Queue] = jobs[v.Queue]+v.Jobs, append(versions[v.Queue], broker.ShortDigest(v.Digest))
-			_, isKnown := deployment.Version(v.Digest)
-			hasWithdrawn = hasWithdrawn || isKnown && deployment.OnTrial() != v.Digest && !slices.Contains(deployment.WayBack(), v.Digest)
+			hasWithdrawn = hasWithdrawn || isWithdrawn(&deployment, v.Digest)
 		}
 	}
 	for _, queue := range slices.Sorted(maps.Keys(jobs)) {
@@ -34,8 +33,7 @@ func (a *Admin) pinnedWarnings(ctx context.Context, d *api.Deployed) (warnings [
 			english.FirstFew(versions[queue]), english.Plural(jobs[queue], "unfinished job"), english.ShellWord(queue), broker.ShortDigest(d.SHA256)))
 	}
 	if hasWithdrawn {
-		warnings = append(warnings, "jobs leave a withdrawn version one by one, each when it next runs and if it replays; "+
-			"so a child that has already been started can move before its parent, or without it")
+		warnings = append(warnings, "jobs leave a withdrawn version one by one, each when it next runs and if it replays")
 	}
 	return append(warnings, a.foreignChildWarnings(ctx, d.Plugin, jobs)...)
 }
@@ -115,7 +113,7 @@ func (a *Admin) retryWarnings(ctx context.Context, queue string, child *broker.J
 	byPlugin, _ := a.hostsByPlugin(ctx)
 	for _, hosts := range byPlugin {
 		if h := &hosts[0]; h.Queue == queue && h.Digest != parent.Version {
-			return []string{fmt.Sprintf("the retry moves this job to version %s if it can, but its parent stays on version %s; parley job upgrade %s %s moves the whole tree",
+			return []string{fmt.Sprintf("the retry moves this job to version %s if it can, with the input that it has, but its parent stays on version %s; parley job upgrade %s %s moves the whole tree",
 				broker.ShortDigest(h.Digest), broker.ShortDigest(parent.Version), english.ShellWord(queue), english.ShellWord(parent.ID))}
 		}
 	}

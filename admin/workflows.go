@@ -117,7 +117,7 @@ func (a *Admin) UpgradeJobsWith(ctx context.Context, req api.UpgradeRequest, opt
 		return err
 	}
 	defer func() { _ = plugin.Close(context.WithoutCancel(ctx)) }() // nothing runs in it
-	upgrade := treeUpgrade{admin: a, req: &req, plugin: plugin, report: report, visited: map[string]bool{}}
+	upgrade := treeUpgrade{admin: a, req: &req, target: a.moveTarget(req.Queue, plugin), report: report, visited: map[string]bool{}}
 	return a.eachWorkflow(ctx, req, func(job *broker.Job) error { return upgrade.visit(ctx, job) })
 }
 

@@ -59,5 +59,5 @@ const (
 	UpgradeMoved   = "moved"
 	UpgradePending = "pending" // it replays, but is busy; its host moves it after its current step
 	UpgradeReplays = "replays" // of a dry run
-	UpgradeStays   = "stays"   // it does not replay; Error says why
+	UpgradeStays   = "stays"   // it cannot move; Error says why
 )

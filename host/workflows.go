@@ -73,6 +73,15 @@ func (c *jobCode) Run(ctx context.Context, digest string, call *workflow.Call) (
 	return c.ran.Settlement, inv.Digest
 }
 
+// Replay implements workflow.Replayer. The other job gets neither the attempt's transaction nor its output.
+func (c *jobCode) Replay(ctx context.Context, unit *broker.Unit, call *workflow.Call) broker.Settlement {
+	own := c.inv
+	c.ran = c.plugin.runner.Run(ctx, &Invocation{
+		Namespace: own.Namespace, Queue: own.Queue, Unit: unit, Attempt: 1, Digest: c.plugin.digest, Now: own.Now, Clock: own.Clock, Workflow: call,
+	})
+	return c.ran.Settlement
+}
+
 // runs reports whether a version is the stable one or the canary.
 func (p *plugin) runs(digest string) bool {
 	canary, _ := p.runner.(interface{ Tries(digest string) bool })

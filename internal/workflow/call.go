@@ -27,6 +27,8 @@ type Call struct {
 
 	inheritsVersion bool // the job is a child without a journal, whose parent decides the version
 
+	sameStarts map[int]bool // unless nil, a replay notes here whether it starts each open child as the journal records
+
 	mail     []broker.JobMail // is added once the step has ended
 	reread   func(stepEnd int64) (mail []broker.JobMail, seen int64, read bool)
 	children []journal.Entry // outcomes that are not yet in the journal, oldest first

@@ -79,7 +79,7 @@ func (c *Call) issue(e journal.Entry) (uint32, error) {
 		putLazily(&f.stepOptions, f.issued+1, o.stepOptions)
 	}
 	if f.issued < len(c.journal.Commands) {
-		return c.match(&e)
+		return c.match(&e, &o)
 	}
 	if c.journal.End == 0 && !c.verify { // else the function only has to come as far as its journal
 		e.Data = bytes.Clone(e.Data)
@@ -92,13 +92,16 @@ func (c *Call) issue(e journal.Entry) (uint32, error) {
 }
 
 // match compares a command with the journal's by position and name. Inputs, durations and options may change.
-func (c *Call) match(e *journal.Entry) (uint32, error) {
+func (c *Call) match(e *journal.Entry, o *options) (uint32, error) {
 	n := c.function.issued + 1
 	switch recorded := c.journal.Command(n); {
 	case recorded.Kind == e.Kind && recorded.Name == e.Name && recorded.Queue() == e.Queue():
 		if c.test != nil && !bytes.Equal(recorded.Data, e.Data) {
 			return 0, c.breakRule(broker.ReasonJournalMismatch, "%s had the data %.100s, and in a replay has %.100s; outside steps, a workflow may depend only on its input "+
 				"and on what its steps return", e, recorded.Data, e.Data)
+		}
+		if c.sameStarts != nil && e.Kind == journal.KindChild && c.journal.IsOpen(n) {
+			c.sameStarts[n] = isSameStart(c.journal.Journal, n, o.Type, e.Data)
 		}
 		c.function.issued = n
 		return uint32(n), nil

@@ -30,6 +30,7 @@ type Engine struct {
 
 	mu           sync.Mutex // guards journals
 	journals     cache[*liveJournal]
+	parents      ParentCache
 	crowdedUntil atomic.Int64
 	warned       sync.Map // has the queue and the text of each warning
 }
@@ -50,6 +51,12 @@ type Code interface {
 	Current(pinned string) (digest string, withdrawn bool)
 	// Hold makes sure that every host can load a version, before a job is pinned to it.
 	Hold(ctx context.Context, digest string) error
+}
+
+// Replayer is implemented by a Code that has several versions.
+type Replayer interface {
+	// Replay calls the handler of the deployed version for the replay of another job than the delivery's.
+	Replay(ctx context.Context, unit *broker.Unit, call *Call) broker.Settlement
 }
 
 // Delivery is one attempt at a job's message.
@@ -102,7 +109,9 @@ func (e *Engine) Deliver(ctx context.Context, of Delivery) (broker.Settlement, *
 func (d *delivery) deliver(ctx context.Context) (broker.Settlement, error) {
 	m := &d.Unit.Messages[0]
 	if m.Journal == nil {
-		d.digest = d.firstVersion()
+		if err := d.chooseFirstVersion(ctx); err != nil {
+			return d.release(), err
+		}
 		return d.run(ctx, &Call{inheritsVersion: d.digest != ""})
 	}
 	d.head, d.digest, d.report = *m.Journal, m.Journal.Digest, new(Report)
@@ -114,7 +123,9 @@ func (d *delivery) deliver(ctx context.Context) (broker.Settlement, error) {
 	d.report.Began = time.UnixMilli(j.Entries[j.Seed].At)
 	if count := d.takeSuppliedResults(); count > 0 { // they commit alone, as a step does before a function that fails
 		d.mail = d.mail[:count]
-		d.tryCurrentVersion(ctx)
+		if err := d.tryCurrentVersion(ctx); err != nil {
+			return d.release(), err
+		}
 		return d.commitAt(ctx, nil, true)
 	}
 	call := new(Call)
@@ -138,7 +149,9 @@ func (d *delivery) deliver(ctx context.Context) (broker.Settlement, error) {
 	hasNews := j.End == 0 && (d.position.Behind || due || len(call.children) > 0)
 	needsFunction := call.step != 0 || hasNews
 	if needsFunction || d.head.Upgrade {
-		d.tryCurrentVersion(ctx)
+		if err := d.tryCurrentVersion(ctx); err != nil {
+			return d.release(), err
+		}
 	}
 	if needsFunction {
 		return d.run(ctx, call)
@@ -154,8 +167,12 @@ func (d *delivery) settleUnreadable(err error) (broker.Settlement, error) {
 	case errors.Is(err, broker.ErrCorrupt):
 		return d.deadLetter(&brokenRule{broker.ReasonJournalMismatch, err.Error() + "; cancel the job with force"}), nil
 	default:
-		return broker.Settlement{Unit: d.Unit, Verdict: broker.VerdictRelease}, err
+		return d.release(), err
 	}
+}
+
+func (d *delivery) release() broker.Settlement {
+	return broker.Settlement{Unit: d.Unit, Verdict: broker.VerdictRelease}
 }
 
 // load gets the journal. A delivery that follows this host's last commit, and has no mail, needs no call.
@@ -252,7 +269,7 @@ func Replay(j *journal.Journal, test *Test, run func(*Call) broker.Settlement) e
 	case s.Verdict == broker.VerdictDeadLetter:
 		return &brokenRule{s.Reason, s.Description}
 	case s.Verdict == broker.VerdictRelease:
-		return errors.New("the version did not run")
+		return errNotRun
 	}
 	return &brokenRule{s.FailReason, s.FailText}
 }
@@ -264,6 +281,8 @@ func ReasonOf(err error) (reason, description string) {
 	}
 	return broker.ReasonHandlerError, err.Error()
 }
+
+var errNotRun = errors.New("the version did not run")
 
 var errNoWorkflow = &brokenRule{broker.ReasonJournalMismatch, "the job has a journal, but the handler is no workflow; deploy the workflow again, and then retry the job"}
 

@@ -12,7 +12,8 @@ type liveJournal struct {
 
 	identity uint64     // suspended functions name their journal by it, so that they do not keep it in memory
 	home     *Functions // where its function ran last
-	mismatch string     // the digest of a version on which it does not replay
+	mismatch string     // the digest of a version to which it could not move
+	heldBy   []int      // the commands of the children that prevented that move, if nothing else did
 	thrown   string     // the cause of the function's error; the job's record stores it
 }
 

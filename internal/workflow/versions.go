@@ -2,6 +2,8 @@ package workflow
 
 import (
 	"context"
+	"errors"
+	"slices"
 
 	"parley/broker"
 	"parley/internal/workflow/journal"
@@ -28,50 +30,120 @@ func SharesVersion(j *journal.Journal, n int) bool {
 	return optionsOfChild(j, n).Version != deployedVersion
 }
 
-// firstVersion chooses the version of a job without a journal. With "", the plugin chooses as for any message.
-func (d *delivery) firstVersion() string {
+// chooseFirstVersion is for a job without a journal. If it leaves the digest empty, the plugin chooses as for any message.
+func (d *delivery) chooseFirstVersion(ctx context.Context) (err error) {
 	m := &d.Unit.Messages[0]
-	inherited := parentVersionOf(m)
-	if inherited == "" {
-		return ""
+	if d.digest = parentVersionOf(m); d.digest == "" {
+		return nil
 	}
-	current, withdrawn := d.Code.Current(inherited)
-	if isRetried := m.ResubmitCount > 0; isRetried || withdrawn && !m.ParentKeepsVersion {
-		return current
+	current, withdrawn := d.Code.Current(d.digest)
+	moves := m.ResubmitCount > 0
+	if withdrawn && !moves {
+		moves, err = d.wouldBeStartedBy(ctx, current)
 	}
-	return inherited
+	if moves {
+		d.digest = current
+	}
+	return err
 }
 
-// tryCurrentVersion moves a job to the deployed version if it has a cause to, and its journal replays there.
-func (d *delivery) tryCurrentVersion(ctx context.Context) {
-	m := &d.Unit.Messages[0]
+// tryCurrentVersion moves a workflow to the deployed version if it has a cause to, and may.
+func (d *delivery) tryCurrentVersion(ctx context.Context) error {
+	m, j := &d.Unit.Messages[0], d.journal
 	current, withdrawn := d.Code.Current(d.digest)
 	if current == d.digest {
-		return
+		return nil
 	}
 	asked := d.head.Upgrade || m.ResubmitCount > 0
 	parentHasMoved := parentVersionOf(m) == current
-	parentStays := m.ParentKeepsVersion && m.ParentVersion == d.digest
-	isPushed := parentHasMoved || withdrawn && !parentStays
-	if asked || isPushed && d.journal.mismatch != current {
-		if d.replaysOn(ctx, current) {
+	isPushed := parentHasMoved || withdrawn
+	isReleased := len(j.heldBy) > 0 && !slices.ContainsFunc(j.heldBy, j.IsOpen)
+	mayPassNow := j.mismatch != current || isReleased
+	if asked || isPushed && mayPassNow {
+		switch moves, err := d.mayMoveTo(ctx, current); {
+		case err != nil:
+			return err
+		case moves:
 			d.digest = current
-			return
-		}
-		d.journal.mismatch = current
-		if parentHasMoved || withdrawn && len(d.journal.Children) > 0 {
-			d.warn("a workflow does not replay on the deployed version, so it keeps its own, while its parent or a running child may have moved",
+			return nil
+		case len(j.heldBy) > 0:
+			d.warn("a workflow keeps its version until its children have ended, because the deployed one would start them with another type or input",
+				"version", broker.ShortDigest(d.digest), "children", len(j.heldBy))
+		case parentHasMoved || withdrawn && len(j.Children) > 0:
+			d.warn("a workflow cannot move to the deployed version, so it keeps its own, while its parent or a running child may have moved",
 				"version", broker.ShortDigest(d.digest))
 		}
+		j.mismatch = current
 	}
 	if withdrawn {
 		d.position.KeptVersion = broker.ShortDigest(d.digest)
 	}
+	return nil
 }
 
-func (d *delivery) replaysOn(ctx context.Context, digest string) bool {
-	return Replay(d.journal.Journal, nil, func(call *Call) broker.Settlement {
+// mayMoveTo reports whether a version would have started the workflow, replays its journal, and would have started its children.
+// A retry asks for the deployed code whatever the job's input, but must not take other jobs along.
+func (d *delivery) mayMoveTo(ctx context.Context, digest string) (bool, error) {
+	j, isRetried := d.journal, d.Unit.Messages[0].ResubmitCount > 0
+	if j.heldBy = nil; !isRetried {
+		if isStarted, err := d.wouldBeStartedBy(ctx, digest); !isStarted {
+			return false, err
+		}
+	}
+	changed, mismatch := replayStarts(j.Journal, d.Queue, func(call *Call) broker.Settlement {
 		s, _ := d.Code.Run(ctx, digest, call)
 		return s
-	}) == nil
+	})
+	if mismatch != nil {
+		return false, nil
+	}
+	if j.heldBy = changed; len(changed) == 0 || !isRetried {
+		return len(changed) == 0, nil
+	}
+	follows, err := d.wouldAnyFollow(ctx, changed)
+	return !follows, err
+}
+
+// wouldBeStartedBy is Target.WouldStart for the delivery's job and the deployed version.
+func (d *delivery) wouldBeStartedBy(ctx context.Context, current string) (bool, error) {
+	m := &d.Unit.Messages[0]
+	store, hasJobs := d.engine.Store.(JobStore)
+	code, canReplay := d.Code.(Replayer)
+	if !hasJobs || !canReplay {
+		return parentVersionOf(m) == "", nil
+	}
+	job, err := store.Job(ctx, d.Queue, m.MessageID, d.job) // a delivery does not tell of a parent that has ended
+	if err != nil {
+		return false, unlessUnreadable(err)
+	}
+	target := Target{Store: store, Queue: d.Queue, Digest: current, Parents: &d.engine.parents, Run: code.Replay}
+	return target.WouldStart(ctx, &job)
+}
+
+// wouldAnyFollow reports whether the child of one of these commands has yet to run, and has no version of its own.
+func (d *delivery) wouldAnyFollow(ctx context.Context, commands []int) (bool, error) {
+	store, hasJobs := d.engine.Store.(JobStore)
+	if !hasJobs {
+		return true, nil
+	}
+	for _, n := range slices.Backward(commands) { // the last is the likeliest to be waiting
+		child, err := store.Job(ctx, d.Queue, d.journal.ChildID(n), "")
+		switch {
+		case errors.Is(err, broker.ErrUnknownJob):
+			if !d.wasEvicted(n) {
+				return true, nil
+			}
+		case err != nil:
+			return true, err
+		case child.Version == "" && !child.Status.Done():
+			return true, nil
+		}
+	}
+	return false, nil
+}
+
+// wasEvicted tells whether the child of command n has no record because it has ended, and not because its start is still to come.
+func (d *delivery) wasEvicted(n int) bool {
+	id := d.journal.ChildID(n)
+	return slices.ContainsFunc(d.mail, func(m broker.JobMail) bool { return m.ID == id && m.Kind != broker.MailRejected })
 }

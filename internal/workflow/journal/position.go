@@ -14,7 +14,7 @@ type Position struct {
 	RepeatAt  int64  // when the requests to open children are next repeated
 	Behind    bool   // the function has not been fed all outcomes
 
-	// KeptVersion is the short digest of a withdrawn version from which the job could not move. Its children then stay on it too.
+	// KeptVersion is the short digest of a withdrawn version from which the job could not move. Hosts of release 0.7 then keep its children there.
 	KeptVersion string
 }
 

@@ -99,7 +99,8 @@ func (g commands) upgrade() *cobra.Command {
 		Use:   "upgrade QUEUE [ID] [--dry-run [--module SOURCE]]",
 		Short: "Move workflows to the deployed version of their plugin",
 		Long: `Move unfinished workflows to the deployed version of their plugin, if their journals replay on it, and list the others.
-A workflow moves only together with its parent and children in the plugin.
+A workflow moves only together with its parent and children in the plugin, and only if the deployed version
+would have started each unfinished child with the same type and input.
 A replay runs in this process, or on the host of --remote, without steps. It has the plugin's config, args, env and secrets only with --config.
 It exits 3 if a job stays on its version.`,
 		Args: cmdutil.Between(1, "QUEUE", "ID"),

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"runtime"
+	"strconv"
 	"strings"
 	"time"
 
@@ -59,7 +60,69 @@ func plain(u *sdk.Unit, m sdk.Message) error {
 	return u.SetResult([]byte(`"` + version() + `"`))
 }
 
+// centsPerUnit is 100 in version D, whose children take dollars.
+func centsPerUnit() int {
+	if version() == "D" {
+		return 100
+	}
+	return 1
+}
+
+// pay starts a child for each amount in dollars: "charge 25 0". Meanwhile the signal go runs a step that fails in version A.
+func pay(w *flow.Workflow, order []string) (string, error) {
+	childType := order[0]
+	if childType == "renamed" && version() == "D" {
+		childType = "charge"
+	}
+	var children []flow.Future[string]
+	for i, amount := range order[1:] {
+		dollars, _ := strconv.Atoi(amount)
+		children = append(children, flow.Child[string](w, fmt.Sprint("part ", i), "in", flow.Message{Type: childType, Input: dollars * 100 / centsPerUnit()}))
+	}
+	if isBuggy, _ := flow.Signal[bool](w, "go", flow.Forever); isBuggy {
+		_, _ = flow.Step(w, "book", func(*flow.Context) (any, error) {
+			if version() == "A" {
+				return nil, sdk.DeadLetter("Bug", "in version A")
+			}
+			return nil, nil
+		})
+	}
+	var charges []string
+	for _, child := range children {
+		charged, err := child.Wait()
+		if err != nil {
+			return "", err
+		}
+		charges = append(charges, charged)
+	}
+	return strings.Join(charges, " "), nil
+}
+
+func charged(amount int) string { return fmt.Sprint(version(), amount*centsPerUnit()) }
+
+// charge fails its first attempt, and so waits until the test ends its backoff.
+func charge(u *sdk.Unit, m sdk.Message) error {
+	if m.DeliveryCount() == 0 {
+		return sdk.RetryAfter(errors.New("not yet"), time.Hour)
+	}
+	amount, _ := strconv.Atoi(string(m.Body()))
+	return u.SetResult([]byte(strconv.Quote(charged(amount))))
+}
+
+func relay(w *flow.Workflow, amount int) (string, error) {
+	return flow.Child[string](w, "charge", "in", flow.Message{Type: "charge", Input: amount}).Wait()
+}
+
+func reserve(w *flow.Workflow, amount int) (string, error) {
+	w.Undo("refund", func(s *flow.Context) error { return s.Unit().Send("out", sdk.Outgoing{ID: charged(amount)}) })
+	_, err := flow.Signal[bool](w, "go", flow.Forever)
+	return charged(amount), err
+}
+
 func run(w *flow.Workflow, input string) (string, error) {
+	if order, isPayment := strings.CutPrefix(input, "pay "); isPayment {
+		return pay(w, strings.Fields(order))
+	}
 	if rest, isStuck := strings.CutPrefix(input, "stuck "); isStuck { // no other version replays it
 		_, _ = flow.Step(w, version(), func(*flow.Context) (any, error) { return nil, nil })
 		input = rest
@@ -125,6 +188,10 @@ func run(w *flow.Workflow, input string) (string, error) {
 	return charged + shipped, err
 }
 
-func init() { sdk.Handle(sdk.ByType{"plain": plain, "*": flow.Handler(run)}.Handle) }
+func init() {
+	sdk.Handle(sdk.ByType{
+		"plain": plain, "charge": charge, "renamed": charge, "relay": flow.Handler(relay), "reserve": flow.Handler(reserve), "*": flow.Handler(run),
+	}.Handle)
+}
 
 func main() {}

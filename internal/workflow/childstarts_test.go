@@ -1,0 +1,73 @@
+package workflow
+
+import (
+	"context"
+	"strconv"
+	"sync"
+	"sync/atomic"
+	"testing"
+
+	"parley/broker"
+	"parley/internal/workflow/journal"
+	"parley/sdk/abi"
+)
+
+// oneParent is a JobStore with the workflow "parent".
+type oneParent struct{ part broker.JournalPart }
+
+func (s *oneParent) ReadJournal(context.Context, string, string, int, bool) (broker.JournalPart, error) {
+	return s.part, nil
+}
+
+func (*oneParent) Job(_ context.Context, _, id, _ string) (broker.Job, error) {
+	if id != "parent" {
+		return broker.Job{}, broker.ErrUnknownJob
+	}
+	return broker.Job{ID: id, UID: "1", Version: "old"}, nil
+}
+
+func TestSiblingsShareOneReplayOfTheirParent(t *testing.T) {
+	t.Parallel()
+	const children, reached = 2000, 1500
+	history := journal.New("parent")
+	history.Add(journal.Entry{Kind: journal.KindStart})
+	for i := range children {
+		history.Add(journal.Entry{Kind: journal.KindChild, Name: "part", Text: "in", Data: []byte(strconv.Itoa(i % 2))})
+	}
+	store := new(oneParent)
+	store.part.Read = [][]byte{history.Seal(len(history.Entries))}
+	store.part.Pages, store.part.Position = 1, (&journal.Position{Stamp: history.Stamp}).Encode(history)
+
+	var replays atomic.Int32
+	target := Target{Store: store, Queue: "in", Digest: "new", Parents: new(ParentCache)}
+	target.Run = func(_ context.Context, _ *broker.Unit, call *Call) broker.Settlement {
+		if replays.Add(1) == 1 {
+			return broker.Settlement{Verdict: broker.VerdictRelease}
+		}
+		_, _ = call.Next(NewFunctions(0, 0))
+		for range reached {
+			_, _ = call.Do(abi.Command{Kind: abi.DoChild, Name: "part", Queue: "in", Data: []byte("0")}, nil)
+		}
+		return broker.Settlement{Verdict: broker.VerdictRollback}
+	}
+	wouldStart := func(parent string, i int) (bool, error) {
+		return target.WouldStart(t.Context(), &broker.Job{ID: history.ChildID(i + 1), ParentQueue: "in", ParentID: parent})
+	}
+	if _, err := wouldStart("parent", 0); err == nil {
+		t.Error("a replay that did not run has given an answer")
+	}
+	if got, err := wouldStart("evicted", 0); got || err != nil {
+		t.Errorf("without its parent: %v, %v", got, err)
+	}
+	var siblings sync.WaitGroup
+	for i := range children {
+		siblings.Go(func() {
+			if got, err := wouldStart("parent", i); err != nil || got != (i%2 == 0 && i < reached) {
+				t.Errorf("child %d: %v, %v", i, got, err)
+			}
+		})
+	}
+	if siblings.Wait(); replays.Load() != 2 {
+		t.Errorf("%d replays, want the interrupted one and one more", replays.Load())
+	}
+}

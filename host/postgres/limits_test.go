@@ -44,8 +44,12 @@ func TestTheInboxDecidesBeforeALimit(t *testing.T) {
 				t.Fatal("a committed message was reported as failed")
 			}
 			r.sweep()
+			r.wantBodies("in", "")
+			r.send("s", "b") // unlike a dialog's message, it is left to its redelivery
+			r.crash(true)
+			r.sweep()
 			r.receive(1).claim().wantSkipped(broker.VerdictCommit).settle()
-			if r.want("a", "a"); limitActed(r) {
+			if r.want("a b", "a b"); limitActed(r) {
 				t.Fatal("a committed message was reported as failed")
 			}
 		})

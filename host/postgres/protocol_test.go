@@ -353,7 +353,7 @@ func TestAReceiptWaitsForAConversationThatArrivesAgain(t *testing.T) {
 		_, _ = r.b.Maintain(t.Context())
 		return r.sweep() == 0
 	})
-	r.receive(1).claim().wantSkipped(broker.VerdictCommit).settle()
+	r.wantBodies("in", "")
 	r.want("a", "a")
 	r.wantBodies("home", "reply")
 	must(r.b.SendOn(t.Context(), initiator.Handle, broker.Outgoing{Body: []byte("b")}))

@@ -24,6 +24,7 @@ var storedArity = map[string]int{"S": 5, "Q": 6, "q": 3, "B": 7, "E": 5, "T": 4,
 func (en *Encoder) EncodeReceipt(ctx context.Context, queue string, unit *broker.Unit, effects []broker.Effect) ([]byte, error) {
 	var list List
 	list.describeJob(unit, effects)
+	en.listHandled(&list, queue, unit, effects)
 	effects = slices.DeleteFunc(slices.Clone(effects), func(e broker.Effect) bool { return single(&e) })
 	count := list.Neffects + len(effects)
 	for i := range effects {
@@ -99,7 +100,7 @@ func (c *List) AddReceipt(u int, r *broker.DatabaseReceipt) error {
 	if !ok {
 		return broker.ErrCorrupt.With("receipt %d of the database is damaged, or a newer version of Parley wrote it", r.Number)
 	}
-	effects = slices.DeleteFunc(effects, describesJob)
+	effects = slices.DeleteFunc(effects, func(stored []any) bool { return describesJob(stored) || listsHandled(stored) })
 	earlier := make([]string, len(r.After))
 	for i, n := range r.After {
 		earlier[i] = strconv.FormatInt(n, 10)

@@ -36,6 +36,9 @@ func (rs *Receipts) ApplyInOrder(ctx context.Context, receipts []broker.QueueRec
 	}
 	queue := receipts[0].Queue
 	reply, err := rs.conn.Repeat(ctx, "receipt", rs.conn.Keys().Prefix(queue)+"meta", args...)
+	for err == nil && reply == "MORE" {
+		reply, err = rs.conn.Repeat(ctx, "receipt", rs.conn.Keys().Prefix(queue)+"meta", args...)
+	}
 	if err != nil {
 		return 0, false, rs.conn.Fault("apply a receipt on queue "+queue, err)
 	}
@@ -66,6 +69,7 @@ func (rs *Receipts) arguments(receipts []broker.QueueReceipt, serverID string) (
 		r := &receipts[i]
 		var list effect.List
 		err := list.AddReceipt(1, &r.DatabaseReceipt)
+		list.AddHandled(1, &r.DatabaseReceipt)
 		size += len(r.Effects)
 		isReachable := reachesAllQueues || r.Queue == receipts[0].Queue
 		switch {

@@ -22,16 +22,6 @@ if ARGV[6] ~= '' then
 end
 local n, after, deleted, last = tonumber(ARGV[2]), ARGV[3], 0, '0'
 
--- skip records a message of a conversation's sequence as a gap if an earlier one is unresolved, as a locked one is, and reports whether it did.
--- Counting it as resolved would count the earlier one too. Adjacent gaps merge, so a purge adds one.
-local function skip(owner, conv, place, ref)
-  if not place or list_of(ref) ~= 's' or place <= tonumber(call('HGET', c.P .. 'dc', owner) or 0) then return false end
-  local gaps, merged = string.gsub(conv.lost or '', '%-' .. int(place) .. ' ', '-' .. int(place + 1) .. ' ')
-  conv.lost = merged > 0 and gaps or gaps .. int(place) .. '-' .. int(place + 1) .. ' '
-  c.cvd[owner] = true
-  return true
-end
-
 -- purge_entry deletes one entry unless somebody has it, and reports whether that was a message that waited.
 local function purge_entry(lane, id, h, b)
   local ref, who = ref_of(lane, id, h), holder_of(c, c.P .. 's:' .. lane, id)
@@ -50,7 +40,7 @@ local function purge_entry(lane, id, h, b)
       return false
     end
     g = conv.g
-    if not skip(owner, conv, tonumber(fields(h)[3]), ref) then gone(c, owner, fields(h)[3], ref) end
+    if not skip_in_sequence(c, owner, conv, tonumber(fields(h)[3]), ref) then gone(c, owner, fields(h)[3], ref) end
   end
   if who then unfile(c, g, owner, ref) end
   local stays = c.jobs and job_deleted(c, h)

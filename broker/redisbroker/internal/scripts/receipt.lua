@@ -1,12 +1,12 @@
 -- receipt: apply the effects that a database transaction committed, when no turn has: its host died, or Redis lost the turn.
--- lib: names base entry lock stored foreign waits notify park attempt dead giveback dialog retain transmit instant scheduled reach effects receipts gate fairindex jobrestore
+-- lib: names base entry lock stored foreign waits notify park attempt dead giveback dialog retain transmit instant scheduled reach effects receipts gate fairindex jobrestore lists lapse take backlog fresh pick handled
 -- KEYS 1: meta of the queue.
 -- ARGV 1: now in ms, '' for the server's  2: flags (d direct writes; then @ and a replication id, for the sweep that lifts the fence)
 --   3: namespace  4: number of effects, then the effects; the first is an A. Then the kind, uid, origin and rest of job/jobrestore.lua,
 --   empty unless it is the receipt of a job. Further receipts follow in the same form, each after the key prefix of its queue.
 -- RETURNS a word per receipt, up to the first that is neither OK nor APPLIED, and while the budget lasts. OK; APPLIED when that happened before;
 --   LATE after its deadline; EARLY while an earlier receipt is not applied, or its conversation may still arrive; LOCKED while a reader has a
---   group that it changes; NOENT. Or CHANGED if the sweep began on another server.
+--   group that it changes; MORE if the call must be repeated; NOENT. Or CHANGED if the sweep began on another server.
 local JOB_ARGUMENTS = 4
 local now = clock(ARGV[1])
 local swept_server = string.match(ARGV[2], '@(.*)')
@@ -38,11 +38,18 @@ local function apply_receipt(prefix, at)
   if group ~= '' then call('HDEL', c.P .. 'meta', '_') end
   local drops_effects = next(X.receipts[1].dropped) ~= nil
   if drops_effects and awaits_conversation(c, group, deadline - now) then return 'EARLY' end
+  local handled = X.handled and parse_handled(X.handled)
+  if handled and not find_handled(c, handled) then
+    flush()
+    return 'MORE'
+  end
+  if handled then consume_handled(c, handled) end
   local is_job = c.jobs and (ARGV[job_at] or '') ~= ''
   local commit = is_job and job_for_receipt(c, sub(group, 3), unpack(ARGV, job_at, job_at + JOB_ARGUMENTS - 1))
   X.job = commit and commit.job
   apply_all(c, X, effects, n, bad)
   if commit then catch_up_workflow(c, commit) end
+  if handled then dead_letter_handled(c, handled) end
   flush()
   charge(SINGLY * n, 0)
   return 'OK', job_at

@@ -61,16 +61,6 @@ local function refused(m)
   if buries and holder ~= '' and (c.odl == 'park' or c.odl == 'end' and m.dialog) then return held(holder) end
 end
 
--- go_on lets the group of m go on when nobody has it: at once when m was what it rested for, and not at all behind a dead letter that parks it.
-local function go_on(m)
-  local parks = c.parking and c.parking[m.g]
-  local holder, mark, w = lock_parse(lock_get(c, m.g))
-  if holder ~= '' or not parks and (mark == '!' or mark == '~' and m.who ~= 'retry') then return end
-  call('ZREM', P .. 'ready', m.g)
-  call('ZREM', P .. 'retry', m.g)
-  if mark == '~' then rested(c, m.g) else free(c, m.g, w) end
-end
-
 -- take_out removes m, which waits, and its counts.
 local function take_out(m)
   if m.who and m.who ~= 'deferred' then unfile(c, m.g, m.owner, m.ref) end
@@ -145,7 +135,7 @@ if buries then
 else
   event(queue, now, 'message_deleted', 'path', ARGV[8], 'sequence_number', number, 'message_id', id, 'client', ARGV[9])
 end
-if m.g ~= '' then go_on(m) end
+if m.g ~= '' then resume_group(c, m.g, m.who == 'retry') end
 call('SET', done, 'OK', 'EX', '60')
 flush()
 return {'OK'}

@@ -13,10 +13,11 @@
 -- N nothing: the unit is on trial (Settlement.Trial), should it be refused
 -- R take the dead letter away that the others are done for, from outside only: number, group or '', the group's state as they read it, who asked
 -- A the effects that follow are a database receipt (see receipts): source, number, deadline, numbers that must be applied first, group
+-- H the dialog messages that a swept receipt has handled (see handled)
 -- J the result of a job: its uid, or '' for the unit's own; the result
 -- W a commit of a workflow, as record.JournalArgs writes it: the job, its field flow, a page of its journal, the mail that was read, the result
 -- lib: lists
-local ARITY = {W = 5, J = 2, A = 5, R = 4, S = 5, Q = 6, q = 3, B = 7, E = 5, T = 4, X = 1, M = 2, P = 3, Z = 2, D = 3, F = 1, C = 6, N = 0, L = 1}
+local ARITY = {H = 1, W = 5, J = 2, A = 5, R = 4, S = 5, Q = 6, q = 3, B = 7, E = 5, T = 4, X = 1, M = 2, P = 3, Z = 2, D = 3, F = 1, C = 6, N = 0, L = 1}
 
 -- Checking works on shadows: the state each handle would have after the effects before.
 -- A unit that is refused takes its shadows with it (undo), so that it leaves no trace in the check of the next.
@@ -276,6 +277,7 @@ end
 
 function check.A(c, X, own, source, number, deadline, earlier, group) begin_receipt(c, X, own, source, number, deadline, earlier, group) end
 function check.C() end
+function check.H(_, X, _, lines) X.handled = lines end
 function check.J() end
 -- Two hosts can take replies under one lock token, and Redis can lose a checkpoint, so a worker's commit must follow the last page.
 -- The digest is workflow.WorkerDigest.
@@ -293,6 +295,7 @@ end
 
 local apply = {}
 function apply.N() end
+function apply.H() end
 function apply.L() end
 function apply.J(c, X, uid, result)
   if c.jobs then store_result(c, X, uid, result) end

@@ -68,3 +68,24 @@ function rested(c, g)
   local _, _, w = lock_parse(lock_get(c, g))
   free(c, g, w)
 end
+
+-- resume_group follows the removal of a waiting message from g, unless g is locked. It ends the backoff if that was the message's, and applies
+-- the parking of a dead letter.
+function resume_group(c, g, was_in_backoff)
+  local parks = c.parking and c.parking[g]
+  local holder, mark, w = lock_parse(lock_get(c, g))
+  if holder ~= '' or not parks and (mark == '!' or mark == '~' and not was_in_backoff) then return end
+  call('ZREM', c.P .. 'ready', g)
+  call('ZREM', c.P .. 'retry', g)
+  if mark == '~' then rested(c, g) else free(c, g, w) end
+end
+
+-- skip_in_sequence records a message of a conversation's sequence as a gap if an earlier one is unresolved, as a locked one is, and reports whether it did.
+-- Counting it as resolved would count the earlier one too. Adjacent gaps merge, so a purge adds one.
+function skip_in_sequence(c, owner, conv, place, ref)
+  if not place or list_of(ref) ~= 's' or place <= tonumber(call('HGET', c.P .. 'dc', owner) or 0) then return false end
+  local gaps, merged = string.gsub(conv.lost or '', '%-' .. int(place) .. ' ', '-' .. int(place + 1) .. ' ')
+  conv.lost = merged > 0 and gaps or gaps .. int(place) .. '-' .. int(place + 1) .. ' '
+  c.cvd[owner] = true
+  return true
+end

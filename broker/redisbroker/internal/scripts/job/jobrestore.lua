@@ -60,7 +60,8 @@ local function revive(c, job)
 end
 
 local function finish(c, job, state, ...)
-  if job.state == 'active' then keep_errors(c, job) end
+  if job.state == 'active' and not job.flow then keep_errors(c, job) end -- a workflow's are those of one step
+  write_job(job, FIELD.inbox, '1')
   if find(c.gate, 'h', 1, true) then write_job(job, FIELD.applied, '1') end -- its copy in the history must not replace a fuller one
   if not job.is_new then take_message(c, job) end
   if not job.attempts or job.attempts == '0' then write_job(job, FIELD.attempts, '1', FIELD.started, job.started or the_time_text) end
@@ -230,6 +231,7 @@ end
 function catch_up_workflow(c, commit)
   local job = commit.job
   if not (commit.is_alive and unfinished(job) and job.flow) then return end
+  if commit.kind == 'begins' then call('HSET', c.P .. 'meta', JOB_META.workflows, '1') end -- see is_unjournaled
   local outcome = flow_of(job).outcome
   local is_adopted = random_of(job.uid) ~= random_of(commit.uid) and has_field(job, FIELD.repeats)
   if outcome and is_adopted then return end_adopted(c, commit, outcome) end

@@ -89,10 +89,6 @@ local function consume_message(c, conv, message)
   if not skip_in_sequence(c, handle, conv, message.place, ref) then gone(c, handle, fields(message.header)[3], ref) end
   resume_group(c, conv.g, holder == 'retry')
   message.consumed_from = conv.g
-  if c.pcount > 0 then
-    c.pcount = 0
-    call('HSET', c.P .. 'meta', 'pcount', '0')
-  end
 end
 
 -- consume_handled precedes the receipt's effects. If a conversation has moved to a locked group, its messages are left to the inbox.

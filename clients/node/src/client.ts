@@ -1,8 +1,8 @@
 import { noteBuild } from "./build.js";
 import { ParleyError } from "./errors.js";
+import { type Handlers, handlerOf } from "./handlers.js";
 import { Job } from "./job.js";
 import { jsonOnly, stringify } from "./json.js";
-import type { Message } from "./message.js";
 import { asBatchItem, asHeaders, headerValue, type MessageOptions, outgoing, type Properties, rejectUnknown } from "./outgoing.js";
 import { checkMilliseconds, duration } from "./time.js";
 import { traceHeaders } from "./trace.js";
@@ -185,17 +185,13 @@ export class Client<Queues extends object = Record<string, unknown>> {
    * Starts a worker on a queue, or on a subscription named `TOPIC/Subscriptions/NAME`.
    *
    * A handler that returns completes its message, and the value is a job's result. One that throws abandons it for a retry, unless it throws
-   * DeadLetter or Postpone.
+   * DeadLetter or Postpone. With a handler for each message type, a message of another type is left to other workers.
    */
-  work<Q extends keyof Queues & string>(
-    queue: Q,
-    handler: (message: Message<Queues[Q]>) => unknown,
-    concurrency: number | WorkOptions = {},
-  ): Worker {
-    if (typeof handler !== "function") throw new TypeError("the handler must be a function");
+  work<Q extends keyof Queues & string>(queue: Q, handler: Handlers<Queues[Q]>, concurrency: number | WorkOptions = {}): Worker {
+    const handle = handlerOf(handler as Handlers);
     noteBuild(Client.prototype.work);
     const options = typeof concurrency === "object" ? concurrency : { concurrency };
-    return new Worker(this.#transport, queue, handler as (message: Message) => unknown, options);
+    return new Worker(this.#transport, queue, handle, options);
   }
 
   /** Starts a worker that runs the jobs of a queue as durable workflows. */

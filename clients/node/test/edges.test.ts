@@ -5,7 +5,7 @@ import { getEventListeners, once } from "node:events";
 import { test } from "node:test";
 import { inspect } from "node:util";
 import { build } from "esbuild";
-import { Client, enqueue, ParleyError, Postpone } from "parley-client";
+import { Client, enqueue, type Message, ParleyError, Postpone } from "parley-client";
 import pg from "pg";
 
 const parley = new Client();
@@ -30,6 +30,28 @@ test("bodies are typed by queue", async () => {
   const worker = typed.work("edge-jobs", ({ body }) => body.toFixed(2));
   assert.equal((await job.result()).length, 4);
   await worker.close();
+});
+
+test("workers share a queue, each for its own types", async (t) => {
+  const types = Array.from({ length: 40 }, (_, i) => (i % 2 ? "double" : "constructor"));
+  const jobs = await Promise.all(types.map((type, i) => parley.startJob("one-try", i, { type })));
+  const workers = [parley.work("one-try", { double: ({ body }: Message<number>) => 2 * body })];
+  t.after(() => Promise.all(workers.map((worker) => worker.close())));
+  let error: string | undefined;
+  while (!error) error = (await jobs[0]?.state())?.error?.message;
+  assert.match(error, /no handler for the message type "constructor".*: double/);
+  workers.push(parley.work("one-try", { constructor: ({ body }: Message) => body }));
+  assert.deepEqual(
+    await Promise.all(jobs.map((job) => job.result())),
+    types.map((type, i) => (type === "double" ? 2 * i : i)),
+  );
+});
+
+test("a table has entries for no type and for the rest", async () => {
+  const jobs = [await parley.startJob("one-try", null), await parley.startJob("one-try", null, { type: "other" })];
+  const worker = parley.work("one-try", { DEFAULT: () => "none", "*": ({ type }) => type });
+  assert.deepEqual(await Promise.all(jobs.map((job) => job.result())).finally(() => worker.close()), ["none", "other"]);
+  for (const table of [{}, [() => {}], { a: 1 }, null]) assert.throws(() => parley.work("one-try", table as never), /each message type/);
 });
 
 test("large integers are told from text and from fractions", async () => {

@@ -56,6 +56,32 @@ class Edges(unittest.TestCase):
         with self.assertRaisesRegex(TypeError, "set .* json_default"):
             parley.send("edges", invoice)
 
+    def test_workers_share_a_queue_each_for_its_own_types(self) -> None:
+        jobs = [parley.start_job("one-try", i, type="double" if i % 2 else "negate") for i in range(40)]
+
+        async def negate(message: Message[int]) -> int:
+            return -message.body
+
+        async def results() -> list[object]:
+            async with AsyncClient() as client:
+                worker = asyncio.create_task(client.work("one-try", {"negate": negate}, handle_signals=False))
+                found = [await asyncio.to_thread(job.result) for job in jobs]
+                worker.cancel()
+                await asyncio.wait([worker])
+                return found
+
+        stop = threading.Event()
+        with ThreadPoolExecutor() as pool:
+            pool.submit(lambda: parley.work("one-try", {"double": lambda message: 2 * message.body}, stop=stop, handle_signals=False))
+            try:
+                self.assertEqual(asyncio.run(results()), [2 * i if i % 2 else -i for i in range(40)])
+            finally:
+                stop.set()
+        with self.assertRaisesRegex(TypeError, "AsyncClient"):
+            parley.work("one-try", {"negate": negate})
+        with self.assertRaisesRegex(ValueError, "each message type"):
+            parley.work("one-try", {})
+
     def test_forked_processes_share_no_connection(self) -> None:
         send_named("warm")
         children = [multiprocessing.get_context("fork").Process(target=send_named, args=[name]) for name in "abc"]

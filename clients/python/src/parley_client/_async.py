@@ -1,6 +1,6 @@
 import asyncio
 import contextlib
-from collections.abc import AsyncGenerator, Awaitable, Callable, Iterable, Mapping
+from collections.abc import AsyncGenerator, Awaitable, Iterable, Mapping
 from typing import Any, cast
 from uuid import UUID
 
@@ -8,8 +8,8 @@ from typing_extensions import Self, Unpack
 
 from . import _calls, _wire, errors
 from ._exceptions import ParleyError
+from ._handlers import Handlers
 from ._json import JsonDefault
-from ._message import Message
 from ._outgoing import BatchMessage, JobOptions, MessageOptions, Properties
 from ._output import OutputReader
 from ._runners import TaskRunner
@@ -182,7 +182,7 @@ class AsyncClient:
     async def work(
         self,
         queue: str,
-        handler: Callable[[Message[Any]], Awaitable[object]],
+        handler: Handlers[Awaitable[object]],
         concurrency: int = 1,
         *,
         drain_timeout: Duration = 25,

@@ -9,6 +9,7 @@ from concurrent.futures import Future
 from typing import Any
 
 from . import _django
+from ._handlers import Handlers, HandlerTable
 from ._message import Message
 from ._threads import Threads
 from ._trace import in_trace_of
@@ -17,17 +18,11 @@ from ._worker import Attempt
 _NEEDS_ASYNC = "an async handler needs AsyncClient"
 
 
-def _reject_generator(handler: object) -> None:
-    if not callable(handler) or inspect.isgeneratorfunction(handler) or inspect.isasyncgenfunction(handler):
-        raise TypeError("the handler must be a function that returns, not a generator")
-
-
 class ThreadRunner:
-    def __init__(self, handler: Callable[[Message[Any]], object]) -> None:
-        _reject_generator(handler)
-        if inspect.iscoroutinefunction(handler):
+    def __init__(self, handler: Handlers[object]) -> None:
+        self._table = HandlerTable(handler)
+        if any(map(inspect.iscoroutinefunction, self._table.by_type.values())):
             raise TypeError(_NEEDS_ASYNC)
-        self._handler = handler
         self._threads = Threads()
 
     def run(self, attempt: Attempt) -> None:
@@ -45,7 +40,7 @@ class ThreadRunner:
 
     def _call(self, message: Message[Any]) -> object:
         with in_trace_of(message.properties, message.raw.get("traceparent")), _django.like_a_request():
-            result = self._handler(message)
+            result = self._table.handler_of(message)(message)
         if inspect.iscoroutine(result):  # as from a lambda; the work has not been done
             result.close()
             raise TypeError(_NEEDS_ASYNC)
@@ -57,11 +52,10 @@ class _Exit(Exception):
 
 
 class TaskRunner:
-    def __init__(self, handler: Callable[[Message[Any]], Awaitable[object]], handles_signals: bool) -> None:
-        _reject_generator(handler)
+    def __init__(self, handler: Handlers[Awaitable[object]], handles_signals: bool) -> None:
+        self._table = HandlerTable(handler)
         # Unless the worker handles SIGINT, Ctrl-C raises KeyboardInterrupt in the code that is running, which may be a handler.
         self._exits = (SystemExit, KeyboardInterrupt) if handles_signals else (SystemExit,)
-        self._handler = handler
         self._loop = asyncio.get_running_loop()
         self._context = contextvars.copy_context()
         self.is_cancelled = False
@@ -100,7 +94,7 @@ class TaskRunner:
         try:
             with in_trace_of(message.properties, message.raw.get("traceparent")):
                 async with _django.like_an_async_request():
-                    result = self._handler(message)
+                    result = self._table.handler_of(message)(message)
                     return await result if inspect.isawaitable(result) else result
         except self._exits as error:
             raise _Exit(error) from None

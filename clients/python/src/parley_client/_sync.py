@@ -2,7 +2,7 @@ import concurrent.futures
 import contextlib
 import threading
 import time
-from collections.abc import Callable, Generator, Iterable, Mapping
+from collections.abc import Generator, Iterable, Mapping
 from typing import Any, cast
 from uuid import UUID
 
@@ -10,8 +10,8 @@ from typing_extensions import Self, Unpack
 
 from . import _calls, _wire, errors
 from ._exceptions import ParleyError
+from ._handlers import Handlers
 from ._json import JsonDefault
-from ._message import Message
 from ._outgoing import BatchMessage, JobOptions, MessageOptions, Properties
 from ._output import OutputReader
 from ._runners import ThreadRunner
@@ -180,7 +180,7 @@ class Client:
     def work(
         self,
         queue: str,
-        handler: Callable[[Message[Any]], object],
+        handler: Handlers[object],
         concurrency: int = 1,
         *,
         drain_timeout: Duration = 25,
@@ -191,6 +191,8 @@ class Client:
 
         A handler that returns completes its message, and the value is a job's result. One that raises abandons it for a retry, unless it
         raises DeadLetter or Postpone. work itself raises only if it cannot go on, as when its token is revoked.
+
+        handler may be a dict by message type, with "*" for the rest. A message that has no handler is left to other workers.
         """
         runner = ThreadRunner(handler)
         worker = MessageWorker(self._settings, queue, runner.run, concurrency, drain_timeout)

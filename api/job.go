@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"strings"
+	"time"
 	"unicode/utf8"
 
 	"parley/broker"
@@ -105,6 +106,9 @@ func NewJob(queue string, j *broker.Job) Job {
 	}
 	if job.Archived = j.Archived; j.IgnoredSignals > 0 {
 		job.Warnings = []string{fmt.Sprintf("it is no workflow, so it never read the signals that it got (%d)", j.IgnoredSignals)}
+	}
+	if j.EarlyCancel != nil {
+		job.Warnings = append(job.Warnings, earlyCancelText(j.EarlyCancel, j.CreatedAt))
 	}
 	job.Priority, job.RerunOf, job.RerunFrom, job.RerunAs = j.Priority, j.RerunOf, j.RerunFrom, j.RerunAs
 	if j.Input != nil {
@@ -248,4 +252,15 @@ func (p Principal) JobOwner() string {
 		return ""
 	}
 	return p.ID
+}
+
+func earlyCancelText(c *broker.EarlyCancel, created time.Time) string {
+	who := "a handler"
+	if c.MessageID != "" {
+		who = fmt.Sprintf("the handler of message %q", c.MessageID)
+	}
+	if c.Queue != "" {
+		who += fmt.Sprintf(" on queue %q", c.Queue)
+	}
+	return fmt.Sprintf("%s cancelled this id %v before the job was started; if that was meant for an earlier job, start this one again", who, created.Sub(c.At))
 }

@@ -116,6 +116,8 @@ type Job struct {
 	ParentQueue string // of the workflow that started it as a child
 	ParentID    string
 
+	EarlyCancel *EarlyCancel // nil unless a cancel was waiting when it was started
+
 	IgnoredSignals int // how many signals a completed job has got although it was no workflow
 
 	Archived bool     // it has left Redis, and was read from the history
@@ -131,6 +133,13 @@ type Job struct {
 	DueAt      time.Time // while it is scheduled or retrying, or waiting with a deadline
 	StartedAt  time.Time // of its first attempt
 	FinishedAt time.Time
+}
+
+// EarlyCancel is a handler's cancel that found no job with its id, and so cancelled the next one.
+type EarlyCancel struct {
+	At        time.Time // when it reached the job's queue
+	Queue     string    // of the handler; "" if an older host ran it
+	MessageID string    // of the message or job that it handled; "" for a batch
 }
 
 // JobPage is one page of a list of jobs, newest first.

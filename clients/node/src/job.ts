@@ -71,7 +71,9 @@ export class Job<Result = unknown> {
     try {
       const state = await this.#end(waiting.signal);
       if (state.status === "completed") return (state.result_base64 ? fromBase64(state.result_base64) : state.result) as Result;
-      if (state.status === "cancelled") throw new ParleyError("JobCancelled", `job ${JSON.stringify(this.id)} was cancelled`);
+      if (state.status === "cancelled") {
+        throw new ParleyError("JobCancelled", [`job ${JSON.stringify(this.id)} was cancelled`, ...(state.warnings ?? [])].join(": "));
+      }
       throw new ParleyError("JobFailed", `job ${JSON.stringify(this.id)} has failed: ${state.error?.code}: ${state.error?.message}`);
     } finally {
       stopTimer?.();

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"parley"
+	"parley/api"
 	"parley/broker"
 	"parley/sdk/flow"
 )
@@ -100,6 +101,24 @@ func TestSignalsAndCancelsAsEffects(t *testing.T) {
 			_, err := x.Resubmit(x.ctx, broker.FormatTransferDeadLetterPath("in"), letter.SequenceNumber)
 			x.equal(fmt.Sprint("resubmit: ", err), errors.Is(err, broker.ErrJobStatus), true)
 		}
+	})
+}
+
+func TestAJobThatWasCancelledBeforeItsStartSaysByWhom(t *testing.T) {
+	onBothTopologies(t, func(x *rig) {
+		x.host(collector(), parley.HandlerFunc(func(_ context.Context, m *parley.Message) error {
+			return errors.Join(m.Cancel("in", "running"), m.Cancel("in", "later"))
+		}))
+		waiting(x, "running", "")
+		_, err := x.Send(x.ctx, "kids", broker.Outgoing{MessageID: "refund,1&b=|"})
+		x.check(err)
+		x.awaitEarlySignals(1)
+		warnings := func(id, status string) string { return fmt.Sprint(api.NewJob("in", new(x.await(id, status))).Warnings) }
+		x.equal("a job that was running", warnings("running", "cancelled"), "[]")
+		x.start("later", "")
+		x.mentions(warnings("later", "cancelled"), `the handler of message "refund,1&b=|" on queue "kids"`, "before the job was started")
+		x.start("later", "")
+		x.equal("the next job with that id", warnings("later", "waiting"), "[]")
 	})
 }
 

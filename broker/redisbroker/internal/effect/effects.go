@@ -175,7 +175,7 @@ func (en *Encoder) encodeEffect(ctx context.Context, prefix string, e *broker.Ef
 	case broker.EffectChild:
 		return en.encodeChild(unit, e), nil
 	case broker.EffectSignal, broker.EffectCancelJob:
-		return encodeSignal(e, ids.next(e).uid), nil
+		return encodeSignal(e, ids.next(e).uid, ids.queue, unit), nil
 	case broker.EffectPutState:
 		return []any{"P", group, record.Escape(e.Key), e.Value}, nil
 	case broker.EffectDeleteState:

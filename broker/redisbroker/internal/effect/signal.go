@@ -27,11 +27,19 @@ func (en *Encoder) checkSignal(ctx context.Context, eff *broker.Effect) error {
 }
 
 // encodeSignal writes a send, so that a signal keeps its order with the sends to its queue, and receipts need no new kind.
-func encodeSignal(e *broker.Effect, uid string) []any {
+func encodeSignal(e *broker.Effect, uid, queue string, unit *broker.Unit) []any {
 	m, name := &e.Message, ""
 	if e.Kind == broker.EffectSignal {
 		name = e.Text
 	}
-	rest := record.WithUID(record.WithSignal(record.RestOf(m, m.MessageID), name), uid)
+	rest := record.WithSignal(record.RestOf(m, m.MessageID), name)
+	if e.Kind == broker.EffectCancelJob {
+		messageID := ""
+		if unit != nil && len(unit.Messages) == 1 {
+			messageID = unit.Messages[0].MessageID
+		}
+		rest = record.WithCaller(rest, queue, messageID)
+	}
+	rest = record.WithUID(rest, uid)
 	return []any{"Q", record.Escape(e.Queue), "", record.SignalWait(m), "", rest, m.Body}
 }

@@ -28,7 +28,7 @@ var summaryFields = []string{
 	layout.FieldID, layout.FieldUID, layout.FieldState, layout.FieldMessage, layout.FieldAttempts, layout.FieldCreated, layout.FieldStarted,
 	layout.FieldFinished, layout.FieldOwner, layout.FieldTrace, layout.FieldProgress, layout.FieldReason, layout.FieldDescription, layout.FieldErrors,
 	layout.FieldDigest, layout.FieldParent, layout.FieldTook, layout.FieldResultType, layout.FieldPriority, layout.FieldRerunOf, layout.FieldRerunFrom,
-	layout.FieldHeader, layout.FieldEndedBy,
+	layout.FieldHeader, layout.FieldEndedBy, layout.FieldEarlyCancel,
 }
 
 var detailFields = []string{layout.FieldInput, layout.FieldResult, archivedHead, archivedPages, archivedEvents, archivedTimeline}

@@ -57,6 +57,7 @@ func (f fields) job() broker.Job {
 		DeadLettered:   f[layout.FieldState] == "dead",
 		TraceID:        f[layout.FieldTrace],
 		AlsoCancelled:  f[layout.FieldTook],
+		EarlyCancel:    record.DecodeEarlyCancel(f[layout.FieldEarlyCancel]),
 		CreatedAt:      f.time(layout.FieldCreated),
 		StartedAt:      f.time(layout.FieldStarted),
 		FinishedAt:     f.time(layout.FieldFinished),

@@ -81,6 +81,7 @@ const (
 	FieldForce       = "force"       // the final state of a cancel without undo steps
 	FieldFailure     = "failure"     // the error with which it fails once a cancel has ended it
 	FieldCancelledBy = "cancelledby" // the uid of a handler's cancel
+	FieldEarlyCancel = "earlycancel" // of a cancel that came before its start: when, a comma, and its PropertyCaller
 	FieldTook        = "took"        // the uid of the debounced job that was cancelled with it
 	FieldUnchecked   = "unchecked"   // deliveries after its cancel to readers without a database
 	FieldTold        = "told"        // a delivery has told the host that the workflow is cancelled
@@ -174,6 +175,7 @@ const (
 	PropertyAwaited  = "parley.awaited"  // the words with which FieldWaits would name that signal
 	PropertySent     = "parley.sent"     // when a database committed that signal
 	PropertyCancel   = "parley.cancel"   // the message cancels its job
+	PropertyCaller   = "parley.caller"   // of a cancel: the queue and id of the message whose handler made it
 	PropertyFamily   = "parley.family"   // a request or answer between a workflow and its child
 	PropertySince    = "parley.since"    // when a repeated start of a child was first recorded; the engine writes it
 	PropertyUntied   = "parley.untied"   // the start of a child sets FieldUntied; the engine writes it

@@ -23,6 +23,21 @@ func WithSignal(rest, name string) string {
 	return rest + layout.PropertySignal + "=" + Escape(name) + "&" + layout.PropertyAwaited + "=" + Escape(fmt.Sprintf("signal %q", name))
 }
 
+// WithCaller adds to the rest of a cancel's header the message whose handler made it.
+func WithCaller(rest, queue, messageID string) string {
+	return rest + "&" + layout.PropertyCaller + "=" + Escape(queue) + "," + Escape(messageID)
+}
+
+// DecodeEarlyCancel reads layout.FieldEarlyCancel.
+func DecodeEarlyCancel(field string) *broker.EarlyCancel {
+	if field == "" {
+		return nil
+	}
+	at, caller, _ := strings.Cut(field, ",")
+	queue, messageID, _ := strings.Cut(caller, ",")
+	return &broker.EarlyCancel{At: Time(at), Queue: Unescape(queue), MessageID: Unescape(messageID)}
+}
+
 // IsSignal reports whether the rest of a header is that of a signal, and not of a cancel or another message.
 func IsSignal(rest string) bool { return strings.Contains(rest, "&"+layout.PropertyAwaited+"=") }
 

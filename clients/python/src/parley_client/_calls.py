@@ -234,7 +234,7 @@ def result_of(state: _wire.Job) -> Any:
     if state["status"] == "completed":
         return base64.b64decode(state["result_base64"]) if "result_base64" in state else state["result"]
     if state["status"] == "cancelled":
-        raise errors.JobCancelled(f"job {state['id']!r} was cancelled")
+        raise errors.JobCancelled(": ".join([f"job {state['id']!r} was cancelled", *(state.get("warnings") or [])]))
     error = state["error"] or {"code": "", "message": ""}
     raise errors.JobFailed(f"job {state['id']!r} has failed: {error['code']}: {error['message']}")
 

@@ -84,7 +84,15 @@ function signal_refusal(t, q, now, m)
   if full then return 'ForwardDestinationQuotaExceeded', 'the queue ' .. full end
 end
 
+-- note_early_cancel records a cancel that has waited for its job, since it may have been meant for an evicted job with that id.
+local function note_early_cancel(job, m)
+  if job.cancel or not m.arrived or m.arrived > tonumber(read_field(job, FIELD.created)) then return end
+  local caller = string.match(m.rest, '&' .. PATTERN.caller .. '=([^&]*)') or ''
+  store_fields(job, FIELD.early_cancel, int(m.arrived) .. ',' .. caller)
+end
+
 local function cancel_with_follower(c, job, m)
+  note_early_cancel(job, m)
   if not job.cancel then event(c, the_time, 'job_cancelled', 'message_id', job.id, 'client', 'handler') end
   if c.swept then write_job(job, FIELD.cancelled_by, signal_uid(m)) end
   local follower = job.next and job_numbered(c, job.next)

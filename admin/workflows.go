@@ -42,8 +42,17 @@ func (a *Admin) ForceCancelJob(ctx context.Context, ref api.JobRef) (api.Job, er
 }
 
 // SupplyStepResult retries a workflow that is parked because the result of a step could not be stored. That step gets result, which is JSON, and does
-// not run again. It needs the role manage.
+// not run again. It needs the role manage. If the step's SQL or messages were rolled back, it fails with broker.ErrJobStatus and names them.
 func (a *Admin) SupplyStepResult(ctx context.Context, ref api.JobRef, result []byte) (api.Job, error) {
+	return a.supplyStepResult(ctx, ref, result, false)
+}
+
+// ForceStepResult is SupplyStepResult for a caller who accepts that the workflow goes on without what the step has rolled back.
+func (a *Admin) ForceStepResult(ctx context.Context, ref api.JobRef, result []byte) (api.Job, error) {
+	return a.supplyStepResult(ctx, ref, result, true)
+}
+
+func (a *Admin) supplyStepResult(ctx context.Context, ref api.JobRef, result []byte, acceptsLoss bool) (api.Job, error) {
 	if err := mayManage(ctx, ref.Queue); err != nil {
 		return api.Job{}, err
 	}
@@ -70,7 +79,18 @@ func (a *Admin) SupplyStepResult(ctx context.Context, ref api.JobRef, result []b
 		return api.Job{}, broker.ErrJobStatus.With("job %q takes no result: only a workflow does that is parked with %s at a step, and is not being cancelled",
 			job.ID, broker.ReasonInvalidResult)
 	}
+	if err := a.broker.CheckEffect(ctx, nil, &broker.Effect{Kind: broker.EffectJobResult, Queue: job.Queue, Value: result}); err != nil {
+		return api.Job{}, err // no confirmation would help
+	}
+	loss, isCertain := journal.StepResultLoss(&job)
+	if isCertain && !acceptsLoss {
+		return api.Job{}, broker.ErrJobStatus.With("a result for job %q %s; fix the step and retry the job, or confirm with --yes "+
+			"(over HTTP force=true, in Go ForceStepResult)", job.ID, loss)
+	}
 	warnings := a.retryWarnings(ctx, job.Queue, job.Stored)
+	if loss != "" {
+		warnings = append(warnings, "the result "+loss)
+	}
 	if err := a.broker.SupplyStepResult(ctx, job.Queue, job.Stored, history.Key(step), result); err != nil {
 		return api.Job{}, err
 	}

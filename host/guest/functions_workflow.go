@@ -30,7 +30,7 @@ func (in *instance) shedWorkflows() {
 
 // stepOnly names the effects of the functions that a workflow may call only inside a step.
 var stepOnly = map[string]string{
-	"http_start": workflow.HTTPCall, "sql_run": "an SQL statement", "queue_send": "a send", "topic_publish": "a send", "queue_peek": workflow.Peek,
+	"http_start": workflow.HTTPCall, "sql_run": workflow.SQL, "queue_send": "a send", "topic_publish": "a send", "queue_peek": workflow.Peek,
 	"state_get": workflow.StateRead, "state_put": "a write of state", "state_delete": "a write of state", "job_result": "a write of the job's result",
 	"dialog_begin": "a dialog call", "dialog_send": "a dialog call", "dialog_end": "a dialog call", "dialog_end_error": "a dialog call",
 	"dialog_move": "a dialog call", "timer_after": "a dialog call", "timer_cron": "a dialog call", "timer_cancel": "a dialog call",

@@ -66,6 +66,7 @@ type UseCases struct {
 	ForceCancelJob   func(context.Context, api.JobRef) (api.Job, error)             `call:"changes"`
 	RetryJob         func(context.Context, api.JobRef) (api.Job, error)             `call:"changes recorded"`
 	SupplyStepResult func(context.Context, api.JobRef, []byte) (api.Job, error)     `call:"changes recorded"`
+	ForceStepResult  func(context.Context, api.JobRef, []byte) (api.Job, error)     `call:"changes recorded"`
 	PlanRerun        func(context.Context, api.JobRef, api.RerunOptions) (api.RerunPlan, error)
 	RerunJob         func(context.Context, api.JobRef, api.RerunOptions) (api.Job, error)                     `call:"changes recorded"`
 	ForgetJob        func(context.Context, api.JobRef) (api.ForgottenJobs, error)                             `call:"changes recorded"`

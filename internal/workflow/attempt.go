@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/english"
 	"parley/internal/workflow/journal"
 	"parley/sdk/abi"
 )
@@ -146,7 +147,7 @@ func (d *delivery) settle(ctx context.Context, call *Call, s broker.Settlement) 
 		s.Trial, s.Pause = true, 0
 	case call.broken != nil:
 		if s = d.deadLetter(call.broken); call.failure == invalidResult {
-			s.Description += ranNote(call.hasStaged) + d.supplyNote()
+			s.Description = english.FirstRunes(s.Description, broker.MaxErrorText) + ranNote(call.rolledBack()) + d.supplyNote()
 		}
 	case s.FailReason == broker.ReasonMemoryLimit && call.shared: // the other functions may have taken the memory
 		d.engine.crowdedUntil.Store(d.began.Add(crowdedFor).UnixMilli())
@@ -203,7 +204,7 @@ func (d *delivery) settleFailedStep(call *Call, s broker.Settlement) broker.Sett
 	}
 	s.FailText = fmt.Sprintf("%s: %s", step, s.FailText)
 	if call.failure == invalidResult {
-		s.FailText += ranNote(call.hasStaged)
+		s.FailText += ranNote(call.rolledBack())
 	}
 	d.applyBackoff(call, &s)
 	if s.Verdict == broker.VerdictPostpone && call.failure == ordinaryError {

@@ -3,7 +3,6 @@ package workflow
 import (
 	"errors"
 	"fmt"
-	"slices"
 	"sync"
 
 	"parley/broker"
@@ -43,7 +42,7 @@ type Call struct {
 	shared    bool // the instance has other functions
 	inStep    bool
 	blockedAt int             // the length of the journal when a worker's function last blocked
-	hasStaged bool            // the step has made a call that a rollback undoes
+	hasSQL    bool            // the step has used its transaction
 	failure   failureClass    // of the step, if its SDK or its result has shown more than an ordinary error
 	options   options         // of the next command
 	ended     *endedStep      // nil until the step has its outcome
@@ -129,15 +128,14 @@ func (c *Call) StepName() string {
 	return c.journal.Command(c.step).Name
 }
 
-// Names for CheckEffect of the effects that a rollback leaves as they are.
+// Names for CheckEffect of some effects.
 const (
+	SQL       = "an SQL statement"
 	HTTPCall  = "an HTTP call"
 	Peek      = "a peek"
 	StateRead = "a read of state"
 	Output    = "output"
 )
-
-var unstagedEffects = []string{HTTPCall, Peek, StateRead, Output}
 
 // CheckEffect rejects an effect of a workflow outside its steps. what names the effect, such as "a send".
 func (c *Call) CheckEffect(what string) error {
@@ -150,7 +148,7 @@ func (c *Call) CheckEffect(what string) error {
 		return nil
 	}
 	if c.inStep {
-		c.hasStaged = c.hasStaged || !slices.Contains(unstagedEffects, what)
+		c.hasSQL = c.hasSQL || what == SQL
 		return nil
 	}
 	return c.breakRule(broker.ReasonOutsideStep, "the workflow made %s outside a step, %s; a replay would repeat it, so move it into a step and await it there", what, c.place())

@@ -20,6 +20,9 @@ func (c *Call) Do(command abi.Command, staged []broker.Effect) (uint32, error) {
 	switch k := command.Kind; {
 	case c.function == nil:
 	case c.describesValue(command):
+		if k == abi.DoInvalidValue && c.inStep {
+			c.effects = slices.Clone(staged) // only for its error, since the step has not ended
+		}
 		return 0, c.usable()
 	case k >= abi.DoStep && k <= abi.DoRestart:
 		return c.issue(journal.Entry{Kind: journal.Kind(k), Name: command.Name, Text: command.Queue, Number: command.Number, Data: command.Data})

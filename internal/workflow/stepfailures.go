@@ -53,7 +53,11 @@ func (t *taskRound) recordFailure(r *TaskResult, own *backoff) {
 	}
 	isPostponed, next := f.Kind == failedPostponed, t.consequenceOf(r, count)
 	if f.Kind == failedInvalid {
-		if message += ranInWorkerNote; next.parkReason != "" {
+		note := journal.UnreportedNote
+		if discarded, isReported := discardedIn(f.Cause); isReported {
+			note, cause = ranNote(discarded), ""
+		}
+		if message += note; next.parkReason != "" {
 			message += t.supplyNote()
 		}
 	}

@@ -1,6 +1,8 @@
 package workflow
 
 import (
+	"encoding/json"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -11,16 +13,70 @@ import (
 
 // A step whose result cannot be stored has done its work. So its error says that, and an operator can supply the result instead of repeating it.
 
-// ranNote follows the error of such a step. isRolledBack says that it had SQL or messages, which commit only with a result.
-func ranNote(isRolledBack bool) string {
-	if isRolledBack {
-		return journal.RanNote + ": its SQL and messages were rolled back, but its other calls have had their effect"
+// maxRolledBackText leaves room for the error and the remedy in a dead letter's description.
+const maxRolledBackText = 400
+
+// ranNote follows the error of such a step. rolledBack names its SQL and messages, which commit only with a result.
+func ranNote(rolledBack []string) string {
+	if len(rolledBack) == 0 {
+		return journal.RanNote + ", and its calls have had their effect"
 	}
-	return journal.RanNote + ", and its calls have had their effect"
+	list := english.FirstFew(slices.Compact(slices.Sorted(slices.Values(rolledBack))))
+	return journal.RolledBackNote + " (" + english.FirstRunes(list, maxRolledBackText) + ")" + journal.OtherCallsNote
 }
 
-// ranInWorkerNote is ranNote for a worker, whose failed step does not tell the host of its messages.
-const ranInWorkerNote = journal.RanNote + ", and has had its effect, except for any messages that it gave to Parley"
+// NoteTransaction is for a native handler that takes its transaction, whose statements do not pass CheckEffect. It accepts a nil Call.
+func (c *Call) NoteTransaction() {
+	if c == nil {
+		return
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if !c.over && c.inStep {
+		c.hasSQL = true
+	}
+}
+
+// rolledBack names what the call's step has staged.
+func (c *Call) rolledBack() (names []string) {
+	if c.hasSQL {
+		names = append(names, "SQL statements")
+	}
+	for i := range c.effects {
+		names = append(names, effectName(c.effects[i].Kind, c.effects[i].Queue))
+	}
+	return names
+}
+
+func effectName(kind broker.EffectKind, queue string) string {
+	switch kind {
+	case broker.EffectSendTo:
+		return fmt.Sprintf("sends to %q", queue)
+	case broker.EffectSignal:
+		return fmt.Sprintf("signals to jobs of %q", queue)
+	case broker.EffectCancelJob:
+		return fmt.Sprintf("cancels of jobs of %q", queue)
+	case broker.EffectPutState, broker.EffectDeleteState:
+		return "writes of state"
+	case broker.EffectBegin, broker.EffectSend, broker.EffectEnd, broker.EffectMove, broker.EffectTimer, broker.EffectCancelTimer:
+		return "dialog calls"
+	}
+	return "other effects"
+}
+
+var workerEffectKinds = map[string]broker.EffectKind{"send": broker.EffectSendTo, "signal": broker.EffectSignal, "cancel": broker.EffectCancelJob}
+
+// discardedIn names the effects that a worker has listed in the cause of an invalid result. They are there because older hosts reject a new field.
+func discardedIn(cause string) (names []string, isReported bool) {
+	var member struct{ Discarded []TaskEffect }
+	if json.Unmarshal([]byte(cause), &member) != nil || member.Discarded == nil {
+		return nil, false
+	}
+	for _, e := range member.Discarded {
+		names = append(names, effectName(workerEffectKinds[e.Kind], e.Queue))
+	}
+	return names, true
+}
 
 // supplyNote follows ranNote if the job is parked.
 func (d *delivery) supplyNote() string {

@@ -32,6 +32,11 @@ type getJobInput struct {
 	Steps bool `query:"steps" doc:"Add the timeline of a workflow"`
 }
 
+type stepResultInput struct {
+	param.Job
+	Force bool `query:"force" doc:"Go on even if the step's SQL or messages were rolled back"`
+}
+
 type cancelJobInput struct {
 	param.Job
 	Force bool `query:"force" doc:"Skip the undo steps of a workflow. It needs the role manage"`
@@ -117,7 +122,10 @@ func (h *Handler) queueJobRoutes() {
 	add(g, "POST"+job+"/step-result", route{
 		id: "supplyStepResult", summary: "Retry a workflow whose step has run, but whose result could not be stored", need: api.PermissionManage, scope: scopeEntity,
 		description: "The body is the step's result, as JSON. The step does not run again.", rawBody: anyBody,
-	}, func(ctx context.Context, c *call, in *param.Job) (api.Job, error) {
+	}, func(ctx context.Context, c *call, in *stepResultInput) (api.Job, error) {
+		if in.Force {
+			return h.admin.ForceStepResult(ctx, c.job(in.UID), c.body)
+		}
 		return h.admin.SupplyStepResult(ctx, c.job(in.UID), c.body)
 	})
 

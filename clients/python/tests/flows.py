@@ -128,7 +128,11 @@ first_results = [math.nan]
 
 
 async def nan(w: Workflow) -> None:
-    await asyncio.gather(w.step("divide", lambda: math.nan), w.step("again", lambda: first_results.pop() if first_results else 1.0))
+    def again(s: Step) -> float:
+        s.send("notes", "lost")
+        return first_results.pop() if first_results else 1.0
+
+    await asyncio.gather(w.step("divide", lambda: math.nan), w.step("again", again))
 
 
 logging.getLogger("parley_client").disabled = True

@@ -4,6 +4,8 @@ package clients
 
 import (
 	"fmt"
+	"net/http"
+	"net/url"
 	"slices"
 	"strings"
 )
@@ -63,9 +65,13 @@ var workflowScenarios = map[string]func(flowJob){
 	},
 	"a step inside a step": func(j flowJob) { j.start("nested", "null").ends("failed", "InvalidWorkflow", "inside") },
 	"an operator supplies a result that is no JSON": func(j flowJob) {
-		j.start("nan", "null").ends("failed", "InvalidResult", "The step's body ran", "--result JSON")
-		j.post("step-result", "0.5").ends("failed", "InvalidResult", "again")
-		j.post("step-result", "0.5").awaitStatus("completed") // a step that ran again would park it again
+		j.start("nan", "null").ends("failed", "InvalidResult", "The step's body ran, and its calls", "--result JSON")
+		j.post("step-result", "0.5").ends("failed", "InvalidResult", "again", "rolled back (sends to", "notes")
+		unconfirmed, err := http.DefaultClient.Do(j.host.Request("POST /v1/queues/"+j.queue+"/jobs/"+url.PathEscape(j.id)+"/step-result", "0.5"))
+		must(j.t, err)
+		defer unconfirmed.Body.Close()
+		j.contains("without force", unconfirmed.Status, "409")
+		j.post("step-result?force=true", "0.5").awaitStatus("completed") // a step that ran again would park it again
 	},
 	"drained signals": drainedSignals,
 	"an unknown type": func(j flowJob) {

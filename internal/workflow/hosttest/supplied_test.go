@@ -53,7 +53,12 @@ func TestAnOperatorSuppliesTheResultOfAStepThatRan(t *testing.T) {
 			t.Error("the role operate has supplied a result")
 		}
 		x.signal(id, "other", "") // the result must not wait behind other mail
-		x.check(supply(api.RoleManage, id, "\uFEFF\"ch_1\"\r\n"))
+		err := supply(api.RoleManage, id, "\uFEFF\"ch_1\"\r\n")
+		if id == "sends" {
+			x.mentions(fmt.Sprint(err), `without what was rolled back: sends to "out";`)
+			_, err = a.ForceStepResult(x.ctx, api.JobRef{Queue: "in", ID: id}, []byte(`"ch_1"`))
+		}
+		x.check(err)
 		x.await(id, `completed: "ch_1"`)
 		x.equal("runs of the step", strings.Count(x.noted(), id), 1)
 	}

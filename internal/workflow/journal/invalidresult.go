@@ -15,6 +15,13 @@ const (
 	SupplyNote = "; to go on without repeating it, run parley job retry "
 )
 
+// These say what became of the step's effects. A list in parentheses may come between the first two.
+const (
+	RolledBackNote = RanNote + ": its SQL and messages were rolled back"
+	OtherCallsNote = ", but its other calls have had their effect"
+	UnreportedNote = RanNote + ", and has had its effect, except for any messages that it gave to Parley"
+)
+
 // RanWithoutResult reports whether a step of a timeline has done its work, although it did not succeed.
 func RanWithoutResult(step *api.JobStep) bool {
 	return step.Kind == KindNames[KindStep] && strings.Contains(step.Error, RanNote)

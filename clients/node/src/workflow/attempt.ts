@@ -71,8 +71,15 @@ export class Attempt {
   }
 
   /** Puts a failure in place of a result that cannot be stored. */
-  fail(failure: wire.TaskFailure): void {
+  fail(given: wire.TaskFailure): void {
+    const failure = given.kind === "invalid" ? { ...given, cause: this.#causeWithDiscarded(given) } : given;
     this.outcome = { failure, backoff: this.body?.backoff ?? undefined, output: this.#output?.sequence ?? 0 };
+  }
+
+  /** Tells an operator who supplies the result which effects are lost. */
+  #causeWithDiscarded({ message }: wire.TaskFailure): string {
+    const distinct = new Map(this.#effects.map(({ kind, queue }) => [`${kind} ${queue}`, { kind, queue: String(queue) }]));
+    return JSON.stringify({ name: "Error", message, discarded: [...distinct.values()] });
   }
 
   /** Lets the next step write output. */

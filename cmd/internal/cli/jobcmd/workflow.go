@@ -35,26 +35,29 @@ A job that has completed or finally failed exits 3.`, func(a *remote.UseCases, c
 func (g commands) retry() *cobra.Command {
 	var result, file string
 	var cmd *cobra.Command
+	sure := cmdutil.Confirmation{Out: g.Out}
 	cmd = g.onJob("retry", "Resubmit a failed job, or end the backoff of a retrying one", `
 
 A workflow goes on at the step where it was parked, and runs that again. If the step has run and only its result could not
-be stored (InvalidResult), give that result with --result, and the step does not run again. That result cannot be changed.`,
+be stored (InvalidResult), give that result with --result, and the step does not run again. That result cannot be changed.
+If the step's SQL or messages were rolled back, the command names them, and asks for confirmation or takes --yes.`,
 		func(a *remote.UseCases, ctx context.Context, ref api.JobRef) (job api.Job, err error) {
 			switch flags := cmd.Flags(); {
 			case flags.Changed("result") && flags.Changed("result-file"):
 				return job, cmdutil.Usagef("both --result and --result-file are given: give one")
 			case flags.Changed("result"):
-				job, err = a.SupplyStepResult(ctx, ref, []byte(result))
+				job, err = supplyStepResult(ctx, a, &sure, ref, []byte(result))
 			case flags.Changed("result-file"):
 				var data []byte
 				if data, err = cmdutil.ReadInput(cmd, "result", file); err == nil {
-					job, err = a.SupplyStepResult(ctx, ref, data)
+					job, err = supplyStepResult(ctx, a, &sure, ref, data)
 				}
 			default:
 				job, err = a.RetryJob(ctx, ref)
 			}
 			return job, err
 		})
+	cmd.Flags().BoolVar(&sure.Yes, "yes", false, "with a result: go on without the SQL and messages that the step has rolled back")
 	cmd.Flags().StringVar(&result, "result", "", "the result of the step that has run, as JSON")
 	cmd.Flags().StringVar(&file, "result-file", "", `file with that result; "-" is standard input`)
 	return cmd

@@ -15,7 +15,7 @@ from .._threads import Threads
 from .._trace import in_trace_of_step
 from . import results
 from .advice import warn_once
-from .failures import failure_of
+from .failures import failure_of, with_discarded
 from .recorded import timeout_cause
 from .step import Body, Step
 
@@ -91,7 +91,7 @@ class StepAttempt:
         if isinstance(ending, str):
             result["data"], result["effects"] = ending, self.step._effects
         else:
-            result["failure"] = ending
+            result["failure"] = with_discarded(ending, self.step._effects)
         if "backoff" in self.body.options:
             result["backoff"] = self.body.options["backoff"]
 

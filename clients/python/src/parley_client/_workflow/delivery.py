@@ -13,6 +13,7 @@ from .._locks import Changes, Lock, clip, log
 from .._time import backoff
 from .._worker import at_most
 from .attempt import StepAttempt
+from .failures import with_discarded
 from .run import Run
 from .step import Step
 
@@ -250,4 +251,4 @@ class Delivery:
 
 
 def _fail(result: _wire.TaskResult, failure: _wire.TaskFailure) -> None:
-    result["failure"], result["data"], result["effects"] = failure, "", []
+    result["failure"], result["data"], result["effects"] = with_discarded(failure, result.get("effects", [])), "", []

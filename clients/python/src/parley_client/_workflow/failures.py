@@ -59,3 +59,12 @@ def failure_of(error: BaseException, in_step: bool, within: BaseException | None
         if in_step and (isinstance(leaf, Fatal) or isinstance(leaf.__cause__, Fatal)):
             failure["kind"] = "fatal"
     return failure
+
+
+def with_discarded(failure: _wire.TaskFailure, effects: list[_wire.TaskEffect]) -> _wire.TaskFailure:
+    """Tells an operator who supplies a step's result which of its effects are lost."""
+    if failure["kind"] != "invalid":
+        return failure
+    distinct = {(effect["kind"], str(effect["queue"])) for effect in effects}
+    discarded = [{"kind": kind, "queue": queue} for kind, queue in distinct]
+    return {**failure, "cause": to_json({"name": "Error", "message": failure["message"], "discarded": discarded})}

@@ -155,12 +155,12 @@ func (f Flows) Nested(w *flow.Workflow, _ any) (any, error) {
 	return nil, do(w, "outer", func(*flow.Context) error { return do(w, "inner", f.note(w, "inner")) })
 }
 
-func (Flows) Nan(w *flow.Workflow, _ any) (float64, error) {
+func (f Flows) Nan(w *flow.Workflow, _ any) (float64, error) {
 	divide := func(*flow.Context) (float64, error) { return math.NaN(), nil }
 	if _, err := flow.Step(w, "divide", divide); err != nil {
 		return 0, err
 	}
-	return flow.Step(w, "again", divide)
+	return flow.Step(w, "again", func(s *flow.Context) (float64, error) { return math.NaN(), f.Send(s, "notes", nil) })
 }
 
 // Digest sends what it has drained to a queue, and restarts after a full batch.

@@ -87,6 +87,10 @@ export const flows = {
     await w.step("outer", () => w.step("inner", () => 1));
   },
   async nan(w: Workflow) {
-    await Promise.all([w.step("divide", () => Number.NaN), w.step("again", () => Number.NaN)]);
+    const again = (s: Step) => {
+      s.send("notes", "lost");
+      return Number.NaN;
+    };
+    await Promise.all([w.step("divide", () => Number.NaN), w.step("again", again)]);
   },
 };

@@ -218,7 +218,7 @@ type QueueState struct {
 
 // HeldBack is the limit that keeps a queue's messages waiting.
 type HeldBack struct {
-	Limit   string `json:"reason"`  // readers, memory, connections, rate, circuit or no_consumer
+	Limit   string `json:"reason"`  // readers, memory, connections, rate, circuit, suspects or no_consumer
 	Setting string `json:"setting"` // that lifts it; empty if none does
 	Detail  string `json:"detail"`  // the cause and the remedy, for people
 }

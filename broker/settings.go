@@ -307,6 +307,8 @@ type QueueInfo struct {
 	// WaitingSince is when the longest current wait for a worker began; zero: no message waits for one. Unlike Oldest, it leaves out locked
 	// messages, and time in or behind a backoff.
 	WaitingSince time.Time
+
+	WaitingSuspects int64 // suspects of a crash that wait until a process admits them; part of Counts.Retrying
 }
 
 // LongestWait is the time since WaitingSince, or 0 if no message waits for a worker.

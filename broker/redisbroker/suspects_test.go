@@ -7,13 +7,14 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/bottleneck"
 	"parley/internal/workernote"
 )
 
 // receiveAs is a receive by a worker process.
 func (x *rig) receiveAs(process, queue string, want int) []broker.Delivery {
 	x.t.Helper()
-	got, err := x.b.Receive(workernote.ForProcess(x.t.Context(), process), queue, broker.ReceiveOptions{Max: 20, Lock: time.Minute})
+	got, err := x.b.Receive(workernote.ForProcess(x.t.Context(), process), queue, broker.ReceiveOptions{Max: 200, Lock: time.Minute})
 	x.ok(err)
 	if len(got) != want {
 		x.t.Fatalf("%q got %d messages of %s, want %d", process, len(got), queue, want)
@@ -46,7 +47,7 @@ func (x *rig) wantDeliveryCounts(queue string, want ...int) {
 	}
 }
 
-func TestAProcessRunsOneSuspectAtATimeOverAllQueues(t *testing.T) {
+func TestAProcessStartsWithOneSuspectOverAllQueues(t *testing.T) {
 	t.Parallel()
 	x := newRig(t, nil)
 	for _, queue := range []string{"q", "other"} {
@@ -67,9 +68,9 @@ func TestAProcessRunsOneSuspectAtATimeOverAllQueues(t *testing.T) {
 	x.audit()
 
 	x.settle("q", first, broker.Settlement{})
-	x.receiveAs("a", "other", 1)
+	x.receiveAs("a", "other", 2)
 	x.after(time.Second)
-	x.receiveAs("", "other", 2) // a receiver that is no worker gets what it asks for
+	x.receiveAs("", "other", 1) // a receiver that is no worker gets what it asks for
 	x.audit()
 }
 
@@ -96,7 +97,7 @@ func TestSuspectsAreSetApartBeforeTheirLastAttempt(t *testing.T) {
 	}
 }
 
-func TestASuspectDoesNotRunBesideTheOtherMessagesOfItsCrash(t *testing.T) {
+func TestASuspectHoldsBackNoOtherMessageOfItsCrash(t *testing.T) {
 	t.Parallel()
 	x := newRig(t, nil)
 	for queue, limit := range map[string]int{"q": 2, "other": 10} {
@@ -104,22 +105,8 @@ func TestASuspectDoesNotRunBesideTheOtherMessagesOfItsCrash(t *testing.T) {
 		x.send(queue, 3, broker.Outgoing{})
 	}
 	x.crashWith(3, "q", "other") // only those of q have one attempt left
-
-	suspect := x.receiveAs("a", "q", 1)
-	x.receiveAs("a", "other", 0)
-	x.settle("q", suspect, broker.Settlement{})
-	x.after(time.Second)
-	bystanders := x.receiveAs("a", "other", 3)
-	if shown := bystanders[0].Unit.Messages[0].Properties; len(shown) > 0 {
-		t.Errorf("a bystander has the properties %v", shown)
-	}
-	x.settle("other", bystanders[:2], broker.Settlement{})
-	x.receiveAs("a", "q", 0)
-	x.settle("other", bystanders[2:], broker.Settlement{Verdict: broker.VerdictRollback})
-	x.after(time.Minute)
-	x.receiveAs("a", "other", 1) // it has ended without a crash, so it keeps no suspect out
 	x.receiveAs("a", "q", 1)
-	x.wantDeliveryCounts("q", 1, 1)
+	x.receiveAs("a", "other", 3)
 	x.audit()
 }
 
@@ -148,23 +135,138 @@ func TestASuspectThatAReaderHadNotAdmittedIsNotCounted(t *testing.T) {
 	x.audit()
 }
 
-func TestABystanderThatWaitsForASuspectIsNotCounted(t *testing.T) {
+// twiceCrashed returns a rig whose queue q has n suspects.
+func twiceCrashed(t *testing.T, n int, change func(*broker.QueueSettings)) *rig {
+	x := newRig(t, nil)
+	x.configure("q", func(q *broker.QueueSettings) { q.MaxDelivery = broker.DefaultMaxDelivery; change(q) })
+	x.send("q", n, broker.Outgoing{})
+	x.crashWith(n, "q")
+	x.crashWith(n, "q")
+	return x
+}
+
+// completeRounds checks how many suspects a process gets in each round.
+func (x *rig) completeRounds(process string, sizes ...int) {
+	x.t.Helper()
+	for _, size := range sizes {
+		running := x.receiveAs(process, "q", size)
+		x.after(6 * time.Second)
+		x.settle("q", running, broker.Settlement{})
+	}
+}
+
+func TestAHundredHealthySuspectsTakeSevenRounds(t *testing.T) {
+	t.Parallel()
+	t.Run("lock tokens", func(t *testing.T) {
+		x := twiceCrashed(t, 100, func(*broker.QueueSettings) {})
+		x.completeRounds("a", 1, 2, 4, 8, 16, 32, 37)
+		x.wantCounts("q", broker.Counts{})
+	})
+	t.Run("a reader", func(t *testing.T) {
+		x := twiceCrashed(t, 100, func(*broker.QueueSettings) {})
+		r, err := x.b.OpenReader(workernote.ForProcess(t.Context(), "host"), "q", broker.ReaderOptions{Slots: 100, Lease: time.Hour})
+		x.ok(err)
+		request := broker.TurnRequest{Empty: 100}
+		for slot := range 100 {
+			request.Free = append(request.Free, slot)
+		}
+		for _, want := range []int{1, 2, 4, 8, 16, 32, 37, 0} {
+			reply, err := r.Turn(t.Context(), request)
+			for request.Settle = nil; err == nil && reply.Again && len(reply.Units) == 0; {
+				reply, err = r.Turn(t.Context(), request)
+			}
+			x.ok(err)
+			if len(reply.Units) != want {
+				t.Fatalf("a round has %d suspects, want %d", len(reply.Units), want)
+			}
+			for _, u := range reply.Units {
+				request.Settle = append(request.Settle, broker.Settlement{Unit: u})
+			}
+			x.after(6 * time.Second)
+			x.info("q") // ends the pauses, which maintenance does only once it is notified
+		}
+		x.wantCounts("q", broker.Counts{})
+	})
+}
+
+func TestACrashTakesEveryProcessBackToOneSuspect(t *testing.T) {
+	t.Parallel()
+	x := twiceCrashed(t, 30, func(*broker.QueueSettings) {})
+	x.completeRounds("a", 1, 2)
+	x.completeRounds("b", 1, 2)
+	x.receiveAs("a", "q", 4)
+	x.after(2 * time.Minute)
+	x.completeRounds("a", 1, 2) // a container comes back with the same name
+	x.completeRounds("b", 1, 2)
+	x.audit()
+}
+
+func TestOnlyASecondAttemptThatIsTheLastRunsBesideOtherSuspects(t *testing.T) {
+	t.Parallel()
+	x := twiceCrashed(t, 3, func(q *broker.QueueSettings) { q.MaxDelivery = 3 })
+	x.configure("other", func(q *broker.QueueSettings) { q.MaxDelivery = 2 })
+	x.send("other", 3, broker.Outgoing{})
+	x.crashWith(3, "other")
+	x.settle("other", x.receiveAs("a", "other", 1), broker.Settlement{})
+	x.completeRounds("a", 1)
+	last := x.receiveAs("a", "q", 1)
+	x.receiveAs("a", "other", 0)
+	x.settle("q", last, broker.Settlement{})
+	x.after(time.Second)
+	x.settle("other", x.receiveAs("a", "other", 2)[1:], broker.Settlement{})
+	x.receiveAs("a", "q", 0)
+}
+
+func TestRoomForSuspectsEndsTheirPauses(t *testing.T) {
+	t.Parallel()
+	x := twiceCrashed(t, 100, func(*broker.QueueSettings) {})
+	x.completeRounds("a", 1, 2, 4, 8)
+	running := x.receiveAs("a", "q", 16)
+	x.settle("q", running[1:], broker.Settlement{})
+	x.settle("q", running[:1], broker.Settlement{Verdict: broker.VerdictRelease}) // the only one that does not pause
+	x.receiveAs("a", "q", 1)
+	x.receiveAs("a", "q", 31)
+	x.audit()
+}
+
+func TestTheWaitOfASuspectIsNamed(t *testing.T) {
+	t.Parallel()
+	x := twiceCrashed(t, 3, func(q *broker.QueueSettings) { q.Jobs, q.OnDeadLetter = broker.DefaultJobs(), "park" })
+	x.settle("q", x.receiveAs("a", "q", 1), broker.Settlement{Verdict: broker.VerdictRollback, Pause: time.Minute}) // an ordinary backoff
+	info := x.info("q")
+	if held := bottleneck.Find(&info, nil, true); held == nil || held.Limit != bottleneck.Suspects || !strings.HasPrefix(held.Detail, "2 suspects") {
+		t.Errorf("held back by %+v", held)
+	}
+	messages, err := x.b.Peek(t.Context(), "q", 0, 3)
+	x.ok(err)
+	var named []bool
+	for _, m := range messages {
+		job, err := x.b.Job(t.Context(), "q", m.MessageID, "")
+		x.ok(err)
+		named = append(named, strings.Contains(job.WaitsFor, "suspects of a crash"))
+	}
+	if !slices.Equal(named, []bool{false, true, true}) {
+		t.Errorf("which jobs name the wait: %v", named)
+	}
+	x.after(time.Second)
+	x.receiveAs("a", "q", 2)
+	if waiting := x.info("q").WaitingSuspects; waiting != 0 {
+		t.Errorf("%d suspects still wait", waiting)
+	}
+}
+
+func TestNoMessageOvertakesTheWaitingSuspectOfItsSession(t *testing.T) {
 	t.Parallel()
 	x := newRig(t, nil)
-	for queue, limit := range map[string]int{"q": 2, "other": 10} {
-		x.configure(queue, func(q *broker.QueueSettings) { q.MaxDelivery = limit })
-		x.send(queue, 3, broker.Outgoing{})
-	}
-	x.crashWith(3, "q", "other")
-	x.receiveAs("host", "q", 1)
-	r, err := x.b.OpenReader(workernote.ForProcess(t.Context(), "host"), "other", broker.ReaderOptions{Slots: 3})
+	x.configure("q", func(q *broker.QueueSettings) { q.MaxDelivery = 2 })
+	x.send("q", 1, broker.Outgoing{})
+	x.send("q", 1, broker.Outgoing{SessionID: "s"})
+	x.crashWith(2, "q")
+	x.send("q", 1, broker.Outgoing{SessionID: "s"})
+	got, err := x.b.Receive(workernote.ForProcess(t.Context(), "a"), "q", broker.ReceiveOptions{Max: 5, Top: 5})
 	x.ok(err)
-	reply, err := r.Turn(t.Context(), broker.TurnRequest{Free: []int{0, 1, 2}, Empty: 3})
-	x.ok(err)
-	if len(reply.Units) != 0 {
-		t.Fatalf("%d bystanders run beside the suspect", len(reply.Units))
+	if len(got) != 1 || got[0].Unit.Group != "" {
+		t.Errorf("got %d messages, want only the plain one", len(got))
 	}
-	x.after(2 * time.Minute) // the suspect has killed the host before its next turn
-	x.wantDeliveryCounts("other", 1, 1, 1)
 	x.audit()
 }

@@ -2,6 +2,7 @@
 package bottleneck
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"slices"
@@ -19,6 +20,7 @@ const (
 	Memory      = "memory"
 	Readers     = "readers"
 	Rate        = "rate"
+	Suspects    = "suspects"
 )
 
 // What else a host can report in WaitsFor.
@@ -47,6 +49,21 @@ func Find(q *broker.QueueInfo, monitors []broker.MonitorReport, isPolled bool) *
 	if cause := postponedBy(monitors); cause != nil && q.Counts.Ready+q.Counts.Retrying > 0 {
 		return cause
 	}
+	if q.WaitingSuspects > q.Counts.Ready { // else most of the backlog waits for something else
+		return waitingSuspects(q)
+	}
+	return cmp.Or(limitOfConsumers(q, monitors, isPolled), waitingSuspects(q))
+}
+
+func waitingSuspects(q *broker.QueueInfo) *Bottleneck {
+	if q.WaitingSuspects == 0 {
+		return nil
+	}
+	return &Bottleneck{Limit: Suspects, Detail: english.Plural(q.WaitingSuspects, "suspect") + " of a crash must wait; " +
+		"a process runs one at first and twice as many after each round without a crash, but a last attempt may run alone"}
+}
+
+func limitOfConsumers(q *broker.QueueInfo, monitors []broker.MonitorReport, isPolled bool) *Bottleneck {
 	hasConsumer := isPolled || len(monitors) > 0 || q.Readers > 0 || q.Counts.Locked > 0 || !q.NextToken.IsZero()
 	if q.Counts.Ready > 0 && !hasConsumer {
 		return &Bottleneck{NoConsumer, "plugins", "nothing receives from it; add a plugin for the queue under plugins, or start a worker"}

@@ -10,7 +10,7 @@ type processKey struct{}
 var thisProcess = rand.Text()
 
 // ForProcess marks the receives under ctx, and the readers opened under it, as those of a worker process. The broker gives a process
-// only one suspect of a crash at a time. An empty name marks nothing.
+// only a few suspects of a crash at a time. An empty name marks nothing.
 func ForProcess(ctx context.Context, name string) context.Context {
 	return context.WithValue(ctx, processKey{}, name)
 }

@@ -77,6 +77,9 @@ func (f fields) job() broker.Job {
 	if job.Version = f[layout.FieldDigest]; !job.Status.Done() || job.DeadLettered {
 		job.WaitsFor = record.Unescape(f[layout.FieldWaits])
 	}
+	if f["suspect"] != "" {
+		job.WaitsFor = "its turn among the suspects of a crash, which uses up no attempt"
+	}
 	if job.Status == broker.JobCompleted && f[layout.FieldFlow] == "" {
 		job.IgnoredSignals = int(record.Int(f[layout.FieldSignals]))
 	}

@@ -120,26 +120,11 @@ func FillAttempts(m *broker.Message, v, epoch string) (uncertain int) {
 	return a.Uncertain
 }
 
-// Suspicion says what the crashes of its processes have made of a message. See lazy/suspects.lua.
-type Suspicion uint8
-
-// The degrees of Suspicion, in rising order.
-const (
-	Unsuspected Suspicion = iota
-	Bystander
-	Suspect
-)
-
-// DecodeChanges applies the changed properties of att to m, except for the marks of its Suspicion.
-func DecodeChanges(m *broker.Message, changes string) Suspicion {
-	const suspectMark, bystanderMark = "parley.suspect", "&parley.bystander,-="
+// DecodeChanges applies the changed properties of att to m, except for the mark of a suspect of a crash (lazy/suspects.lua).
+func DecodeChanges(m *broker.Message, changes string) (isSuspect bool) {
+	const suspectMark = "parley.suspect"
 	DecodeProperties(m, changes)
-	if _, isSuspect := m.Properties[suspectMark]; isSuspect {
-		delete(m.Properties, suspectMark)
-		return Suspect
-	}
-	if strings.Contains("&"+changes, bystanderMark) {
-		return Bystander
-	}
-	return Unsuspected
+	_, isSuspect = m.Properties[suspectMark]
+	delete(m.Properties, suspectMark)
+	return isSuspect
 }

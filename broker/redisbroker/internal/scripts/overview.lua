@@ -6,7 +6,7 @@
 --   enqueued (ms, '' when none is), slots of open readers, conversations that have not ended here, those that have; 15 fields of meta
 --   and three of each sub-queue, as named below, '' for none; the blocked maintenance tasks, a line each (see lazy/tasks.lua);
 --   how many workflows wait, and when one last failed; since when a message has waited for a worker (ms, '' when none does);
---   then for each target of transmissions: its name, its record in txs, how many wait.
+--   how many suspects of a crash wait to be admitted; then for each target of transmissions: its name, its record in txs, how many wait.
 local call, P = redis.call, string.sub(KEYS[1], 1, -5)
 local FIELDS = {'status', 'off', 'ready', 'locked', 'retrying', 'scheduled', 'tx', 'retained', 'bytes', 'lost', 'parked', 'nextdue', 'lanes', 'deferred', JOB_META.early_count}
 local SUB = {'ready', 'locked', 'retrying'}
@@ -65,6 +65,7 @@ out[#out + 1] = string.format('%d', call('ZCARD', P .. JOB_KEY.index .. JOB_INDE
 out[#out + 1] = call('HGET', KEYS[1], JOB_META.workflow_failed) or ''
 local since = tonumber(meta[3] or 0) > 0 and waiting_since(P, 'sys,back,' .. meta[13], tonumber(now))
 out[#out + 1] = since and string.format('%d', since) or ''
+out[#out + 1] = string.format('%d', math.min(call('ZCOUNT', P .. 'suspects', now, '+inf'), tonumber(meta[5] or 0)))
 local targets = call('HGETALL', P .. 'txs')
 for i = 1, #targets, 2 do
   out[#out + 1] = targets[i]

@@ -1,18 +1,36 @@
--- suspect: check that a reader or lock token holds a suspect of a crash (lazy/suspects.lua), and perhaps note that its attempt begins.
+-- suspect: say whether readers or lock tokens still hold suspects of a crash (lazy/suspects.lua), and perhaps note that their attempts begin.
 -- lib: names base entry lock stored foreign waits notify park attempt suspects dead giveback dialog transmit scheduled reach gate fairindex
 -- KEYS 1: meta of the queue.
--- ARGV 1: now in ms, '' for the server's  2: how the holder's name begins  3: the message's ref  4: 1 if its attempt begins.
--- RETURNS 1 if it holds the message, and otherwise 0. The call is idempotent.
-local now = clock(ARGV[1])
-local holder_prefix, ref, begins = ARGV[2], ARGV[3], ARGV[4] == '1'
+-- ARGV 1: now in ms, '' for the server's  2: '' to check only; else the attempts begin, and the process has room for so many more
+--   then for each message: how the holder's name begins, its ref and its group.
+-- RETURNS when a crash last hit a suspect of the queue, in ms or 0; then for each message ended, held, or alone if it is held and must run
+--   beside no other suspect. The call is idempotent.
+local now, room = clock(ARGV[1]), tonumber(ARGV[2])
 local queue = open(sub(KEYS[1], 1, -5))
-if not queue then return 0 end
-local stream, id = lane_of(queue, ref)
-local holder = holder_of(queue, stream, id, true) or ''
-local lease_end = tonumber(call('ZSCORE', queue.P .. 'rd', holder) or 0)
-if lease_end < now or sub(holder, 1, #holder_prefix) ~= holder_prefix then return 0 end
-if begins then
-  call('HDEL', queue.P .. 'meta', '_') -- a full Redis allows it, because the message can then be drained
-  set_suspect_state(queue, ref, 'running')
+local reply = {queue and call('HGET', KEYS[1], 'crashed') or '0'}
+
+local function is_held(holder_prefix, ref)
+  local stream, id = lane_of(queue, ref)
+  local holder = holder_of(queue, stream, id, true) or ''
+  if sub(holder, 1, #holder_prefix) ~= holder_prefix then return false end
+  if tonumber(call('ZSCORE', queue.P .. 'rd', holder) or 0) >= now then return true end
+  reply[1] = int(now) -- a crash that reap has not seen yet
+  return false
 end
-return 1
+
+local begins = queue and room
+if begins then call('HDEL', KEYS[1], '_') end -- a full Redis allows it, because the messages can then be drained
+for i = 3, #ARGV, 3 do
+  local ref, group = ARGV[i + 1], ARGV[i + 2]
+  if queue and is_held(ARGV[i], ref) then
+    reply[#reply + 1] = must_run_alone(queue, group, ref) and 'alone' or 'held'
+    if begins then begin_admission(queue, group, ref) end
+  else
+    reply[#reply + 1] = 'ended'
+  end
+end
+if begins then
+  wake_suspects(queue, now, room)
+  flush()
+end
+return reply

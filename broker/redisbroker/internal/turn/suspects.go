@@ -1,7 +1,6 @@
 package turn
 
 import (
-	"cmp"
 	"context"
 	"crypto/rand"
 	"slices"
@@ -9,10 +8,11 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/broker/redisbroker/internal/conn"
 	"parley/broker/redisbroker/internal/record"
 )
 
-// A process runs one suspect of a crash at a time, over all its queues, and no bystander beside it. Other messages run as usual. See lazy/suspects.lua.
+// A process runs a limited number of suspects of a crash, over all its queues. Other messages run as usual. See lazy/suspects.lua and suspect_claim.lua.
 
 const (
 	// suspectPause is the least mean time until a suspect that had to wait is fetched again. A large body adds suspectPausePerByte.
@@ -22,36 +22,60 @@ const (
 	// claimLifetime ends the wait for a handler that never ends, or that itself waits for a message that it keeps out.
 	claimLifetime = time.Hour
 
-	// claimsCheckedAtOnce bounds the round trips that a delivery spends on ended claims.
-	claimsCheckedAtOnce = 50
+	// maxRunningSuspects bounds the work of the scripts, which check each of them.
+	maxRunningSuspects = 256
 
 	// suspectWaits is the Reason of a release that delays a suspect.
 	suspectWaits = "parley.suspect"
+
+	claimEnded = "ended" // a state in the reply of the script suspect
+	checkOnly  = ""      // in place of its argument room
 )
+
+// claim is a process's right to run a suspect during one delivery.
+type claim struct {
+	nonce    string // so that a second delivery to the same holder is another claim
+	queueKey string
+	holder   string // how the name of the reader or lock token begins
+	ref      string
+	group    string
+}
+
+func (c claim) String() string {
+	return strings.Join([]string{c.nonce, c.queueKey, c.holder, c.ref, c.group}, "\n")
+}
+
+func parseClaim(text string) (claim, bool) {
+	lines := strings.Split(text, "\n")
+	if len(lines) != 5 {
+		return claim{}, false
+	}
+	return claim{nonce: lines[0], queueKey: lines[1], holder: lines[2], ref: lines[3], group: lines[4]}, true
+}
+
+func (c claim) isForSameMessage(other claim) bool {
+	return c.queueKey == other.queueKey && c.ref == other.ref
+}
 
 // screenSuspects sets aside the units of rep that the reader's process may not run now. holder returns how the name of a unit's holder begins.
 func (r *Reader) screenSuspects(ctx context.Context, t *turnReply, rep *broker.TurnReply, holder func(*broker.Unit) string) {
-	if r.process == "" || !slices.ContainsFunc(t.units, func(h *held) bool { return h.suspicion != record.Unsuspected }) {
+	if r.process == "" || !slices.ContainsFunc(t.units, func(h *held) bool { return h.isSuspect }) {
 		return
 	}
-	describe := func(u *broker.Unit) string { return strings.Join([]string{r.key, holder(u), u.Messages[0].Ref}, "\n") }
-	var bystanders []string
-	var firstSuspect *broker.Unit
+	var wanted []claim
 	for _, u := range rep.Units {
-		switch r.held[u.ID].suspicion {
-		case record.Bystander:
-			bystanders = append(bystanders, describe(u))
-		case record.Suspect:
-			firstSuspect = cmp.Or(firstSuspect, u)
+		if r.held[u.ID].isSuspect && len(wanted) < maxRunningSuspects {
+			wanted = append(wanted, claim{nonce: rand.Text(), queueKey: r.key, holder: holder(u), ref: u.Messages[0].Ref, group: u.Group})
 		}
 	}
-	bystandersRun := len(bystanders) > 0 && r.admitBystanders(ctx, bystanders)
-	suspectRuns := firstSuspect != nil && !bystandersRun && r.admitSuspect(ctx, describe(firstSuspect))
+	admittedRefs, _ := r.admitSuspects(ctx, wanted) // after an error they wait, and ask again
+	waitingGroups := map[string]bool{}              // lock tokens can hold several messages of a group, and none may overtake
 	rep.Units = slices.DeleteFunc(rep.Units, func(u *broker.Unit) bool {
-		switch suspicion := r.held[u.ID].suspicion; {
-		case suspicion == record.Unsuspected, suspicion == record.Bystander && bystandersRun, u == firstSuspect && suspectRuns:
+		mayRun := !r.held[u.ID].isSuspect || admittedRefs[u.Messages[0].Ref]
+		if mayRun && !waitingGroups[u.Group] {
 			return false
 		}
+		waitingGroups[u.Group] = u.Group != ""
 		pause := suspectPause + time.Duration(len(u.Messages[0].Body))*suspectPausePerByte
 		r.aside = append(r.aside, broker.Settlement{Unit: u, Verdict: broker.VerdictRelease, Refund: true, Reason: suspectWaits, Pause: pause})
 		rep.Again = true
@@ -70,51 +94,88 @@ func (r *Reader) returnWaitingSuspects(ctx context.Context, rep *broker.TurnRepl
 	}
 }
 
-// admitBystanders lets them run after an error too, because one crash must not hold a queue up.
-func (r *Reader) admitBystanders(ctx context.Context, messages []string) bool {
-	claimed, err := r.claimProcess(ctx, record.Bystander, messages)
-	return claimed || err != nil
+// admitSuspects returns the refs of those wanted messages that the process may run now, and records that it does.
+func (r *Reader) admitSuspects(ctx context.Context, wanted []claim) (map[string]bool, error) {
+	granted, room, err := r.claimProcess(ctx, wanted)
+	if len(granted) == 0 {
+		return nil, err
+	}
+	_, states, err := r.checkClaims(ctx, r.key, granted, room)
+	admittedRefs := map[string]bool{}
+	for i, state := range states {
+		admittedRefs[granted[i].ref] = state != claimEnded
+	}
+	return admittedRefs, err
 }
 
-// admitSuspect reports whether the process may run the message now, and records that it does. After an error the message waits and asks again.
-func (r *Reader) admitSuspect(ctx context.Context, message string) bool {
-	if claimed, _ := r.claimProcess(ctx, record.Suspect, []string{message}); !claimed {
-		return false
+// claimProcess returns the wanted claims that stand, and for how many more there is room.
+func (r *Reader) claimProcess(ctx context.Context, wanted []claim) (granted []claim, room string, err error) {
+	ended, crashedElsewhere, err := r.endedClaims(ctx, wanted)
+	if err != nil {
+		return nil, "", err
 	}
-	begun, _ := r.holdsSuspect(ctx, message, true)
-	return begun
-}
-
-// claimProcess removes the claims in the way that have ended, and reports whether those of the messages stand.
-func (r *Reader) claimProcess(ctx context.Context, as record.Suspicion, messages []string) (bool, error) {
-	var claims []any
-	for _, message := range messages {
-		claims = append(claims, rand.Text()+"\n"+message) // so that a second delivery to the same holder is another claim
+	crashed, states, err := r.checkClaims(ctx, r.key, wanted, checkOnly)
+	if err != nil {
+		return nil, "", err
 	}
-	conn, ended := r.readers.conn, ""
-	for range claimsCheckedAtOnce {
-		args := append([]any{record.Escape(r.process), record.Flag(as == record.Suspect), ended, claimLifetime.Milliseconds()}, claims...)
-		answer, err := conn.Repeat(ctx, "suspect_claim", conn.Keys().Key("version"), args...)
-		inTheWay, _ := answer.(string)
-		if inTheWay == "" {
-			return err == nil, err
+	args := []any{record.Escape(r.process), max(crashed, crashedElsewhere), claimLifetime.Milliseconds(), maxRunningSuspects, len(ended)}
+	for _, c := range ended {
+		args = append(args, c.String())
+	}
+	for i, c := range wanted {
+		if states[i] != claimEnded {
+			args = append(args, c.String(), states[i])
 		}
-		if _, other, _ := strings.Cut(inTheWay, "\n"); !slices.Contains(messages, other) {
-			if runs, err := r.holdsSuspect(ctx, other, false); runs || err != nil {
-				return false, err
+	}
+	answer, err := r.readers.conn.Repeat(ctx, "suspect_claim", r.readers.conn.Keys().Key("version"), args...)
+	reply := conn.ToStrings(answer)
+	if err != nil || len(reply) == 0 {
+		return nil, "", err
+	}
+	return slices.DeleteFunc(wanted, func(c claim) bool { return !slices.Contains(reply[1:], c.String()) }), reply[0], nil
+}
+
+// endedClaims returns the claims of the process whose deliveries are over, and the time of the last crash on the queues of all its claims.
+func (r *Reader) endedClaims(ctx context.Context, wanted []claim) (ended []claim, lastCrash int64, err error) {
+	client := r.readers.conn
+	stored, err := client.Redis().HGetAll(ctx, client.Keys().Key("hosts")+":suspects:"+record.Escape(r.process)).Result()
+	if err != nil {
+		return nil, 0, err
+	}
+	byQueue := map[string][]claim{}
+	for text := range stored {
+		if c, ok := parseClaim(text); ok {
+			byQueue[c.queueKey] = append(byQueue[c.queueKey], c)
+		}
+	}
+	for queueKey, claims := range byQueue {
+		crashed, states, err := r.checkClaims(ctx, queueKey, claims, checkOnly)
+		if err != nil {
+			return nil, 0, err
+		}
+		lastCrash = max(lastCrash, crashed)
+		for i, c := range claims {
+			if wasRedelivered := slices.ContainsFunc(wanted, c.isForSameMessage); wasRedelivered || states[i] == claimEnded {
+				ended = append(ended, c)
 			}
 		}
-		ended = inTheWay
 	}
-	return false, nil
+	return ended, lastCrash, nil
 }
 
-// holdsSuspect calls the script suspect. message has the queue's key, the holder and the ref, a line each.
-func (r *Reader) holdsSuspect(ctx context.Context, message string, begins bool) (bool, error) {
-	lines := strings.Split(message, "\n")
-	if len(lines) != 3 {
-		return false, nil
+// checkClaims calls the script suspect for claims on one queue.
+func (r *Reader) checkClaims(ctx context.Context, queueKey string, claims []claim, room string) (crashed int64, states []string, err error) {
+	var messages []any
+	for _, c := range claims {
+		messages = append(messages, c.holder, c.ref, c.group)
 	}
-	answer, err := r.readers.conn.Repeat(ctx, "suspect", lines[0], r.readers.conn.Now(), lines[1], lines[2], record.Flag(begins))
-	return answer == int64(1), err
+	answer, err := r.readers.conn.Repeat(ctx, "suspect", queueKey, append([]any{r.readers.conn.Now(), room}, messages...)...)
+	if err != nil {
+		return 0, nil, err
+	}
+	reply := conn.ToStrings(answer)
+	if len(reply) != 1+len(claims) {
+		return 0, nil, corruptTurn(r.queue)
+	}
+	return record.Int(reply[0]), reply[1:], nil
 }

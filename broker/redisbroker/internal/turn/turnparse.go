@@ -40,7 +40,7 @@ type held struct {
 	unit      *broker.Unit
 	atts      bool // its messages have stored counts, to be dropped at commit
 	alone     bool // uncertain: nothing else may go into its slot
-	suspicion record.Suspicion
+	isSuspect bool // of a crash
 	aside     bool          // its messages are malformed
 	follows   bool          // another unit of its run comes before it
 	size      int           // of its messages
@@ -224,7 +224,7 @@ func (h *held) setCounts(m *broker.Message, s string) {
 		return
 	}
 	if len(f) == 4 {
-		h.suspicion = max(h.suspicion, record.DecodeChanges(m, f[3]))
+		h.isSuspect = record.DecodeChanges(m, f[3]) || h.isSuspect
 	}
 	m.DeliveryCount, _ = strconv.Atoi(f[0])
 	m.PoisonCount, _ = strconv.Atoi(f[1])

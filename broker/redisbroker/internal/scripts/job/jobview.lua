@@ -37,7 +37,9 @@ function describe_job(c, job, with_result)
   add(FIELD.state, job.state)
   add(FIELD.after, job.after and read_field(record_of(c.P, job.after), FIELD.uid))
   add(FIELD.errors, job.state == 'active' and call('HGET', c.P .. 'att', 'e' .. ref_of_job(job)))
-  add(FIELD.due, status == 'retrying' and call('ZSCORE', c.P .. 'retry', 's:' .. job.id))
+  local retry_due = status == 'retrying' and call('ZSCORE', c.P .. 'retry', 's:' .. job.id)
+  add(FIELD.due, retry_due)
+  add('suspect', retry_due and retry_due == call('ZSCORE', c.P .. 'suspects', 's:' .. job.id) and '1')
   add(FIELD.result, with_result and status == 'completed' and read_field(job, FIELD.result))
   return described
 end

@@ -4,7 +4,7 @@
 -- lib: suspects
 
 -- Release 0b9ef68 fails on changed properties, and a crash must not stop it during a rolling upgrade. So a mark of lazy/suspects.lua that stands
--- alone is stored as so many zeros before the uncertain attempts.
+-- alone is stored as so many zeros before the uncertain attempts. Only release 0.7 sets or heeds the first.
 local MARK_OF_ZEROS = {'parley.bystander,-=', 'parley.suspect=waiting', 'parley.suspect=running'}
 
 -- att_parse reads it: deliveries, rollbacks in that epoch, uncertain attempts, and the properties that receivers changed.
@@ -301,11 +301,8 @@ function fail(c, now, g, refs, why, ask, rnd, counted, died, changes)
       u = u + 1
     end
     local is_suspect = suspect_state(changed) or died and becomes_suspect(c, g, errors[i], d + u + 1, p + u + 1)
-    if is_suspect then
-      changed = with_suspect_state(changed, 'waiting')
-    else
-      changed = died and as_bystander(changed) or exonerated(changed)
-    end
+    if is_suspect then changed = with_suspect_state(changed, 'waiting') end
+    if is_suspect and died then call('HSET', c.P .. 'meta', 'crashed', int(now)) end
     if d > worst then worst = d end
     local kept = text ~= '' and not confirms_crash and attempted(errors[i], now, why, text) or errors[i] or ''
     if v == 'bury' or v == 'expire' then

@@ -122,7 +122,7 @@ function apply_verdict(settlement, unit, holder)
     return 'buried'
   end
   if unit.description == 'refund' and (queue.limited or queue.fair) then refund_tokens(queue, now, refs) end
-  if refs[1] then end_admission(queue, refs[1], verdict == 'P') end
+  if refs[1] then end_admission(queue, refs[1]) end
   if verdict == 'P' then
     local pause_ms = unit.pause_ms < 0 and postponement_backoff(queue, refs[1], unit.jitter) or unit.pause_ms
     return postpone(queue, now, group, refs, unit.last_error, pause_ms, tonumber(unit.reason), tonumber(unit.description))

@@ -60,6 +60,8 @@ type modelMessage struct {
 	delivery, poison, uncertain int // as they must be stored
 	failed, guessed             int // attempts that really failed or crashed; and uncertain ones that were counted
 	spared                      int // counted failures in units of several messages, which trigger no limit
+
+	failedAt time.Time // of its last failed or uncertain attempt
 }
 
 // blamed reports whether an attempt at msg failed, or may have died, since it was last settled.

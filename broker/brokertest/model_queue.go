@@ -26,6 +26,8 @@ type modelQueue struct {
 	unsure  bool                         // several readers crashed, and the order of counting decides whether the queue is OFF
 	rolled  int                          // rollbacks since the last commit, for poison handling with scope: queue
 	reaped  bool                         // a crash has just turned it OFF; the same maintenance pass may have transmitted messages before that
+
+	crashedAt, crashLastsUntil time.Time // the last crash that raised rolled, and the latest lease that was open then
 }
 
 // register notes a reader that was opened on q.

@@ -112,6 +112,7 @@ func (r *modelReader) reap() {
 				m.seen["uncertain death"]++
 				for _, msg := range u.msgs {
 					msg.uncertain++
+					msg.failedAt = m.now
 				}
 			} else if _, t := u.count(1); t {
 				trip = true

@@ -292,6 +292,21 @@ func (u *modelUnit) rollback(wait time.Duration) broker.Consequence {
 	return broker.RolledBack
 }
 
+// isAnotherCrash reports whether the death of u's reader counts for its queue. Leases that were open at the last counted crash belong to that.
+func (u *modelUnit) isAnotherCrash() bool {
+	q := u.reader.queue
+	if !u.reader.leaseEnd.After(q.crashLastsUntil) && u.msgs[0].failedAt.Before(q.crashedAt) {
+		return false
+	}
+	q.crashedAt, q.crashLastsUntil = q.m.now, time.Time{}
+	for _, r := range q.readers {
+		if r.leaseEnd.After(q.crashLastsUntil) {
+			q.crashLastsUntil = r.leaseEnd
+		}
+	}
+	return true
+}
+
 // count adds one failure to every message of u, plus its uncertain attempts if convert is above 0. It returns how many messages did not
 // become dead letters, and whether one of those is at the limit. A unit of several messages triggers no limit.
 func (u *modelUnit) count(convert int) (alive int, trip bool) {
@@ -302,7 +317,7 @@ func (u *modelUnit) count(convert int) (alive int, trip bool) {
 	} else if several {
 		m.seen["failure of a unit of several"]++
 	}
-	if q.countsAll() && !u.trial {
+	if q.countsAll() && !u.trial && (convert == 0 || u.isAnotherCrash()) {
 		m.seen["rollback counted for the whole queue"]++
 		q.rolled++
 	}
@@ -313,6 +328,7 @@ func (u *modelUnit) count(convert int) (alive int, trip bool) {
 			n, msg.guessed, msg.uncertain = n+msg.uncertain, msg.guessed+msg.uncertain, 0
 		}
 		msg.delivery += n
+		msg.failedAt = m.now
 		if msg.expired() {
 			msg.expire()
 			continue

@@ -134,3 +134,20 @@ func TestLongListsWorkWithoutTheOptionalCommands(t *testing.T) {
 		x.audit()
 	}
 }
+
+func TestDeadLetterRetentionCountsFromTheDeadLetter(t *testing.T) {
+	t.Parallel()
+	x := newRig(t, nil)
+	x.configure("q", func(q *broker.QueueSettings) { q.KeepDead = time.Hour })
+	x.send("q", 2, broker.Outgoing{})
+	for range 2 {
+		x.after(50 * time.Minute)
+		x.settle("q", x.receive("q", broker.ReceiveOptions{}), broker.Settlement{Verdict: broker.VerdictDeadLetter})
+	}
+	for _, want := range []int64{1, 1, 0} {
+		x.after(25 * time.Minute)
+		if got := x.info("q").Counts.DeadLetter; got != want {
+			t.Fatalf("%d dead letters are left, want %d", got, want)
+		}
+	}
+}

@@ -19,6 +19,7 @@ local lease = call('ZSCORE', c.P .. 'rd', name)
 if not lease then return {'GONE'} end
 if tonumber(lease) >= now then return {'LIVE'} end
 call('HDEL', c.P .. 'meta', '_')
+c.ended_lease = tonumber(lease)
 local outage_start, outage_end = string.match(ARGV[5] or '', '^(%S+) (%S+)$')
 local in_outage = outage_start and tonumber(lease) >= now + tonumber(outage_start) and tonumber(lease) <= now + tonumber(outage_end)
 local innocent = tonumber(lease) <= grace(c) or in_outage

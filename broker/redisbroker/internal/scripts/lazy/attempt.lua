@@ -262,6 +262,17 @@ end
 -- without_limit_mark removes broker.PropertyLimitReached from the changed properties.
 local function without_limit_mark(changed) return sub((string.gsub('&' .. changed, '&parley%.limit_reached=%d+', '')), 2) end
 
+-- is_another_crash reports whether a unit whose lease has ended is a further rollback of its queue, and if so notes that. The readers and locks
+-- of a dead process end one by one, so those that were open at the last counted crash belong to it. A message that has failed since was not among them.
+-- errors are those of the unit's messages in att. reap sets queue.ended_lease.
+local function is_another_crash(queue, now, errors)
+  local counted_at, last_lease = string.match(call('HGET', queue.P .. 'meta', 'counted_crash') or '0 0', '^(%d+) (%d+)$')
+  local failed_at = string.match(errors[1] or '', '^.*[|&](%d+),') or 0
+  if queue.ended_lease <= tonumber(last_lease) and tonumber(failed_at) < tonumber(counted_at) then return false end
+  call('HSET', queue.P .. 'meta', 'counted_crash', int(now) .. ' ' .. int(tonumber(call('ZRANGE', queue.P .. 'rd', '-1', '-1', 'WITHSCORES')[2])))
+  return true
+end
+
 -- fail counts a failed attempt of one unit and does what follows: bury, expire, park, put back, turn the queue OFF. counted
 -- false: the attempt is only uncertain (protocol, window mode); 'trial': it is a delivery that carries to no limit (Settlement.Trial). died: it ended with its host, alone in its slot, so earlier uncertain
 -- deaths become certain. ask: pause the handler asked for in ms, or −1. changes: properties for the next deliveries, nil for none.
@@ -276,7 +287,8 @@ function fail(c, now, g, refs, why, ask, rnd, counted, died, changes)
   local sets, text = {}, error_in(why)
   local confirms_crash = not died and sub(text, 1, 9) == 'HostCrash' and atts[1] and find(atts[1], 'parley.limit_reached=', 1, true)
   if confirms_crash then text = error_in(errors[1] or text) end
-  if counted and not trial and not confirms_crash and c.pscope == 'q' and c.poison > 0 then
+  local counts_for_queue = counted and not trial and not confirms_crash and c.pscope == 'q' and c.poison > 0
+  if counts_for_queue and (not died or is_another_crash(c, now, errors)) then
     c.pcount = c.pcount + 1
     call('HSET', c.P .. 'meta', 'pcount', int(c.pcount))
   end

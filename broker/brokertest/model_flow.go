@@ -19,12 +19,17 @@ type flowModel struct {
 	queue    flowBucket
 	keys     map[string]flowBucket
 	lead     map[[2]string]int // how many more units the first key has got than the second, while the second could have got one
+
+	sent, turns int
 }
 
 type flowMessage struct {
 	id, key, session string
 	held, first      bool // first: of its unit, which takes one slot of its key
 	notBefore        time.Duration
+
+	// Its place within its key lies between these. Both are its number, unless its session has just had a turn.
+	number, earliest, latest int
 }
 
 // flowBucket is a token bucket in whole numbers. A token is Per in milliseconds, and each millisecond refills Count.
@@ -56,19 +61,41 @@ func (m *flowModel) find(id string) *flowMessage {
 	return m.messages[i]
 }
 
-// deliverable returns the oldest message of key that is neither held, in backoff nor behind another of its session, or nil.
-func (m *flowModel) deliverable(key string) *flowMessage {
+func (m *flowModel) arrive(id, key, session string) {
+	m.sent++
+	m.messages = append(m.messages, &flowMessage{id: id, key: key, session: session, number: m.sent, earliest: m.sent, latest: m.sent})
+}
+
+// deliverable returns the messages of key that are neither held, in backoff nor behind another of their session, oldest first.
+func (m *flowModel) deliverable(key string) (all []*flowMessage) {
 	blocked := map[string]bool{}
 	for _, o := range m.messages {
 		blocked[o.session] = blocked[o.session] || o.held
 	}
 	for _, o := range m.messages {
 		if o.key == key && !o.held && o.notBefore <= m.now && (o.session == "" || !blocked[o.session]) {
-			return o
+			all = append(all, o)
 		}
 		blocked[o.session] = true
 	}
-	return nil
+	return all
+}
+
+func (m *flowModel) mayBeNext(first *flowMessage) bool {
+	all := m.deliverable(first.key)
+	return slices.Contains(all, first) && !slices.ContainsFunc(all, func(o *flowMessage) bool { return o.latest < first.earliest })
+}
+
+// endTurn puts a session behind all that has been sent. With one message left, that depends on how long a reader has held it.
+func (m *flowModel) endTurn(session string) {
+	waiting := slices.DeleteFunc(slices.Clone(m.messages), func(o *flowMessage) bool { return o.session != session })
+	if session == "" || len(waiting) == 0 {
+		return
+	}
+	m.turns++
+	if waiting[0].latest = m.sent + m.turns; len(waiting) > 1 {
+		waiting[0].earliest = m.sent + 1
+	}
 }
 
 // refusal names the limit of key that a unit of n messages would exceed, or returns "".
@@ -96,7 +123,7 @@ func (m *flowModel) eligible(key string) bool {
 func (m *flowModel) neglected() *flowMessage {
 	for _, o := range m.messages {
 		if m.eligible(o.key) && m.queue.has(1, m.limit.Rate, m.limit.Burst, m.now) {
-			return m.deliverable(o.key)
+			return m.deliverable(o.key)[0]
 		}
 	}
 	return nil
@@ -114,9 +141,8 @@ func (m *flowModel) forgetLeads() {
 // deliver checks the units that one call delivered, and holds them. It returns the first rule that is broken.
 func (m *flowModel) deliver(units []*broker.Unit, keys []string) error {
 	m.forgetLeads()
-	units = slices.SortedFunc(slices.Values(units), func(a, b *broker.Unit) int {
-		return cmp.Compare(a.Messages[0].SequenceNumber, b.Messages[0].SequenceNumber)
-	})
+	place := func(u *broker.Unit) int { return cmp.Or(m.find(unitNames(u)[0]), &flowMessage{}).earliest }
+	units = slices.SortedFunc(slices.Values(units), func(a, b *broker.Unit) int { return cmp.Compare(place(a), place(b)) })
 	served := map[string]int{}
 	for _, u := range units {
 		key, err := m.hold(unitNames(u))
@@ -143,8 +169,8 @@ func (m *flowModel) hold(ids []string) (string, error) {
 	switch {
 	case first == nil || first.held:
 		return "", fmt.Errorf("%s does not wait", ids[0])
-	case m.fairness.Key != "" && m.deliverable(first.key) != first:
-		return "", fmt.Errorf("the next of its key is %+v", m.deliverable(first.key))
+	case m.fairness.Key != "" && !m.mayBeNext(first):
+		return "", fmt.Errorf("it is not the next of its key: %+v", first)
 	case m.refusal(first.key, n) != "":
 		return "", fmt.Errorf("it exceeds %s", m.refusal(first.key, n))
 	case !m.queue.has(n, m.limit.Rate, m.limit.Burst, m.now):
@@ -173,8 +199,10 @@ func (m *flowModel) settle(st broker.Settlement) {
 	for _, id := range unitNames(st.Unit) {
 		o := m.find(id)
 		o.held, o.notBefore = false, m.now+max(st.Pause, 0)
+		o.earliest, o.latest = o.number, o.number
 		if st.Verdict == broker.VerdictCommit || st.Verdict == broker.VerdictDeadLetter {
 			m.messages = slices.DeleteFunc(m.messages, func(other *flowMessage) bool { return other == o })
+			m.endTurn(o.session)
 		}
 	}
 }

@@ -78,7 +78,7 @@ func (p *flowPlay) send() {
 		out := ofTenant(key, fmt.Sprint("m", p.sent))
 		out.SessionID = choose(p, "", "", "1 of "+key, "2 of "+key)
 		batch = append(batch, out)
-		p.m.messages = append(p.m.messages, &flowMessage{id: out.MessageID, key: key, session: out.SessionID})
+		p.m.arrive(out.MessageID, key, out.SessionID)
 		p.tell("%s arrives, key %q, session %q", out.MessageID, key, out.SessionID)
 	}
 	_, err := p.e.h.Broker.Send(p.e.ctx, plainQueue, batch...)

@@ -305,6 +305,6 @@ func expiredOfSessions(e *env) {
 	w.commit(us[0])
 	w.close()
 	e.advance(10 * time.Second)
-	e.equal("go on", e.drainAll(workQueue), "[a2 b2]")
+	e.equal("go on", e.drainAll(workQueue), "[b2 a2]") // a has had a turn of over a second
 	e.audit()
 }

@@ -1,6 +1,6 @@
 -- receive: hand out messages under lock tokens. A token is a reader of its own that holds one message, so each has its own end in rd;
 -- those of one group share its lock (lazy/tokens.lua).
--- lib: names base entry lock stored foreign waits notify park attempt dead giveback dialog transmit fairlimits fairrepair take fairpick backlog fresh pick lists lapse receive_request
+-- lib: names base entry lock stored foreign waits notify park attempt dead giveback dialog transmit fairlimits fairrepair lookahead take fairpick backlog fresh pick lists lapse receive_request
 -- KEYS 1: meta of the queue or sub-queue.
 -- ARGV see lib/receive_request.lua.
 -- RETURNS what turn returns, without results: the slot of a message is the number of its token, from 0. Or NOENT, OFF, WORKFLOWS, DATABASE, EXISTS when one of
@@ -57,6 +57,7 @@ local function first_of_each()
   if group == 's:' and c.fair then
     group, again = next_fair_session(H)
   elseif group == 's:' then
+    if c.to_file and file_ahead(c, now) then return true end
     group, again = next_session(c, now)
     if group ~= 's:' and left(H) > 1 then return receive_sessions(group) end
   end

@@ -207,7 +207,11 @@ local function group_members(c, groups, look_up_keys)
       ready[n], refs[n], priorities[n] = g, ref or '0-0', priority or 5 -- the reader that gets an empty group unlocks it
     end
   end
-  for i, key in ipairs(look_up_keys(c, refs)) do members[ready[i]] = member_of(priorities[i], key, place_of(refs[i]), ready[i]) end
+  local scores = not c.jobs and call_chunked('ZMSCORE', c.P .. 'ready', ready, 1, #ready) or {}
+  for i, key in ipairs(look_up_keys(c, refs)) do
+    local place = math.max(place_of(refs[i]), tonumber(scores[i] or 0) % RANK_SCORE) -- later if it has had its turn (lazy/rotation.lua)
+    members[ready[i]] = member_of(priorities[i], key, place, ready[i])
+  end
   return members
 end
 

@@ -1,9 +1,11 @@
 -- link: lazy
 -- giveback: putting units back where they waited, or dropping messages that have no place any more.
--- raise moves a group that waits to the place that what was added to it gives it. It never falls back.
+-- raise moves a group that waits to the place that what was added to it gives it. It never falls back, and within its
+-- priority it keeps its place, which may be that of a group that has had its turn.
 function raise(c, g)
   local old, new = call('ZSCORE', c.P .. 'ready', g), score(c, g)
-  if old and tonumber(new) < tonumber(old) then call('ZADD', c.P .. 'ready', new, g) end
+  local level = c.age == 0 and 1e14 or 1
+  if old and floor(tonumber(new) / level) < floor(tonumber(old) / level) then call('ZADD', c.P .. 'ready', new, g) end
 end
 
 local TOKENS = 256 -- that one receive gives out at most (maxTokens in package turn)

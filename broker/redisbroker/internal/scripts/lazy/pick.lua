@@ -75,11 +75,11 @@ function note_malformed(H, ref, f)
 end
 
 -- file_page reads up to count unread entries of a lane, adds those of groups to filed and files the others. It returns how many it read.
-local function file_page(c, now, lane, count, filed)
+local function file_page(c, now, lane, count, filed, tolerant)
   local unlisted, read_arguments = c.ranged and lane == '5', {'GROUP', 'w', 'backlog', 'COUNT', int(count), 'STREAMS', c.P .. 's:' .. lane, '>'}
   if unlisted then table.insert(read_arguments, 4, 'NOACK') end -- see lazy/unlisted.lua
-  local r = call('XREADGROUP', unpack(read_arguments))
-  if not r then return 0 end
+  local r = (tolerant and pcall_ or call)('XREADGROUP', unpack(read_arguments))
+  if not r or r.err then return 0 end
   local H, list = {c = c, now = now, broken = {}}, r[1][2]
   local got = #list
   charge_entries(list)
@@ -103,21 +103,23 @@ local function file_page(c, now, lane, count, filed)
   return got
 end
 
--- file_all files what is unread, at most count entries of each lane, so that one group can be picked (RC-5). It reports whether there may be more.
-function file_all(c, now, count)
+-- file_all files what is unread, at most count entries of each lane, so that one group can be picked (RC-5). It reports whether there may be more,
+-- and how many it read. If a lane has lost its group the script fails, unless tolerant is set.
+function file_all(c, now, count, tolerant)
   if c.fair then return (file_fairly(c)) end
-  local more, page = false, page_size(size_bound_of(c))
+  local more, page, total = false, page_size(size_bound_of(c)), 0
   for lane in string.gmatch(c.lanes, '[^,]+') do
     local rest, full, filed = count, false, {order = {}, several = c.shared}
     repeat
       local want = math.min(rest, exhausted() and math.ceil(page / 8) or page)
-      full, rest = file_page(c, now, lane, want, filed) == want, rest - want
+      local got = file_page(c, now, lane, want, filed, tolerant)
+      full, rest, total = got == want, rest - want, total + got
     until not full or rest == 0 or exhausted()
     look_at_locks(c, {group = filed.order, n = #filed.order})
     file(c, filed)
     more = more or full
   end
-  return more
+  return more, total
 end
 
 -- file_up_to files what is unread up to that number in the lane that sessions have, most entries at a time. It reports whether that was all.

@@ -11,6 +11,8 @@ function plan_runs(H, list, places)
       x.top = byte(x.g, 1) == 115 and math.max(1, math.min(waiting, H.run, places)) or 1
       places = places - x.top
       planned[#planned + 1] = x
+    elseif x.was_served then
+      end_turn(c, x.g, waiting)
     else
       free(c, x.g, waiting)
     end
@@ -26,10 +28,11 @@ function place_followers(H, n)
 end
 
 -- read_ahead files three pages of unread entries, after a read whose entries were mostly filed, and reports whether there may be more. That costs less
--- per message than small reads, and longer backlogs make longer runs. The place for new arrivals goes to the group that became ready last.
+-- per message than small reads, and longer backlogs make longer runs. The place for new arrivals goes to the group that became ready last,
+-- not to one that has just had its turn.
 function read_ahead(H)
   local more = file_all(H.c, H.now, 3 * H.page)
-  local newest = left(H) > 0 and call('ZRANGE', H.c.P .. 'ready', '-1', '-1')[1]
+  local newest = left(H) > 0 and call('ZRANGE', H.c.P .. 'ready', int(5e14 + H.c.seq), '-inf', 'BYSCORE', 'REV', 'LIMIT', '0', '1')[1]
   if newest then
     call('ZREM', H.c.P .. 'ready', newest)
     hand_groups(H, {{g = newest}}, 1)

@@ -2,7 +2,7 @@
 -- verdicts: what turn and settle do with a unit that does not simply commit. A unit has a number, a group, refs, and one of these verdicts:
 --   R rollback   T rollback that reaches no limit   U rollback that may not have run   P postpone   D dead-letter   M dead-letter as malformed
 --   G release    K release by a reader whose database has not committed the unit
--- lib: postpone refund
+-- lib: postpone refund rotation
 
 -- read_details adds to a unit what verdict.append has written at ARGV[unit.details].
 function read_details(unit)
@@ -31,7 +31,7 @@ function release_group(settlement, group)
   local queue = settlement.queue
   if settlement.by_token or (queue.parking and queue.parking[group]) then
     local _, _, waiting = lock_parse(lock_get(queue, group))
-    free(queue, group, waiting)
+    end_turn(queue, group, waiting)
   else
     table.insert(settlement.freed, group)
   end

@@ -61,7 +61,8 @@ local function open(P)
   local c = ctxs[P]
   if c ~= nil then return c end
   local v = call('HMGET', P .. 'meta', 'status', 'seq', 'ready', 'locked', 'bytes', 'nextdue', 'chg', 'asleep', 'ttlf', 'hasstate', 'shared',
-    'lanes', 'kind', 'pcount', 'ttl', 'age', 'retention', 'gate', 'plain', 'tx', 'tops', 'minexp', 'deferred', 'largest', 'state', 'swept', JOB_META.inbox)
+    'lanes', 'kind', 'pcount', 'ttl', 'age', 'retention', 'gate', 'plain', 'tx', 'tops', 'minexp', 'deferred', 'largest', 'state', 'swept', JOB_META.inbox,
+    'to_file', 'next_peek')
   if not (v[1] or v[25]) then
     ctxs[P] = false
     return false
@@ -75,7 +76,7 @@ local function open(P)
     deferred = deferred, deferred_was = deferred, asleep = v[8] == '1', ttlf = v[9] == '1', hasstate = v[10] == '1', shared = v[11] == '1', lanes = v[12] or '5', kind = v[13] or 'q',
     pcount = tonumber(v[14] or 0), ttl = tonumber(v[15] or 0), age = tonumber(v[16] or 0), retention = v[17] == '1', gate = v[18] ~= '' and v[18],
     minexp = v[9] == '1' and 1 or minexp, minexp_was = minexp, expiries = false, plain = v[19] == '1', tops = v[21] ~= '' and v[21], top = false, tops_moved = false, parking = false, passing = false, short = 0,
-    largest = v[24] and math.min(tonumber(v[24]), bytes) or 0, largest_was = v[24] and tonumber(v[24]) or 0,
+    largest = v[24] and math.min(tonumber(v[24]), bytes) or 0, largest_was = v[24] and tonumber(v[24]) or 0, to_file = v[28], next_peek = v[29],
     lock = {}, lockd = {}, nlockd = 0, cv = {}, cvd = {}, eps = {}, dirty = false, direct = false, limited = false, fair = false, jobs = false, swept = v[27] and v[26]}
   if c.gate then
     c.limited, c.fair = find(c.gate, 'r', 1, true) ~= nil, find(c.gate, 'k', 1, true) ~= nil

@@ -302,13 +302,25 @@ local function receive_round(H)
   return again or H.more
 end
 
--- receive_any fills the free slots, a page at a time while the budget lasts, and reports whether more may be deliverable.
-local function receive_any(H)
-  if H.c.fair then return lazy.receive_fairly(H, hand_plain_entries) end
+-- receive_rounds fills the free slots, a page at a time while the budget lasts, and reports whether more may be deliverable.
+local function receive_rounds(H)
   repeat
     local again = receive_round(H)
     if left(H) > 0 or H.n == H.places then return again end
     open_round(H)
   until exhausted()
   return true
+end
+
+local FEWEST_TO_PEEK_AT = 8 -- messages
+
+-- receive_any is receive_rounds for any kind of queue, with its groups taking turns.
+local function receive_any(H)
+  local queue = H.c
+  if queue.fair then return lazy.receive_fairly(H, hand_plain_entries) end
+  if queue.to_file and lazy.file_ahead(queue, H.now) then return true end
+  local again = receive_rounds(H)
+  local may_hide_groups = not (queue.plain or queue.jobs) and queue.kind == 'q' and left(H) == 0 and queue.ready - H.used >= FEWEST_TO_PEEK_AT
+  if may_hide_groups and tonumber(queue.chg) >= tonumber(queue.next_peek or 0) then lazy.peek_ahead(queue) end
+  return again
 end

@@ -119,8 +119,8 @@ local function score(c, g)
 end
 
 -- free releases a group that nobody holds any more, with n entries waiting in its lists. One that a dead letter of this script
--- parked stays where it is, and one that lock tokens share goes to the next of them.
-local function free(c, g, n)
+-- parked stays where it is, and one that lock tokens share goes to the next of them. place, if given, is its score in ready.
+local function free(c, g, n, place)
   if c.passing and c.passing[g] then return lazy.pass_lock(c, g, n) end
   if c.parking and c.parking[g] then
     lock_set(c, g, lock_value('!', math.max(n, 0)))
@@ -131,7 +131,7 @@ local function free(c, g, n)
     return
   end
   lock_set(c, g, lock_value('-', n))
-  call('ZADD', c.P .. 'ready', score(c, g), g)
+  call('ZADD', c.P .. 'ready', place or score(c, g), g)
   wake(c)
 end
 

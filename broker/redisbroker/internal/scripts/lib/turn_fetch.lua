@@ -27,9 +27,9 @@ local function hand_over(hand, settlement, may_deliver)
       seen[group] = true
       local holder, _, waiting = lock_parse(lock)
       if holder == reader and may_deliver and #kept < left(hand) and not skipped[group] then
-        kept[#kept + 1] = {g = group}
+        kept[#kept + 1] = {g = group, was_served = true}
       elseif holder == reader then
-        free(queue, group, waiting)
+        end_turn(queue, group, waiting, skipped[group])
       end
     end
   end

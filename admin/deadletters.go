@@ -105,6 +105,9 @@ func (a *Admin) DeadLetter(ctx context.Context, path string, seq int64) (api.Mes
 	if len(found) == 0 || found[0].SequenceNumber != seq {
 		return api.Message{}, broker.ErrUnknownMessage.With("%s has no dead letter %d", path, seq).WithHint(": see parley deadletter list")
 	}
+	if err := broker.CheckMessageID(ctx, path, seq, found[0].MessageID); err != nil {
+		return api.Message{}, err
+	}
 	m := api.NewMessage(&found[0])
 	if mayRead(ctx, path) == nil { // the role listen sees messages, but no logs
 		m.Failures, err = a.MessageFailures(ctx, path, m.Stored)

@@ -19,7 +19,7 @@ func (a *Admin) PlanPurge(ctx context.Context, req api.PurgeRequest) (api.PurgeP
 		return api.PurgePlan{}, err
 	}
 	counted, err := a.broker.PlanPurge(ctx, req.Path)
-	plan := api.PurgePlan{Path: counted.Path, Messages: counted.Messages, Last: counted.Last, Filter: req.Filter}
+	plan := api.PurgePlan{Path: counted.Path, Messages: counted.Messages, Last: counted.Last, Numbering: counted.Numbering, Filter: req.Filter}
 	if err != nil || req.Filter.IsZero() || plan.Messages == 0 {
 		return plan, err
 	}
@@ -53,10 +53,10 @@ func (a *Admin) Purge(ctx context.Context, plan api.PurgePlan) (api.Purged, erro
 	noun := "message"
 	switch {
 	case plan.Filter.IsZero():
-		result.Purged, err = a.broker.PurgePlanned(ctx, broker.PurgePlan{Path: plan.Path, Messages: plan.Messages, Last: plan.Last})
+		result.Purged, err = a.broker.PurgePlanned(ctx, broker.PurgePlan{Path: plan.Path, Messages: plan.Messages, Last: plan.Last, Numbering: plan.Numbering})
 	case plan.Messages > 0:
 		noun = "dead letter"
-		result.Purged, err = a.broker.Discard(ctx, plan.Path, broker.DeadLetterWalk{Last: plan.Last, Wanted: wanted}, plan.Messages)
+		result.Purged, err = a.broker.Discard(ctx, plan.Path, broker.DeadLetterWalk{Last: plan.Last, Numbering: plan.Numbering, Wanted: wanted}, plan.Messages)
 	}
 	if err != nil {
 		return result, fmt.Errorf("%d of %s were deleted: %w", result.Purged, english.Plural(plan.Messages, noun), err)

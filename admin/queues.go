@@ -112,7 +112,7 @@ func (a *Admin) PlanDeleteQueue(ctx context.Context, req api.DeleteQueueRequest)
 		return plan, err
 	}
 	counted, err := a.broker.PlanPurge(ctx, req.Name)
-	plan.Last = counted.Last
+	plan.Last, plan.Numbering = counted.Last, counted.Numbering
 	return plan, err
 }
 
@@ -128,7 +128,7 @@ func (a *Admin) DeleteQueue(ctx context.Context, plan api.DeleteQueuePlan) (api.
 		}
 		return deleted, a.broker.DeleteQueue(ctx, plan.Name)
 	}
-	return deleted, a.broker.DeletePlanned(ctx, broker.PurgePlan{Path: plan.Name, Messages: plan.Messages, Last: plan.Last}, plan.Force)
+	return deleted, a.broker.DeletePlanned(ctx, broker.PurgePlan{Path: plan.Name, Messages: plan.Messages, Last: plan.Last, Numbering: plan.Numbering}, plan.Force)
 }
 
 // checkUnused rejects a queue that a live host serves, or whose messages a receiver holds. override says how to delete it anyway.

@@ -13,6 +13,8 @@ type BulkRequest struct {
 	Job string `json:"job,omitempty"`
 	// SequenceNumbers, instead of all of these, names the dead letters of each dead-letter queue.
 	SequenceNumbers map[string][]int64 `json:"sequence_numbers,omitempty"`
+	// MessageIDs has, by dead-letter queue, the ids that those numbers must still have.
+	MessageIDs map[string]map[int64]string `json:"message_ids,omitempty"`
 	// Jobs, with at most a Queue and a Rate, cancels, retries or reruns the jobs that a search finds.
 	Jobs *BulkJobsRequest `json:"jobs,omitempty"`
 

@@ -15,6 +15,8 @@ type PurgePlan struct {
 	Last     int64            `json:"last"` // the last arrival that the plan covers
 	Filter   DeadLetterFilter `json:"filter,omitzero"`
 	Skipped  Skipped          `json:"skipped,omitzero"`
+
+	Numbering string `json:"-"` // as in broker.PurgePlan
 }
 
 // DeleteQueueRequest asks to delete a queue with its sub-queues and messages.
@@ -33,6 +35,8 @@ type DeleteQueuePlan struct {
 	Force    bool   `json:"force"`
 	Last     int64  `json:"last"`    // the last arrival that the plan covers, or broker.AnyNumber
 	Missing  bool   `json:"missing"` // the queue has no data, but may still have a directory entry
+
+	Numbering string `json:"-"` // as in broker.PurgePlan
 }
 
 // ApplyPlan is a set of definitions that passed the checks for removals.

@@ -50,6 +50,9 @@ type PurgePlan struct {
 	Last     int64 // highest number to delete, in path's own numbering of its messages; AnyNumber: no bound
 
 	Cancelling int64 // jobs of the queue that were cancelled or purged, and stay until a host has ended them
+
+	// Numbering makes the plan fail with ErrQueueInUse if the numbers up to Last may have been reused since. "": it is not checked.
+	Numbering string
 }
 
 // AnyNumber as PurgePlan.Last lets DeletePlanned also delete messages that arrived after the plan.

@@ -39,6 +39,8 @@ type ResubmitJob struct {
 	Began   time.Time // zero: not started
 	Latest  time.Time // when the latest batch finished
 	Client  string    // who began it
+
+	Numbering string // as in PurgePlan; checked when the job begins
 }
 
 // ResubmitOptions selects the dead letters to resubmit and limits the rate.
@@ -54,4 +56,6 @@ type DeadLetterWalk struct {
 	Wanted func(*Message) bool // filter; it sees no body, only its size in Message.Omitted; nil: all
 	Most   int                 // maximum number to visit; 0: all
 	Bodies bool                // include bodies, as List does
+
+	Numbering string // as in PurgePlan; checked by Discard
 }

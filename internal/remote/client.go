@@ -153,6 +153,7 @@ func (c *connection) post(ctx context.Context, o *Operation, body []byte, silenc
 	request.Header.Set("Authorization", "Bearer "+c.Token)
 	request.Header.Set("Content-Type", MediaType)
 	request.Header.Set("User-Agent", "parley/"+buildinfo.Current().String())
+	writeMessageIDs(ctx, request.Header)
 	return c.http.Do(request)
 }
 

@@ -3,6 +3,7 @@ package console
 import (
 	"cmp"
 	"net/http"
+	"net/url"
 	"slices"
 	"strconv"
 	"strings"
@@ -16,26 +17,36 @@ import (
 // maxItems bounds a selection by checkboxes.
 const maxItems = 1000
 
-// items reads the parameters "item", each SEQ:PATH, and returns the sequence numbers by path.
-func (v *visit) items() (map[string][]int64, error) {
-	numbers := map[string][]int64{}
+// items reads the parameters "item", each SEQ:PATH or SEQ,ID:PATH with the id escaped as in a query.
+func (v *visit) items() (api.BulkRequest, error) {
+	numbers, ids := map[string][]int64{}, map[string]map[int64]string{}
 	if len(v.r.Form["item"]) > maxItems {
-		return nil, broker.ErrInvalid.With("select at most %d dead letters, or use a filter", maxItems)
+		return api.BulkRequest{}, broker.ErrInvalid.With("select at most %d dead letters, or use a filter", maxItems)
 	}
 	for _, item := range v.r.Form["item"] {
-		number, path, _ := strings.Cut(item, ":")
-		seq, err := strconv.ParseInt(number, 10, 64)
-		if err != nil || !api.IsDeadLetterPath(path) {
-			return nil, broker.ErrInvalid.With("%.80q does not name a dead letter", item)
+		message, path, _ := strings.Cut(item, ":")
+		number, escapedID, _ := strings.Cut(message, ",")
+		seq, badNumber := strconv.ParseInt(number, 10, 64)
+		id, badID := url.QueryUnescape(escapedID)
+		if badNumber != nil || badID != nil || !api.IsDeadLetterPath(path) {
+			return api.BulkRequest{}, broker.ErrInvalid.With("%.80q does not name a dead letter", item)
+		}
+		if ids[path] == nil {
+			ids[path] = map[int64]string{}
 		}
 		if !slices.Contains(numbers[path], seq) {
-			numbers[path] = append(numbers[path], seq)
+			numbers[path], ids[path][seq] = append(numbers[path], seq), id
 		}
 	}
 	if len(numbers) == 0 {
-		return nil, broker.ErrInvalid.With("no dead letter is selected: tick some, then try again")
+		return api.BulkRequest{}, broker.ErrInvalid.With("no dead letter is selected: tick some, then try again")
 	}
-	return numbers, nil
+	return api.BulkRequest{SequenceNumbers: numbers, MessageIDs: ids}, nil
+}
+
+// itemValue is the value of a parameter "item".
+func itemValue(path string, seq int64, id string) string {
+	return strconv.FormatInt(seq, 10) + "," + url.QueryEscape(id) + ":" + path
 }
 
 // selectsItems reports whether the request comes from checkboxes. With none ticked it must not fall back to everything.
@@ -66,12 +77,12 @@ func confirmPurge(v *visit) error    { return v.renderConfirmation(true, nil) }
 func (v *visit) renderConfirmation(purge bool, rejected error) error {
 	p := confirmPage{Purge: purge, Chips: v.chips(), Items: v.r.Form["item"]}
 	if v.selectsItems() {
-		numbers, err := v.items()
+		selected, err := v.items()
 		if err != nil {
 			return err
 		}
 		p.ByPath = map[string]int64{}
-		for path, seqs := range numbers {
+		for path, seqs := range selected.SequenceNumbers {
 			p.ByPath[path] = int64(len(seqs))
 		}
 	} else {
@@ -121,8 +132,7 @@ func timestamp(t time.Time) string {
 // including those that another operator has just resubmitted.
 func (v *visit) confirmed() (api.BulkRequest, error) {
 	if v.selectsItems() {
-		numbers, err := v.items()
-		return api.BulkRequest{SequenceNumbers: numbers}, err
+		return v.items()
 	}
 	q, err := v.deadLetterQuery()
 	if err == nil && q.filter.Until.IsZero() {

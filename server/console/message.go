@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"net/url"
 	"slices"
 	"strconv"
 	"unicode/utf8"
@@ -46,6 +47,7 @@ func (v *visit) requestedMessage() (m api.Message, path string, err error) {
 	if err = cmp.Or(err, v.checkSees(path)); err != nil {
 		return m, path, err
 	}
+	v.expectMessageID(seq)
 	m, err = v.admin.Client().Message(v.ctx, path, seq)
 	if errors.Is(err, broker.ErrUnknownMessage) && !api.IsDeadLetterPath(path) {
 		if dead, deadErr := v.admin.DeadLetter(v.ctx, path, seq); !errors.Is(deadErr, broker.ErrUnknownMessage) {
@@ -53,6 +55,12 @@ func (v *visit) requestedMessage() (m api.Message, path string, err error) {
 		}
 	}
 	return m, path, err
+}
+
+// expectMessageID keeps a page that has been open for long from acting on a later message with the same number.
+func (v *visit) expectMessageID(seq int64) {
+	id, _ := url.QueryUnescape(v.Param("message_id")) // escaped once more, since a form would change its line ends
+	v.ctx = broker.WithMessageIDs(v.ctx, map[int64]string{seq: id})
 }
 
 func showMessage(v *visit) error {
@@ -115,6 +123,7 @@ func deadLetterMessage(v *visit) error {
 	if err != nil {
 		return err
 	}
+	v.expectMessageID(seq)
 	_, err = v.admin.DeadLetterMessage(v.ctx, api.DeadLetterMessageRequest{
 		Path: path, SequenceNumber: seq, Reason: v.Param("reason"), Description: v.Param("description"),
 	})

@@ -32,3 +32,36 @@ func TestASenderCancelsOnlyItsOwnScheduledMessages(t *testing.T) {
 		x.want(200, ofManager, "")
 	}
 }
+
+func TestEveryRouteWithANumberChecksTheID(t *testing.T) {
+	t.Parallel()
+	x := newRig(t, httpapi.Options{})
+	const queue = " /v1/queues/shop"
+	send := func(headers ...string) string {
+		return x.want(201, "POST"+queue+"/messages", "a", append(headers, "Parley-Message-Id: a,b c")...).get("sequence_number")
+	}
+	dead := func() string {
+		seq := send()
+		x.want(200, "POST"+queue+"/messages/"+seq+"/dead-letter", "")
+		return queue + "/deadletters/" + seq
+	}
+	deferred := send()
+	x.want(200, "POST"+queue+"/locks/"+x.want(200, "POST"+queue+"/receive", "").get("items", 0, "lock_token")+"/defer", "")
+	x.rejects(404, "MessageNotFound", "another message", "POST"+dead()+"/replay?plugin=p&message_id=lost", "")
+	for request, body := range map[string]string{
+		"POST" + queue + "/receive?sequence_number=" + deferred + "&":         "",
+		"GET" + queue + "/messages/" + send() + "?":                           "",
+		"DELETE" + queue + "/messages/" + send() + "?":                        "",
+		"DELETE" + queue + "/messages/" + send("Parley-Delay: 1h") + "?":      "",
+		"POST" + queue + "/messages/" + send("Parley-Delay: 1h") + "/cancel?": "",
+		"POST" + queue + "/messages/" + send() + "/dead-letter?":              "",
+		"POST" + queue + "/messages/" + send() + "/edit?":                     `{"body":"b"}`,
+		"GET" + dead() + "?":           "",
+		"DELETE" + dead() + "?":        "",
+		"POST" + dead() + "/resubmit?": "",
+		"POST" + dead() + "/edit?":     `{"body":"b"}`,
+	} {
+		x.rejects(404, "MessageNotFound", "another message", request+"message_id=lost", body)
+		x.want(200, request+"message_id=a%2Cb+c", body)
+	}
+}

@@ -17,6 +17,7 @@ func (h *Handler) commandRoutes() {
 		rt := &route{
 			id: op.Name, method: http.MethodPost, path: op.Path(), scope: scopeToken, waits: true, uploader: op.Uploader,
 			format: formatMessages, rawBody: map[string]*huma.Schema{remote.MediaType: binarySchema},
+			parameters: []*huma.Param{{Name: remote.MessageIDsHeader, In: "header"}},
 		}
 		h.mux.HandleFunc(rt.method+" "+rt.path, func(w http.ResponseWriter, r *http.Request) {
 			h.serve(rt, w, r, func(c *call) { c.runCommand(&op) })
@@ -31,7 +32,12 @@ func (c *call) runCommand(op *remote.Operation) {
 		c.fail(err)
 		return
 	}
-	ctx, cancel := context.WithCancel(c.ctx)
+	ctx, err := remote.WithMessageIDs(c.ctx, c.r.Header)
+	if err != nil {
+		c.fail(err)
+		return
+	}
+	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	if op.Pauses || op.Follows {
 		defer context.AfterFunc(c.h.draining, cancel)()

@@ -17,6 +17,7 @@ type deadLettersInput struct {
 type groupsInput struct{ param.Filter }
 
 type replayInput struct {
+	param.MessageID
 	Plugin string `query:"plugin" required:"true"`
 	SHA256 string `query:"sha256" doc:"Prefix of a stored version; default the deployed one"`
 }
@@ -34,11 +35,11 @@ func (h *Handler) deadLetterRoutes() {
 			return h.purge(ctx, c.deadLetters(), in)
 		})
 	add(g, "GET"+one, route{id: "getDeadLetter", summary: "Show a dead letter", need: api.PermissionPeek, scope: scopeEntity},
-		func(ctx context.Context, c *call, _ *none) (api.Message, error) {
+		func(ctx context.Context, c *call, _ *param.MessageID) (api.Message, error) {
 			return h.admin.DeadLetter(ctx, c.deadLetters(), c.sequenceNumber())
 		})
 	add(g, "DELETE"+one, route{id: "deleteDeadLetter", summary: "Delete a dead letter", need: api.PermissionManage, scope: scopeEntity},
-		func(ctx context.Context, c *call, _ *none) (api.MessageRemoved, error) {
+		func(ctx context.Context, c *call, _ *param.MessageID) (api.MessageRemoved, error) {
 			return h.admin.DeleteMessage(ctx, c.deadLetters(), c.sequenceNumber())
 		})
 	add(g, "POST"+one+"/resubmit", route{
@@ -46,7 +47,7 @@ func (h *Handler) deadLetterRoutes() {
 		description: "A repeat fails with 409 Resubmitted.",
 	}, h.resubmit)
 	add(g, "POST"+one+"/edit", route{id: "editDeadLetter", summary: "Edit a dead letter and resubmit it", description: editDescription, need: api.PermissionManage, scope: scopeEntity},
-		func(ctx context.Context, c *call, in *body[editRequest]) (api.Edited, error) {
+		func(ctx context.Context, c *call, in *editInput) (api.Edited, error) {
 			return h.edit(ctx, c, c.deadLetters(), &in.Body)
 		})
 	add(g, "POST"+one+"/replay", route{
@@ -61,7 +62,7 @@ func (h *Handler) listDeadLetters(ctx context.Context, c *call, in *deadLettersI
 	})
 }
 
-func (h *Handler) resubmit(ctx context.Context, c *call, _ *none) (api.Resubmitted, error) {
+func (h *Handler) resubmit(ctx context.Context, c *call, _ *param.MessageID) (api.Resubmitted, error) {
 	results, err := h.admin.Resubmit(ctx, api.ResubmitRequest{Path: c.deadLetters(), SequenceNumbers: []int64{c.sequenceNumber()}})
 	if len(results) == 0 {
 		return api.Resubmitted{}, err

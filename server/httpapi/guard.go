@@ -100,6 +100,9 @@ func (c *call) guard(next func(*call)) error {
 	if err := c.checkParameters(); err != nil {
 		return err
 	}
+	if seq := c.sequenceNumber(); seq > 0 {
+		c.ctx = broker.WithMessageIDs(c.ctx, map[int64]string{seq: c.r.URL.Query().Get("message_id")})
+	}
 	decodeHeaders(c.r.Header)
 	held, err := c.readBody(memory)
 	defer memory.release(held)

@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 
@@ -32,6 +33,16 @@ type editRequest struct {
 	To               *string                    `json:"to,omitempty"`
 }
 
+type editInput struct {
+	param.MessageID
+	Body editRequest
+}
+
+type deadLetterInput struct {
+	param.MessageID
+	Body *deadLetterRequest
+}
+
 const editDescription = "Enqueues a changed copy. The original stays as a dead letter that names the copy, so a repeat fails with 409 Resubmitted."
 
 func (h *Handler) messageRoutes() {
@@ -39,11 +50,11 @@ func (h *Handler) messageRoutes() {
 	add(g, "GET /v1/queues/{queue}/messages", route{id: "peek", summary: "List messages without locking them", need: api.PermissionPeek, scope: scopeEntity}, h.peek)
 	const message = " /v1/queues/{queue}/messages/{sequence_number}"
 	add(g, "GET"+message, route{id: "getMessage", summary: "Show a message without locking it", need: api.PermissionPeek, scope: scopeEntity},
-		func(ctx context.Context, c *call, _ *none) (api.Message, error) {
+		func(ctx context.Context, c *call, _ *param.MessageID) (api.Message, error) {
 			return h.client.Message(ctx, c.entity(), c.sequenceNumber())
 		})
 	add(g, "DELETE"+message, route{id: "deleteMessage", summary: "Delete a waiting message", need: api.PermissionManage, scope: scopeEntity},
-		func(ctx context.Context, c *call, _ *none) (api.MessageRemoved, error) {
+		func(ctx context.Context, c *call, _ *param.MessageID) (api.MessageRemoved, error) {
 			return h.admin.DeleteMessage(ctx, c.entity(), c.sequenceNumber())
 		})
 	add(g, "POST"+message+"/cancel", route{
@@ -51,18 +62,19 @@ func (h *Handler) messageRoutes() {
 		description: "With an Idempotency-Key, a repeat within a minute succeeds again.", headers: []*huma.Param{keyHeader},
 	}, h.cancel)
 	add(g, "POST"+message+"/dead-letter", route{id: "deadLetterMessage", summary: "Dead-letter a waiting message", need: api.PermissionManage, scope: scopeDeadLetter},
-		func(ctx context.Context, c *call, in *optionalBody[deadLetterRequest]) (api.MessageRemoved, error) {
+		func(ctx context.Context, c *call, in *deadLetterInput) (api.MessageRemoved, error) {
+			asked := cmp.Or(in.Body, &deadLetterRequest{})
 			var changed api.Outgoing
-			if err := addProperties(&changed, in.value().Properties); err != nil {
+			if err := addProperties(&changed, asked.Properties); err != nil {
 				return api.MessageRemoved{}, err
 			}
 			return h.admin.DeadLetterMessage(ctx, api.DeadLetterMessageRequest{
-				Path: c.entity(), SequenceNumber: c.sequenceNumber(), Reason: in.value().Reason, Description: in.value().Description,
-				Changes: &api.PropertyChanges{Properties: changed.Properties, PropertyTypes: changed.PropertyTypes, RemoveProperties: in.value().RemoveProperties},
+				Path: c.entity(), SequenceNumber: c.sequenceNumber(), Reason: asked.Reason, Description: asked.Description,
+				Changes: &api.PropertyChanges{Properties: changed.Properties, PropertyTypes: changed.PropertyTypes, RemoveProperties: asked.RemoveProperties},
 			})
 		})
 	add(g, "POST"+message+"/edit", route{id: "editMessage", summary: "Replace a waiting message", description: editDescription, need: api.PermissionManage, scope: scopeEntity},
-		func(ctx context.Context, c *call, in *body[editRequest]) (api.Edited, error) {
+		func(ctx context.Context, c *call, in *editInput) (api.Edited, error) {
 			return h.edit(ctx, c, c.entity(), &in.Body)
 		})
 }
@@ -73,7 +85,7 @@ func (h *Handler) peek(ctx context.Context, c *call, in *peekInput) (messagePage
 	})
 }
 
-func (h *Handler) cancel(ctx context.Context, c *call, _ *none) (api.MessageRemoved, error) {
+func (h *Handler) cancel(ctx context.Context, c *call, _ *param.MessageID) (api.MessageRemoved, error) {
 	key, err := c.idempotencyKey()
 	if err != nil {
 		return api.MessageRemoved{}, err

@@ -40,6 +40,7 @@ var unprobed = regexp.MustCompile(`^(deployPlugin|rollBackPlugin|promotePlugin|r
 	`|JobOutput\.` + // joboutput_test.go has them
 	`|\.Parley-Idempotency-Window$|^receive\.one_per_group$` + // workers_test.go has them
 	`|^cancelMessage\.Idempotency-Key$` + // cancel_test.go has it
+	`|\.message_id$` + // TestEveryRouteWithANumberChecksTheID has it
 	`|^listWorkers\.` + // TestWorkersAreListedWithTheirQueues has them
 	`|^(getPlugin|listPluginLogs|streamPluginLogs)\.` + // pluginactivity_test.go has them
 	`|^getTrace\.sequence_number$` + // it needs a long queue

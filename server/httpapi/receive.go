@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"parley/api"
+	"parley/broker"
 	"parley/server/httpapi/internal/param"
 )
 
@@ -19,6 +20,7 @@ type receiveInput struct {
 	Conversation    string         `query:"conversation" doc:"Only the conversation with this handle"`
 	Group           string         `query:"group" doc:"Only this conversation group"`
 	SequenceNumbers []int64        `query:"sequence_number,explode" maxItems:"100" doc:"Exactly these deferred messages, all or none"`
+	MessageIDs      []string       `query:"message_id,explode" maxItems:"100" doc:"The ids that those must have, in the same order"`
 }
 
 // listMessage is the answer to a receive. Its name is that of its schema, which generated clients use.
@@ -100,6 +102,16 @@ func (h *Handler) receive(ctx context.Context, c *call, in *receiveInput) (listM
 	wait, err := waitOf(in.Wait, 0)
 	if err != nil {
 		return listMessage{}, err
+	}
+	if len(in.MessageIDs) > 0 {
+		if len(in.MessageIDs) != len(in.SequenceNumbers) {
+			return listMessage{}, invalid("give one message_id for each sequence_number, in the same order")
+		}
+		ids := map[int64]string{}
+		for i, seq := range in.SequenceNumbers {
+			ids[seq] = in.MessageIDs[i]
+		}
+		ctx = broker.WithMessageIDs(ctx, ids)
 	}
 	poll, cancel := h.untilDrained(ctx)
 	defer cancel()

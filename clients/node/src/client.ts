@@ -110,9 +110,14 @@ export class Client<Queues extends object = Record<string, unknown>> {
     return (await this.#store<wire.Sent>({ method: "POST", path: `${queuePath(queue)}/batch`, body }, options)).receipts ?? [];
   }
 
-  /** Cancels a delayed message by the sequence number in its receipt. It fails with MessageNotFound if that is due, cancelled or another token's. */
-  async cancelScheduled(queue: keyof Queues & string, sequenceNumber: wire.Receipt["sequence_number"]): Promise<void> {
-    const path = `${queuePath(queue)}/messages/${segment(String(sequenceNumber))}/cancel`;
+  /** Cancels a delayed message by its receipt or its number. It fails with MessageNotFound if that is due, cancelled or another token's. */
+  async cancelScheduled(
+    queue: keyof Queues & string,
+    receipt: Pick<wire.Receipt, "sequence_number" | "message_id"> | wire.Receipt["sequence_number"],
+  ): Promise<void> {
+    const [number, query] =
+      typeof receipt === "object" ? [receipt.sequence_number, `?message_id=${encodeURIComponent(receipt.message_id)}`] : [receipt, ""];
+    const path = `${queuePath(queue)}/messages/${segment(String(number))}/cancel${query}`;
     await this.#transport.retrying({ method: "POST", path, headers: { "idempotency-key": crypto.randomUUID() } });
   }
 

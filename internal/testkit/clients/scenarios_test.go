@@ -104,7 +104,8 @@ func sendOptions(s *session) {
 	s.fails("Rejected", "no option dealy", "send", object{"body": 5, "options": object{"dealy": 1}})
 	s.fails("Rejected", "delay must be", "send", object{"body": 6, "options": object{"delay": -1}})
 	s.equal("stored", s.stored("messages", "body"), "a 1 2")
-	s.do("cancel_scheduled", object{"body": field(first, "sequence_number")})
+	s.fails("MessageNotFound", "", "cancel_scheduled", object{"body": object{"sequence_number": field(first, "sequence_number"), "message_id": "lost & gone"}})
+	s.do("cancel_scheduled", object{"body": first})
 	s.fails("MessageNotFound", "", "cancel_scheduled", object{"body": field(first, "sequence_number")})
 	s.equal("after the cancel", s.stored("messages", "body"), "1 2")
 }

@@ -41,7 +41,7 @@ func (d *DeadLetters) PlanResubmit(ctx context.Context, path string) (broker.Res
 		}
 	}
 	plan, err := d.PlanPurge(ctx, where)
-	return broker.ResubmitJob{Name: strings.ToLower(rand.Text()[:8]), Path: path, Letters: plan.Messages, Last: plan.Last, Client: d.conn.Actor(ctx)}, err
+	return broker.ResubmitJob{Name: strings.ToLower(rand.Text()[:8]), Path: path, Letters: plan.Messages, Last: plan.Last, Numbering: plan.Numbering, Client: d.conn.Actor(ctx)}, err
 }
 
 // part is a batch of dead letters that one script call resubmits.
@@ -125,7 +125,7 @@ func (d *DeadLetters) move(ctx context.Context, queue string, job *broker.Resubm
 		return err
 	}
 	args := []any{
-		d.conn.Now(), flags, job.Name, d.conn.CallNumber(), from, to, job.Letters, job.Last, record.Escape(job.Choice), record.Escape(job.Client),
+		d.conn.Now(), flags, job.Name, d.conn.CallNumber(), from, to, job.Letters, record.ProvenNumber(job.Last, job.Numbering), record.Escape(job.Choice), record.Escape(job.Client),
 	}
 	for i, letter := range letters {
 		if stay[i] != nil {
@@ -142,6 +142,8 @@ func (d *DeadLetters) move(ctx context.Context, queue string, job *broker.Resubm
 		return off(queue, v[1], "the other dead letters stay where they are")
 	case "ELSEWHERE":
 		return broker.ErrJobElsewhere.With("another process goes on with the resubmit %s of %s, or has ended it", job.Name, job.Path)
+	case record.Renumbered:
+		return record.RenumberedError(job.Path)
 	case "NOENT":
 		return broker.ErrUnknownEntity.With("there is no queue %q any more", queue)
 	}

@@ -21,8 +21,11 @@ func (d *DeadLetters) Discard(ctx context.Context, path string, w broker.DeadLet
 		if len(numbers) == 0 {
 			return true
 		}
-		args := append([]any{d.conn.Now(), d.conn.CallNumber(), tell, w.Last, record.Escape(where), record.Escape(d.conn.Actor(ctx))}, numbers...)
+		args := append([]any{d.conn.Now(), d.conn.CallNumber(), tell, record.ProvenNumber(w.Last, w.Numbering), record.Escape(where), record.Escape(d.conn.Actor(ctx))}, numbers...)
 		a, err := d.conn.RepeatStrings(ctx, "discard", prefix+"meta", args...)
+		if err == nil && a[0] == record.Renumbered {
+			err = record.RenumberedError(where)
+		}
 		if err != nil {
 			stopped = err
 			return false

@@ -34,6 +34,9 @@ func (d *DeadLetters) EditMessage(ctx context.Context, path string, seq int64, m
 	if len(list) == 0 || list[0].SequenceNumber != seq {
 		return broker.Receipt{}, broker.ErrUnknownMessage.With("%s has no message %d", path, seq).WithHint(": parley peek shows those it has")
 	}
+	if err := broker.CheckMessageID(ctx, path, seq, list[0].MessageID); err != nil {
+		return broker.Receipt{}, err
+	}
 	if err := cmp.Or(unlocked(path, &list[0], &m), broker.CheckOutgoing(&m, e.Settings.MaxMessageSize)); err != nil {
 		return broker.Receipt{}, err
 	}

@@ -25,6 +25,9 @@ func (d *DeadLetters) PlanPurge(ctx context.Context, path string) (broker.PurgeP
 	if len(a) > 2 {
 		plan.Cancelling = max(record.Int(a[2]), 0) // -1 for a queue whose keys are gone
 	}
+	if len(a) > 3 {
+		plan.Numbering = a[3]
+	}
 	return plan, nil
 }
 
@@ -39,9 +42,12 @@ func (d *DeadLetters) PurgePlanned(ctx context.Context, plan broker.PurgePlan) (
 	}
 	path, client := record.Escape(plan.Path), record.Escape(d.conn.Actor(ctx))
 	for {
-		a, err := d.conn.RepeatStrings(ctx, "purge", prefix+"meta", d.conn.Now(), purgeStep, after, plan.Last, pass, tell, path, client)
+		a, err := d.conn.RepeatStrings(ctx, "purge", prefix+"meta", d.conn.Now(), purgeStep, after, record.ProvenNumber(plan.Last, plan.Numbering), pass, tell, path, client)
 		if err != nil {
 			return total, err
+		}
+		if a[0] == record.Renumbered {
+			return total, record.RenumberedError(plan.Path)
 		}
 		tell = ""
 		total += record.Int(a[0])

@@ -117,7 +117,7 @@ func (d *DeadLetters) find(ctx context.Context, where string, seq int64) (*broke
 		return nil, err
 	}
 	if len(list) > 0 && list[0].SequenceNumber == seq {
-		return &list[0], nil
+		return &list[0], broker.CheckMessageID(ctx, where, seq, list[0].MessageID)
 	}
 	return &broker.Message{SequenceNumber: seq}, nil
 }

@@ -49,7 +49,7 @@ func (d *DeadLetters) Cancel(ctx context.Context, queue string, opt broker.Cance
 		args[1] = broker.DeriveUID(opt.IdempotencyKey, fmt.Sprintf("%q %d", opt.Owner, seqs))
 	}
 	for _, seq := range seqs {
-		args = append(args, seq)
+		args = append(args, numberWithID(ctx, seq))
 	}
 	byWhom := ""
 	if opt.Owner != "" {
@@ -59,10 +59,20 @@ func (d *DeadLetters) Cancel(ctx context.Context, queue string, opt broker.Cance
 	if err != nil || a[0] == "OK" {
 		return err
 	}
+	if a[0] == "OTHER" {
+		return broker.CheckMessageID(ctx, queue, record.Int(a[1]), otherID)
+	}
 	if a[0] == "NOENT" {
 		return broker.ErrUnknownEntity.With("queue %q is gone from Redis", queue)
 	}
 	return broker.ErrUnknownMessage.With("nothing was cancelled, since these are not scheduled on %s%s (any more): %s", queue, byWhom, strings.Join(a[1:], ", ")).WithHint("; parley peek shows what is")
+}
+
+// otherID stands for the id that a script has found in place of the expected one, which is never empty.
+const otherID = ""
+
+func numberWithID(ctx context.Context, seq int64) string {
+	return record.ProvenNumber(seq, record.Escape(broker.MessageIDs(ctx)[seq]))
 }
 
 // takeOut calls the takeout script. After a lost reply it repeats the call, which then returns the earlier result.
@@ -71,7 +81,7 @@ func (d *DeadLetters) takeOut(ctx context.Context, path string, seq int64, becom
 	if _, err := d.dir.QueueEntry(ctx, queue); err != nil {
 		return err
 	}
-	a, err := d.conn.RepeatStrings(ctx, "takeout", prefix+"meta", d.conn.Now(), d.conn.Direct(), d.conn.CallNumber(), seq, becomes,
+	a, err := d.conn.RepeatStrings(ctx, "takeout", prefix+"meta", d.conn.Now(), d.conn.Direct(), d.conn.CallNumber(), numberWithID(ctx, seq), becomes,
 		record.EscapeReason(s.Reason), record.EscapeReason(s.Description), record.Escape(path), record.Escape(d.conn.Actor(ctx)),
 		record.Changes(&broker.Outgoing{Properties: s.Properties, PropertyTypes: s.PropertyTypes}, s.Removed), broker.MaxHeaderSize)
 	if err != nil {
@@ -80,6 +90,8 @@ func (d *DeadLetters) takeOut(ctx context.Context, path string, seq int64, becom
 	switch a[0] {
 	case "OK":
 		return nil
+	case "OTHER":
+		return broker.CheckMessageID(ctx, path, seq, otherID)
 	case "LARGE":
 		return broker.ErrHeaderSize.With("with these changes, message %d of %s would have more than %d bytes of them", seq, path, broker.MaxHeaderSize)
 	case "HELD":

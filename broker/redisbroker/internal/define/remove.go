@@ -143,7 +143,7 @@ func (rt *Retirer) retireOne(ctx context.Context, p *plan, q *broker.QueueInfo, 
 	}
 	switch seen, ok := p.purge[name]; {
 	case ok && seen.Last != broker.AnyNumber:
-		last = strconv.FormatInt(seen.Last, 10)
+		last = record.ProvenNumber(seen.Last, seen.Numbering)
 	case !ok:
 		if q.Counts.Total > 0 {
 			return broker.ErrQueueInUse.With("queue %q has %d messages; purge it first", name, q.Counts.Total)
@@ -158,6 +158,8 @@ func (rt *Retirer) retireOne(ctx context.Context, p *plan, q *broker.QueueInfo, 
 	switch {
 	case err != nil:
 		return err
+	case a[0] == record.Renumbered:
+		return record.RenumberedError(name)
 	case a[0] == "NEWS":
 		return broker.ErrQueueInUse.With("queue %q got messages since it was looked at; nothing was deleted", name)
 	case a[0] == "HELD":

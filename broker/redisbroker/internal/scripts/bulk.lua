@@ -1,14 +1,14 @@
 -- bulk: one part of a job that brings many dead letters back: some of them, each as lazy/back.lua says, or as lazy/again.lua says of transfer dead letters,
 -- and in the same step a note of how far the job is. So a job that was cut short goes on where it was, and none comes back twice.
--- lib: names base entry lock stored scheduled foreign waits notify park giveback dialog transmit reach back again gate fairindex
+-- lib: names base numbering entry lock stored scheduled foreign waits notify park giveback dialog transmit reach back again gate fairindex
 -- KEYS 1: meta of the queue.
 -- ARGV 1: now in ms, '' for the server's  2: flags (e the last part of the job, t transfer dead letters, d direct writes)  3: name of the job  4: number of
 --   this call, never the same twice  5: number that the job has reached, '' when it begins  6: number that it reaches by this part  7: how many dead
---   letters it is about  8: the greatest number that one of them has in the dead-letter queue itself  9: what chose them, for who goes on  10: who asked
+--   letters it is about  8: the greatest number that one of them has in the dead-letter queue itself, perhaps with the plan's numbering  9: what chose them, for who goes on  10: who asked
 --   11: the numbers that they had in their queue, ascending, each with a minus in front when the caller knows that it cannot go, or
 --   followed by a header as for resubmit.
 -- RETURNS OK and for each number the new one, or what resubmit or resend answers for it, joined by colons, or NO behind a minus; the same again when the
---   call is repeated within a minute; ELSEWHERE when the job is not where the call says; OFF and the status, and nothing has happened; NOENT.
+--   call is repeated within a minute; ELSEWHERE when the job is not where the call says; OFF and the status, and nothing has happened; NOENT; RENUMBERED.
 local now = clock(ARGV[1])
 local c = open(sub(KEYS[1], 1, -5))
 if not c then return {'NOENT'} end
@@ -26,7 +26,9 @@ job = job and fields(job)
 if (job and job[1] or '') ~= reached then return {'ELSEWHERE'} end
 call('HDEL', c.P .. 'meta', '_') -- also on a full Redis
 if not job then
-  job = {'', ARGV[8], ARGV[7], '0', '0', int(now), '', ARGV[10], ARGV[9]}
+  local up_to, numbering = split_number(ARGV[8])
+  if is_renumbered(c, numbering) then return {'RENUMBERED'} end
+  job = {'', up_to, ARGV[7], '0', '0', int(now), '', ARGV[10], ARGV[9]}
   local all = call('HGETALL', jobs)
   for i = 1, #all, 2 do -- nobody goes on with these any more
     if tonumber(fields(all[i + 1])[7]) < now - 604800000 then call('HDEL', jobs, all[i]) end

@@ -1,24 +1,26 @@
 -- purge: delete up to n waiting messages of a queue or sub-queue; those in a unit of work, deferred or parked with one stay.
--- lib: names base history entry lock stored foreign waits notify park attempt dead giveback lists dialog transmit gate scheduled fairindex
+-- lib: names base numbering entry lock stored foreign waits notify park attempt dead giveback lists dialog transmit gate scheduled fairindex
 -- KEYS 1: meta of the queue or sub-queue.
 -- ARGV 1: now in ms, '' for the server's  2: number at most; 0 to look only  3: sequence number to start after  4: greatest sequence number
---   that may go, '' any  5: how many scheduled messages to pass over, -1 all  6: for an event: how many are to go, '' none  7: its path
+--   that may go, '' any, perhaps with the plan's numbering  5: how many scheduled messages to pass over, -1 all  6: for an event: how many are to go, '' none  7: its path
 --   8: who asked.
 -- RETURNS how many were deleted, and the number to go on after, 0 when the end is reached; then the scheduled ones for the next call to pass over. Of a look, how
---   many wait, the greatest number there is, and how many jobs of the queue are being cancelled, if any.
+--   many wait, the greatest number there is, how many jobs of the queue are being cancelled, and its numbering. RENUMBERED.
 local now = clock(ARGV[1])
 local c = open(sub(KEYS[1], 1, -5))
 if not c then return {0, '0', -1} end
 if ARGV[2] == '0' then
   local cancelling = call('ZCARD', (c.kind == 'q' and c.P or sub(c.P, 1, -3)) .. JOB_KEY.cancelling)
   local not_yet_due = c.kind == 'q' and c.scheduled + call('HLEN', c.P .. JOB_KEY.early) or 0
-  return {c.ready + c.retrying + not_yet_due, int(last_number(c)), cancelling > 0 and cancelling or nil}
+  return {c.ready + c.retrying + not_yet_due, int(last_number(c)), cancelling, numbering_of(c)}
 end
+local up_to, numbering = split_number(ARGV[4])
+if is_renumbered(c, numbering) then return {'RENUMBERED'} end
 if is_fenced(c) then return fence_error(c) end
 call('HDEL', c.P .. 'meta', '_') -- a full Redis can be purged
 if c.jobs then notice_rewind(c) end
 if ARGV[6] ~= '' then
-  event(open(c.kind == 'q' and c.P or sub(c.P, 1, -3)), now, 'purged', 'path', ARGV[7], 'messages', ARGV[6], 'up_to', ARGV[4], 'client', ARGV[8])
+  event(open(c.kind == 'q' and c.P or sub(c.P, 1, -3)), now, 'purged', 'path', ARGV[7], 'messages', ARGV[6], 'up_to', up_to, 'client', ARGV[8])
 end
 local n, after, deleted, last = tonumber(ARGV[2]), ARGV[3], 0, '0'
 
@@ -57,7 +59,7 @@ local page = page_size(size_bound_of(c))
 for _, lane in ipairs(lanes) do
   local count = math.min(n, math.ceil(page / #lanes))
   local from = lane == 'back' and int(tonumber(after) + 1) or '(' .. after .. '-0'
-  local list = call('XRANGE', c.P .. 's:' .. lane, from, ARGV[4] == '' and '+' or ARGV[4], 'COUNT', int(count))
+  local list = call('XRANGE', c.P .. 's:' .. lane, from, up_to == '' and '+' or up_to, 'COUNT', int(count))
   charge_entries(list)
   if #list == count then
     local e = seq_of(list[count][1])
@@ -72,7 +74,7 @@ end
 local function purge_scheduled(pass)
   local numbers = call('ZRANGE', c.P .. 'sch', int(pass), int(pass + n - 1))
   for _, number in ipairs(numbers) do
-    if ARGV[4] == '' or tonumber(number) <= tonumber(ARGV[4]) then
+    if up_to == '' or tonumber(number) <= tonumber(up_to) then
       local _, _, rest = take_scheduled(c, number)
       local stays = c.jobs and job_deleted(c, rest or '')
       if not stays then deleted = deleted + 1 end
@@ -86,7 +88,7 @@ end
 
 local pass = c.kind == 'q' and tonumber(ARGV[5]) or -1
 if pass >= 0 then
-  local signals, has_more = purge_early_signals(c, ARGV[4] == '' and '+inf' or ARGV[4], n)
+  local signals, has_more = purge_early_signals(c, up_to == '' and '+inf' or up_to, n)
   deleted = deleted + signals
   if not has_more then pass = purge_scheduled(pass) end
 end

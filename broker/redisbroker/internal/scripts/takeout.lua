@@ -1,19 +1,21 @@
 -- takeout: take one waiting message out of a queue or sub-queue, whatever its status: delete it, or make a dead letter of it. Its neighbours keep
 -- their places and their counts. What nothing in a conversation's sequence can do without is refused (G2): only the message that comes next may
 -- become a dead letter, and none is deleted.
--- lib: names base history entry lock stored foreign waits notify park attempt dead giveback lists dialog transmit gate scheduled fairindex
+-- lib: names base numbering entry lock stored foreign waits notify park attempt dead giveback lists dialog transmit gate scheduled fairindex
 -- KEYS 1: meta of the queue or sub-queue.
--- ARGV 1: now in ms, '' for the server's  2: flags (d direct writes)  3: number of this call, never the same twice  4: sequence number  5: what
+-- ARGV 1: now in ms, '' for the server's  2: flags (d direct writes)  3: number of this call, never the same twice  4: sequence number, perhaps with its id  5: what
 --   becomes of it: X nothing, D a dead letter  6: reason  7: description  8: for the event: the path  9: who asked
 --   10: changed properties of the dead letter  11: the limit of its properties, in bytes.
 -- RETURNS OK, the same again when the call is repeated within a minute; GONE when no such message is there; HELD when somebody has it, or has the
 --   group that its dead letter would end or park, with the reader's name, the end of its lease and its record in win; SEQUENCE, of what must not be
---   deleted, with the conversation; EARLIER with the conversation, the place in it and the place that comes next; LARGE past that limit; NOENT.
+--   deleted, with the conversation; EARLIER with the conversation, the place in it and the place that comes next; LARGE past that limit;
+--   OTHER if the number has another id; NOENT.
 local now = clock(ARGV[1])
 local c = open(sub(KEYS[1], 1, -5))
 if not c then return {'NOENT'} end
 c.direct = find(ARGV[2], 'd', 1, true) ~= nil
-local P, number, buries = c.P, ARGV[4], ARGV[5] == 'D'
+local P, buries = c.P, ARGV[5] == 'D'
+local number, expected_id = split_number(ARGV[4])
 local done = P .. 'done:' .. ARGV[3]
 local changes = ARGV[10] or ''
 if call('EXISTS', done) == 1 then return {'OK'} end
@@ -105,7 +107,17 @@ local function outgrows_header(m)
   return bytes_of('||' .. put_over(properties or '', put_over(earlier_changes, changes)), '') > tonumber(ARGV[11])
 end
 
+-- stored_id is the escaped id of what look has found, or else of a scheduled message.
+local function stored_id(found)
+  if not found then return scheduled_id(c, number) end
+  local header = fields(found.h)
+  local id, owner = string.match(header[7] or '', '^[^,]*'), header[c.kind == 'q' and 1 or 10] or ''
+  return id == '' and owner ~= '' and owner .. '/' .. number or id
+end
+
 local m = look()
+local found_id = expected_id ~= '' and stored_id(m)
+if found_id and found_id ~= expected_id then return {'OTHER'} end
 local no = m and refused(m)
 if no then return no end
 if changes ~= '' and outgrows_header(m) then return {'LARGE'} end

@@ -34,6 +34,13 @@ func (rc *Receiver) recall(ctx context.Context, prefix, path string, opt *broker
 		}
 		v, err := rc.conn.Run(ctx, "recall", prefix+"meta", args...)
 		d, reply, err := rc.deliveries(ctx, prefix, path, opt.Lock, q, tokens, rc.dir.DecodeInto, v, err)
+		for i := range d {
+			m := &d[i].Unit.Messages[0]
+			if err := broker.CheckMessageID(ctx, path, m.SequenceNumber, m.MessageID); err != nil {
+				_ = rc.giveBackTokens(ctx, prefix, opt.Lock, tokens) // if this fails too, the locks expire
+				return nil, err
+			}
+		}
 		if err != nil || !reply.Again {
 			return d, err
 		}

@@ -170,8 +170,8 @@ class AsyncClient:
             ),
         )
 
-    async def cancel_scheduled(self, queue: str, sequence_number: int) -> None:
-        """Cancels a delayed message by the number in its receipt. Raises MessageNotFound if that is due, cancelled or another token's."""
+    async def cancel_scheduled(self, queue: str, sequence_number: int | _wire.Receipt) -> None:
+        """Cancels a delayed message by its receipt or its number. Raises MessageNotFound if that is due, cancelled or another token's."""
         await self._transport.retrying(_calls.cancel_scheduled(queue, sequence_number))
 
     async def delete_schedule(self, name: str) -> None:

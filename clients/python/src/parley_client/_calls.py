@@ -129,8 +129,10 @@ def set_schedule(
     return Call("PUT", "/v1/schedules/" + segment(name), to_json(request))
 
 
-def cancel_scheduled(queue: str, sequence_number: int) -> Call:
-    path = f"{queue_path(queue)}/messages/{segment(str(sequence_number))}/cancel"
+def cancel_scheduled(queue: str, receipt: int | _wire.Receipt) -> Call:
+    number = receipt["sequence_number"] if isinstance(receipt, dict) else receipt
+    query = "?" + urlencode({"message_id": receipt["message_id"]}) if isinstance(receipt, dict) else ""
+    path = f"{queue_path(queue)}/messages/{segment(str(number))}/cancel{query}"
     return Call("POST", path, headers={"idempotency-key": str(uuid.uuid4())})
 
 

@@ -168,8 +168,8 @@ class Client:
             ),
         )
 
-    def cancel_scheduled(self, queue: str, sequence_number: int) -> None:
-        """Cancels a delayed message by the number in its receipt. Raises MessageNotFound if that is due, cancelled or another token's."""
+    def cancel_scheduled(self, queue: str, sequence_number: int | _wire.Receipt) -> None:
+        """Cancels a delayed message by its receipt or its number. Raises MessageNotFound if that is due, cancelled or another token's."""
         self._transport.retrying(_calls.cancel_scheduled(queue, sequence_number))
 
     def delete_schedule(self, name: str) -> None:

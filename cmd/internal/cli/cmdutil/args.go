@@ -42,9 +42,11 @@ func ParseSequence(text string) (int64, error) {
 
 // ParseSequenceArg is the PreRunE of a command whose second argument is a sequence number.
 func ParseSequenceArg(seq *int64) func(*cobra.Command, []string) error {
-	return func(_ *cobra.Command, args []string) (err error) {
-		*seq, err = ParseSequence(args[1])
-		return err
+	return func(cmd *cobra.Command, args []string) (err error) {
+		if *seq, err = ParseSequence(args[1]); err != nil {
+			return err
+		}
+		return ExpectMessageIDs(cmd, *seq)
 	}
 }
 

@@ -72,5 +72,5 @@ uses the current state of the session or conversation.`,
 	}
 	cmd.Flags().BoolVar(&asCase, "as-case", false, "print a case for parley plugin test (see parley docs plugin-tests)")
 	cmd.Flags().StringVar(&file, "config", "", "host config file; the queue's plugin in it supplies the case's config, capabilities and limits")
-	return cmd
+	return cmdutil.MessageIDFlag(cmd)
 }

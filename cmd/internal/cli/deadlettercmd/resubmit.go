@@ -64,7 +64,7 @@ stays and is listed.`,
 	f.StringVar(&r.resume, "resume", "", "resume an interrupted resubmit; use --resume=JOB if there are several")
 	f.Lookup("resume").NoOptDefVal = anyJob
 	r.sure.Flag(cmd)
-	return cmd
+	return cmdutil.MessageIDFlag(cmd)
 }
 
 // many reports whether a job is wanted, not single dead letters.
@@ -86,7 +86,10 @@ func (r *resubmission) read(cmd *cobra.Command, args []string) (err error) {
 	if err := r.choice.Read(); err != nil {
 		return err
 	}
-	if r.seqs, err = cmdutil.ParseSequences(args[1:]); err != nil || len(r.seqs) == 1 || r.dryRun || r.resume != "" {
+	if r.seqs, err = cmdutil.ParseSequences(args[1:]); err != nil {
+		return err
+	}
+	if err := cmdutil.ExpectMessageIDs(cmd, r.seqs...); err != nil || len(r.seqs) == 1 || r.dryRun || r.resume != "" {
 		return err
 	}
 	if r.many() {

@@ -45,6 +45,7 @@ cannot be changed, and dialog messages cannot be edited. An event records who ra
 		}),
 	}
 	e.Flags(d.Out, cmd)
+	cmdutil.MessageIDFlag(cmd)
 	cmd.Flags().StringArrayVar(&e.remove, "remove-prop", nil, "property to remove; may be repeated")
 	cmdutil.AliasFlag(cmd.Flags(), "prop-remove", "remove-prop")
 	cmd.Flags().StringVar(&e.newSession, "session", "", "a session id for a message that has none")

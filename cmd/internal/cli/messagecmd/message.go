@@ -4,12 +4,14 @@ import (
 	"github.com/spf13/cobra"
 
 	"parley/api"
+	"parley/broker"
 	"parley/cmd/internal/cli/cmdutil"
 )
 
 // command is the group for one message that is named by its sequence number.
 func (g commands) command() *cobra.Command {
-	return cmdutil.Group("message", "Inspect, edit or remove a single message", g.show(), g.deadLetter(), g.remove(), g.cancel(),
+	withID := cmdutil.MessageIDFlag
+	return cmdutil.Group("message", "Inspect, edit or remove a single message", withID(g.show()), withID(g.deadLetter()), withID(g.remove()), withID(g.cancel()),
 		EditCommand(cmdutil.Deps(g), "Replace a waiting message with a copy that has a changed body or properties", func(path string) string { return path }))
 }
 
@@ -88,10 +90,14 @@ message instead. An event records who ran the command.`,
 			return sure.Require("permanently deletes message " + args[1] + " of " + args[0])
 		},
 		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, args []string) error {
+			ctx := cmd.Context()
+			if m, err := c.Client.Message(ctx, args[0], seq); err == nil { // the prompt may wait for long
+				ctx = broker.WithMessageIDs(ctx, map[int64]string{seq: m.Stored.MessageID})
+			}
 			if err := sure.Ask("permanently deletes message %d of %s", seq, args[0]); err != nil {
 				return err
 			}
-			removed, err := c.Admin.DeleteMessage(cmd.Context(), args[0], seq)
+			removed, err := c.Admin.DeleteMessage(ctx, args[0], seq)
 			if err != nil {
 				return err
 			}
@@ -115,8 +121,10 @@ new number and can no longer be cancelled; the error names it, and nothing is ca
 			if len(args) < 2 {
 				return cmdutil.Usagef("%s is missing: %s", []string{"QUEUE", "SEQ"}[len(args)], cmd.UseLine())
 			}
-			seqs, err = cmdutil.ParseSequences(args[1:])
-			return err
+			if seqs, err = cmdutil.ParseSequences(args[1:]); err != nil {
+				return err
+			}
+			return cmdutil.ExpectMessageIDs(cmd, seqs...)
 		},
 		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, args []string) error {
 			cancelled, err := c.Client.CancelScheduled(cmd.Context(), args[0], seqs...)

@@ -46,6 +46,7 @@ the queue.`,
 	f.IntVar(&r.max, "max", 1, "maximum number of messages to receive")
 	f.Var(cmdutil.DurationFlag{To: &r.wait}, "wait", "how long to wait for the first message (default: do not wait)")
 	f.StringVar(&r.verb, "settle", settleComplete, "how to settle them: complete, abandon, defer, dead-letter or none")
+	cmdutil.MessageIDFlag(cmd)
 	f.StringSliceVar(&r.seqs, "seq", nil, "receive these deferred messages, all or none (comma-separated sequence numbers)")
 	f.StringVar(&r.session, "session", "", "receive only from this session")
 	f.BoolVar(&r.next, "next-session", false, "receive from the next available session")
@@ -117,6 +118,9 @@ func (r *receiver) run(cmd *cobra.Command, c *cmdutil.Connection) (err error) {
 		if s, err = r.settlement(r.path); err != nil {
 			return err
 		}
+	}
+	if err := cmdutil.ExpectMessageIDs(cmd, r.numbers...); err != nil {
+		return err
 	}
 	req := api.ReceiveRequest{Path: r.path, Max: r.max, Wait: r.wait, Session: r.session, NextSession: r.next, SequenceNumbers: r.numbers}
 	return cmdutil.PrintAndSettle(r.out, cmd, c, req, s)

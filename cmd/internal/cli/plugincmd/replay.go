@@ -65,7 +65,7 @@ and are not rolled back. SQL is rolled back with --live, and committed with --co
 	f.StringVar(&r.to, "digest", "", "version to run, as a SHA-256 prefix (default: the deployed version)")
 	f.StringVar(&r.file, "file", "", "plugin folder or module to run")
 	f.StringVar(&r.with, "config", "", "host config file that defines the plugin")
-	return cmd
+	return cmdutil.MessageIDFlag(cmd)
 }
 
 func (r *replay) read(cmd *cobra.Command, args []string) error {
@@ -89,6 +89,9 @@ func (r *replay) read(cmd *cobra.Command, args []string) error {
 func (r *replay) run(cmd *cobra.Command, link *cmdutil.Link, args []string) error {
 	seq, err := cmdutil.ParseSequence(args[len(args)-1])
 	if err != nil {
+		return err
+	}
+	if err := cmdutil.ExpectMessageIDs(cmd, seq); err != nil {
 		return err
 	}
 	req := api.ReplayRequest{Path: r.path, SequenceNumber: seq, Live: r.live, Commit: r.commit}

@@ -115,3 +115,8 @@ type Rollout struct {
 func (e *Events) Query(after string) api.EventQuery {
 	return api.EventQuery{After: after, Since: e.Since.Value, Queues: e.Queues, Types: e.Types}
 }
+
+// MessageID belongs to every route with a sequence number. The guard puts it in the context.
+type MessageID struct {
+	ID string `query:"message_id" doc:"Fail with MessageNotFound unless the sequence number still belongs to the message with this id"`
+}

@@ -120,5 +120,5 @@ func (s *Server) openDatabase(ctx context.Context, i int) (*postgres.Database, e
 	case err != nil:
 		s.log.Warn("the database is unavailable; messages of its plugins are postponed", slog.String("database", opt.Name), slog.String("error", s.opt.Redactor.Redact(err.Error())))
 	}
-	return db, s.copyHistory(ctx, db)
+	return db, s.copyHistory(ctx, db, opt.Horizon)
 }

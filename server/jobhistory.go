@@ -7,6 +7,7 @@ import (
 	"errors"
 	"log/slog"
 	"slices"
+	"sync"
 	"time"
 
 	"parley/broker"
@@ -34,6 +35,7 @@ type historyCopier struct {
 	database      string
 	store         jobhistory.Store
 	archive       dialogarchive.Store
+	horizon       time.Duration
 	name          string
 	log           *slog.Logger
 	redact        func(string) string
@@ -41,10 +43,10 @@ type historyCopier struct {
 }
 
 // copyHistory plans the copy to db. Missing tables stop the start if the config file needs them, but an outage does not.
-func (s *Server) copyHistory(ctx context.Context, db *postgres.Database) error {
+func (s *Server) copyHistory(ctx context.Context, db *postgres.Database, horizon time.Duration) error {
 	c := &historyCopier{broker: s.broker, name: rand.Text(), log: s.log, redact: s.opt.Redactor.Redact, recordedKeeps: map[string]time.Duration{}}
 	c.database, c.store = db.JobHistory()
-	c.archive = db.DialogArchive()
+	c.archive, c.horizon = db.DialogArchive(), horizon
 	s.tasks = append(s.tasks, c.run)
 	if !s.opt.Config.HasHistoryIn(c.database) {
 		return nil
@@ -90,7 +92,12 @@ func (c *historyCopier) run(ctx context.Context) {
 
 func (c *historyCopier) copyAll(ctx context.Context) (hasMore bool, failure error) {
 	var sources []func() (isBehind bool, err error)
+	readServerRun := sync.OnceValues(func() (string, error) { return c.store.ServerRun(ctx) })
 	for _, q := range c.broker.JobHistory().QueuesWithHistory(c.database) {
+		serverRun, err := readServerRun()
+		if err != nil {
+			return false, err
+		}
 		if keep := q.Jobs.History.Keep; c.recordedKeeps[q.Name] != keep { // before the first row, so that none lacks a keep
 			if err := c.store.SetKeep(ctx, q.Name, keep); err != nil {
 				return false, err
@@ -101,13 +108,13 @@ func (c *historyCopier) copyAll(ctx context.Context) (hasMore bool, failure erro
 			return c.save(ctx, q.Name, readAt, jobs)
 		}
 		sources = append(sources, func() (bool, error) {
-			_, isBehind, err := c.broker.JobHistory().CopyPage(ctx, &q, c.name, save)
+			_, isBehind, err := c.broker.JobHistory().CopyPage(ctx, &q, c.name, serverRun, save)
 			return isBehind, err
 		})
 	}
 	for _, q := range c.broker.DialogArchive().Queues() {
 		if q.ArchiveDatabase == c.database {
-			sources = append(sources, func() (bool, error) { return c.broker.DialogArchive().MovePage(ctx, c.archive, &q, c.name) })
+			sources = append(sources, func() (bool, error) { return c.broker.DialogArchive().MovePage(ctx, c.archive, &q, c.name, c.horizon) })
 		}
 	}
 	for _, copyPage := range sources {

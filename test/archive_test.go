@@ -42,7 +42,8 @@ func newArchiveDesk(t testing.TB, server *pgtest.Server, settings string, option
 }
 
 func (d *archiveDesk) configureArchive(settings string) {
-	d.config = fmt.Sprintf(`databases: [{name: shop, url: 'file:%s'}]
+	d.config = fmt.Sprintf(`host: {lease: 1s}
+databases: [{name: shop, url: 'file:%s', horizon: 2s}]
 queues: [{name: desk, retention: on, archive: on, compression: zstd, %s}, {name: far, compression: zstd}]
 services: [{name: desk, queue: desk}, {name: far, queue: far, contracts: [DEFAULT]}]
 `, writeURL(d, d.pg.URL), settings)
@@ -63,7 +64,7 @@ func (d archiveDesk) end(handle string) string {
 }
 
 func (d archiveDesk) movePage(store dialogarchive.Store) (hasMore bool, err error) {
-	return d.broker.DialogArchive().MovePage(d.ctx, store, new(must(d.broker.QueueSettings(d.ctx, "desk"))), "test")
+	return d.broker.DialogArchive().MovePage(d.ctx, store, new(must(d.broker.QueueSettings(d.ctx, "desk"))), "test", 0)
 }
 
 func (d archiveDesk) bodies(handle string, pageSize int) (bodies []string) {
@@ -105,12 +106,16 @@ func (d archiveDesk) movedMessages() string {
 	return pgtest.Exec(d, d.pg.OwnerURL, "SELECT count(*) FROM parley.archived_messages")
 }
 
-// lostCommit loses the answer to each Save.
+// lostCommit loses the answer to each Save and Confirm.
 type lostCommit struct{ dialogarchive.Store }
 
 func (s lostCommit) Save(ctx context.Context, queue string, c []dialogarchive.Conversation, m []dialogarchive.Message) error {
 	check(s.Store.Save(ctx, queue, c, m))
 	return errors.New("no answer")
+}
+
+func (lostCommit) Confirm(context.Context, string, []dialogarchive.Conversation, []dialogarchive.Message) (bool, error) {
+	return false, errors.New("no answer")
 }
 
 func TestDialogArchive(t *testing.T) {

@@ -79,7 +79,7 @@ func (d historyDesk) serve(handlers ...parley.Handler) {
 // copyPage does what a host does, and calls meanwhile between its read and its write.
 func (d historyDesk) copyPage(meanwhile func()) int {
 	q := must(d.client.Broker().QueueSettings(d.ctx, "in"))
-	copied, _, err := d.client.Broker().JobHistory().CopyPage(d.ctx, &q, "test", func(readAt time.Time, jobs []*redisbroker.ArchivedJob) error {
+	copied, _, err := d.client.Broker().JobHistory().CopyPage(d.ctx, &q, "test", must(d.store.ServerRun(d.ctx)), func(readAt time.Time, jobs []*redisbroker.ArchivedJob) error {
 		var rows []jobhistory.Row
 		for _, job := range jobs {
 			rows = append(rows, job.Row())

@@ -141,17 +141,57 @@ func (s countingStore) Save(_ context.Context, _ string, _ []dialogarchive.Conve
 	return nil
 }
 
+func (s countingStore) Confirm(_ context.Context, _ string, _ []dialogarchive.Conversation, messages []dialogarchive.Message) (bool, error) {
+	return !slices.ContainsFunc(messages, func(m dialogarchive.Message) bool { return !s.keys[m.Key] }), nil
+}
+
 func (x *rig) wantMoved(queue string, want int) {
 	x.t.Helper()
-	store := countingStore{keys: map[[16]byte]bool{}}
+	x.wantCopied(countingStore{keys: map[[16]byte]bool{}}, queue, 0, want)
+}
+
+func (x *rig) wantCopied(store countingStore, queue string, horizon time.Duration, want int) {
+	x.t.Helper()
 	for hasMore := true; hasMore; {
 		var err error
-		hasMore, err = x.b.archive.MovePage(x.t.Context(), store, new(x.info(queue).QueueSettings), "host")
+		hasMore, err = x.b.archive.MovePage(x.t.Context(), store, new(x.info(queue).QueueSettings), "host", horizon)
 		x.ok(err)
 	}
 	if len(store.keys) != want {
-		x.t.Errorf("%d messages were moved, want %d", len(store.keys), want)
+		x.t.Errorf("the database has %d messages, want %d", len(store.keys), want)
 	}
+}
+
+func TestAnArchiveStaysUntilItsCopyHasLastedAHorizon(t *testing.T) {
+	t.Parallel()
+	x, store := newRig(t, nil), countingStore{keys: map[[16]byte]bool{}}
+	x.archiveOf("from", func(q *broker.QueueSettings) { q.ArchiveDatabase = "shop" })
+	moveAfter := func(d time.Duration, inDatabase int, inRedis int64) {
+		t.Helper()
+		x.clock.Add(d.Milliseconds())
+		x.wantCopied(store, "from", time.Hour, inDatabase)
+		x.ok(x.b.archive.Run(t.Context()))
+		rows := x.server().XLen(t.Context(), x.b.conn.Keys().Prefix("from")+"archive").Val()
+		if blocked := x.info("from").Blocked; rows != inRedis || len(blocked) > 0 {
+			t.Fatalf("Redis has %d rows, want %d; blocked: %v", rows, inRedis, blocked)
+		}
+	}
+	x.endLater(x.dialog(700).Handle, broker.Ending{}) // more than a page
+	x.endLater(x.dialog(1).Handle, broker.Ending{})
+	moveAfter(0, 701, 701)
+	clear(store.keys)
+	moveAfter(59*time.Minute, 0, 701)
+	moveAfter(time.Minute, 701, 701)
+
+	x.clock.Add(time.Minute.Milliseconds())
+	inOneMillisecond := slices.Sorted(slices.Values([]string{x.dialog(1).Handle, x.dialog(1).Handle}))
+	x.ok(x.b.End(t.Context(), inOneMillisecond[1], broker.Ending{}, 0))
+	moveAfter(0, 702, 702)
+	x.ok(x.b.End(t.Context(), inOneMillisecond[0], broker.Ending{}, 0)) // behind the cursor
+	moveAfter(time.Hour, 702, 2)
+	moveAfter(0, 703, 2)
+	moveAfter(time.Hour, 703, 0)
+	x.wantEmptyArchive("from")
 }
 
 func TestAnArchiveThatNoHostMovesIsReportedAndKept(t *testing.T) {

@@ -55,14 +55,37 @@ func (a archive) Messages(ctx context.Context, queue, handle, after string, limi
 }
 
 func (a archive) Save(ctx context.Context, queue string, conversations []dialogarchive.Conversation, messages []dialogarchive.Message) error {
+	_, err := a.save(ctx, queue, conversations, messages)
+	return err
+}
+
+func (a archive) Confirm(ctx context.Context, queue string, conversations []dialogarchive.Conversation, messages []dialogarchive.Message) (hasAll bool, err error) {
+	// A conversation that has ended twice keeps its later end, unless that one's outcome is unknown.
+	const sql = `SELECT count(*) = cardinality($2::text[])
+		FROM unnest($2::text[], $3::timestamptz[], $4::text[]) AS saved (handle, ended_at, outcome), parley.history_archive_find($1, saved.handle) stored
+		WHERE stored.ended_at >= saved.ended_at OR saved.outcome = 'unknown'`
+	err = a.calls.queryValue(ctx, callTimeout, &hasAll, sql, queue,
+		columnOf(conversations, func(c *dialogarchive.Conversation) string { return c.Handle }),
+		columnOf(conversations, func(c *dialogarchive.Conversation) time.Time { return c.Ended }),
+		columnOf(conversations, func(c *dialogarchive.Conversation) string { return c.Outcome }))
+	if err != nil || !hasAll {
+		return false, err
+	}
+	// Only saving looks messages up by their keys, and a new function would need a migration.
+	hasWritten, err := a.save(ctx, queue, nil, messages)
+	return err == nil && !hasWritten, err
+}
+
+func (a archive) save(ctx context.Context, queue string, conversations []dialogarchive.Conversation, messages []dialogarchive.Message) (hasWritten bool, err error) {
 	if err := a.calls.requireOwner(ctx); err != nil {
-		return err
+		return false, err
 	}
 	type (
 		conversation = dialogarchive.Conversation
 		message      = dialogarchive.Message
 	)
-	return a.calls.queryValue(ctx, callTimeout, nil, "SELECT parley.history_archive_save($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13)", queue,
+	const sql = "SELECT pg_current_xact_id_if_assigned() IS NOT NULL FROM parley.history_archive_save($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13)"
+	err = a.calls.queryValue(ctx, callTimeout, &hasWritten, sql, queue,
 		columnOf(conversations, func(c *conversation) string { return c.Handle }),
 		columnOf(conversations, func(c *conversation) time.Time { return c.Ended }),
 		columnOf(conversations, func(c *conversation) string { return c.Outcome }),
@@ -75,4 +98,5 @@ func (a archive) Save(ctx context.Context, queue string, conversations []dialoga
 		columnOf(messages, func(m *message) int { return m.Status }),
 		columnOf(messages, func(m *message) []byte { return m.Header }),
 		columnOf(messages, func(m *message) []byte { return m.Body }))
+	return hasWritten, err
 }

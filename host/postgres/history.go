@@ -126,6 +126,11 @@ func (h *history) Check(ctx context.Context) error {
 	return h.queryValue(ctx, readTimeout, nil, "SELECT parley.history_check()")
 }
 
+func (h *history) ServerRun(ctx context.Context) (run string, err error) {
+	err = h.queryValue(ctx, readTimeout, &run, "SELECT extract(epoch FROM pg_postmaster_start_time())::text")
+	return run, err
+}
+
 func (h *history) Find(ctx context.Context, queue, id, uid string) (*jobhistory.Row, error) {
 	var rows []jobhistory.Row
 	err := h.call(ctx, readTimeout, func(ctx context.Context) (err error) {

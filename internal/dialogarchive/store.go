@@ -51,6 +51,8 @@ type Store interface {
 	Check(ctx context.Context) error
 	// Save commits all or nothing. It skips the messages that it already has.
 	Save(ctx context.Context, queue string, conversations []Conversation, messages []Message) error
+	// Confirm reports whether it still has everything from an earlier Save. If not, it may have saved some of the messages again.
+	Confirm(ctx context.Context, queue string, conversations []Conversation, messages []Message) (bool, error)
 	// Find returns nil if the conversation is not there.
 	Find(ctx context.Context, queue, handle string) (*Conversation, error)
 	// Scan returns the conversations that q selects.

@@ -57,6 +57,8 @@ type Query struct {
 type Store interface {
 	// Check returns broker.ErrDatabaseSchema if the database lacks the history tables.
 	Check(ctx context.Context) error
+	// ServerRun returns a string that changes with each restart or failover of the database, which may lose its last commits.
+	ServerRun(ctx context.Context) (string, error)
 	// Save adds or replaces rows. It keeps those that were read from Redis after readAt, and never brings back a forgotten job.
 	// If the database rejects only some rows, it returns *RejectedRows.
 	Save(ctx context.Context, queue string, readAt time.Time, rows []Row) error

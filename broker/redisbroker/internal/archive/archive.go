@@ -3,8 +3,6 @@ package archive
 import (
 	"cmp"
 	"context"
-	"slices"
-	"strings"
 	"sync/atomic"
 	"time"
 
@@ -12,7 +10,6 @@ import (
 	"parley/broker/redisbroker/internal/catalog"
 	"parley/broker/redisbroker/internal/conn"
 	"parley/broker/redisbroker/internal/record"
-	"parley/internal/dialogarchive"
 )
 
 const (
@@ -69,35 +66,4 @@ func (a *Archive) maintain(ctx context.Context, queue string) error {
 	}
 	a.nextPass.Store(0)
 	return nil
-}
-
-// MovePage saves the oldest conversations that are due in store, and then deletes them from Redis. host is any name that is unique to the caller.
-func (a *Archive) MovePage(ctx context.Context, store dialogarchive.Store, q *broker.QueueSettings, host string) (hasMore bool, err error) {
-	move := func(args ...any) ([]string, error) {
-		return a.conn.RepeatStrings(ctx, "archive_move", a.key(q.Name, "meta"), append([]any{a.conn.Now(), q.ArchiveRetention.Milliseconds(), host}, args...)...)
-	}
-	listed, err := move()
-	if err != nil || len(listed) == 1 {
-		return err == nil && listed[0] == "MORE", err
-	}
-	var conversations []dialogarchive.Conversation
-	var spans []span
-	var members, entries []any
-	for item := range slices.Chunk(listed[1:], 4) {
-		_, handle, _ := strings.Cut(item[0], " ")
-		c := parseEnding(handle, item[1], item[2])
-		conversations, entries = append(conversations, c), append(entries, item[0])
-		for member := range strings.FieldsFuncSeq(item[3], func(r rune) bool { return r == ',' }) {
-			spans, members = append(spans, parseSpan(&c, member)), append(members, member)
-		}
-	}
-	messages, err := a.readSpans(ctx, q.Name, spans...)
-	if err == nil {
-		err = store.Save(ctx, q.Name, conversations, messages)
-	}
-	if err != nil {
-		return false, err
-	}
-	deleted, err := move(slices.Concat([]any{len(members)}, members, entries)...)
-	return err == nil && (listed[0] == "MORE" || deleted[0] == "MORE"), err
 }

@@ -118,7 +118,7 @@ func (rt *Retirer) checkArchiveMoved(ctx context.Context, q *broker.QueueSetting
 		return rt.conn.Fault("read the archive", cmp.Or(rowsErr, endingsErr))
 	}
 	return broker.ErrQueueInUse.With("part of the archive of queue %q is not yet in database %s; nothing was deleted. "+
-		"Let a host move it, with archive_retention at 0s, or remove archive_database to discard it", q.Name, q.ArchiveDatabase)
+		"Let a host move it, which takes the database's horizon with archive_retention at 0s, or remove archive_database to discard it", q.Name, q.ArchiveDatabase)
 }
 
 // weigh adds to the plan how many messages are deleted with each queue.

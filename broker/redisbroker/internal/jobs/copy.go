@@ -28,10 +28,10 @@ func randomOf(uid string) string {
 
 // CopyPage gives the oldest finished jobs that the history lacks to save, and then lets them be evicted. It returns how many it has
 // passed, and whether more were waiting. host is any name that is unique to the caller. The jobs of a *jobhistory.RejectedRows from save
-// count as a gap.
-func (js *Jobs) CopyPage(ctx context.Context, q *broker.QueueSettings, host string, save func(readAt time.Time, jobs []*Archived) error) (copied int, hasMore bool, err error) {
+// count as a gap. When serverRun changes, all jobs are copied again; see jobhistory.Store.
+func (js *Jobs) CopyPage(ctx context.Context, q *broker.QueueSettings, host, serverRun string, save func(readAt time.Time, jobs []*Archived) error) (copied int, hasMore bool, err error) {
 	prefix, database := js.conn.Keys().Prefix(q.Name), q.Jobs.History.Database
-	reply, err := js.conn.RepeatStrings(ctx, "job_copy", prefix+"meta", js.conn.Now(), database, host, 0, "", 0)
+	reply, err := js.conn.RepeatStrings(ctx, "job_copy", prefix+"meta", js.conn.Now(), database, host, 0, "", 0, serverRun)
 	if err != nil || len(reply) == 0 {
 		return 0, false, err
 	}
@@ -68,7 +68,7 @@ func (js *Jobs) CopyPage(ctx context.Context, q *broker.QueueSettings, host stri
 	} else if err != nil {
 		return 0, false, err
 	}
-	_, err = js.conn.RepeatStrings(ctx, "job_copy", prefix+"meta", js.conn.Now(), database, host, len(entries), entries[len(entries)-1], lost)
+	_, err = js.conn.RepeatStrings(ctx, "job_copy", prefix+"meta", js.conn.Now(), database, host, len(entries), entries[len(entries)-1], lost, serverRun)
 	return len(entries), reply[1] != "0", err
 }
 

@@ -152,6 +152,7 @@ const (
 	MetaLastCopied     = "joblastcopied"   // the time and number in the last of those entries
 	MetaListed         = "joblisted"       // the length of KeyFinished and the time and number in its last entry, which reveal evictions by an older release
 	MetaCopyDatabase   = "jobdatabase"     // the database that the mark is for
+	MetaCopyServer     = "jobserver"       // the run of that database's server
 	MetaCopier         = "jobcopier"       // until when, and to which host, the copy is left
 	MetaGap            = "jobgap"          // how many jobs were evicted before their copy
 	MetaGapUntil       = "jobgapuntil"     // when the last of them was

@@ -2,7 +2,7 @@
 -- lib: names base entry lock stored scheduled foreign waits notify park giveback dialog transmit reach gate fairindex jobrecord
 -- KEYS 1: meta of the queue.
 -- ARGV 1: now in ms, '' for the server's  2: the database  3: the host that copies  4: how many jobs it has copied, 0 to list the next page
---   5: the last of their entries in jobs:finished  6: how many of them the database has rejected.
+--   5: the last of their entries in jobs:finished  6: how many of them the database has rejected  7: the run of the database's server.
 -- RETURNS the time, how many jobs follow the page, and then its entries. Or an empty list.
 local PAGE_JOBS = 500
 local LEASE = 2000 -- ms for which other hosts leave the copy to this one. It only avoids duplicate work.
@@ -15,8 +15,8 @@ call('HDEL', KEYS[1], '_') -- also on a full Redis
 local settings = reconciled_settings(c)
 note_listed(c, settings, call('LLEN', finished)) -- an older release adds entries without it
 if settings.has_bytes and not settings.listed then store_bytes(c, settings) end
-local lease, marked_for, last_balance, is_gap_suspected = unpack(call('HMGET', KEYS[1],
-  JOB_META.copier, JOB_META.copy_database, JOB_META.balance, JOB_META.suspect_gap))
+local lease, marked_for, last_balance, is_gap_suspected, marked_run = unpack(call('HMGET', KEYS[1],
+  JOB_META.copier, JOB_META.copy_database, JOB_META.balance, JOB_META.suspect_gap, JOB_META.copy_server))
 
 -- balance counts the queue's numbers that belong neither to a job that awaits its copy nor to the gap. Between two calls of this script it grows by
 -- the jobs that vanished unseen, and by numbers that began no job, as that of a resubmitted dead letter. So it may overstate a gap.
@@ -41,7 +41,10 @@ if is_gap_suspected then
 end
 flush()
 local copied = settings.copied
-if copied > 0 and (marked_for ~= database or not is_mark_in_place(c, copied)) then
+local server_run = ARGV[7]
+local may_have_lost_commits = marked_run and marked_run ~= server_run
+if server_run and server_run ~= marked_run then call('HSET', KEYS[1], JOB_META.copy_server, server_run) end
+if copied > 0 and (may_have_lost_commits or marked_for ~= database or not is_mark_in_place(c, copied)) then
   copied = 0
   set_mark(c, 0)
 end

@@ -147,6 +147,7 @@ local JOB_META = {
   last_copied = 'joblastcopied',
   listed = 'joblisted',
   copy_database = 'jobdatabase',
+  copy_server = 'jobserver',
   copier = 'jobcopier',
   gap = 'jobgap',
   gap_until = 'jobgapuntil',

@@ -2,6 +2,8 @@
 -- archive:ends has an ending for each handle (see list_in_archive), archive:order lists them by time, and archive:spans says where their rows are.
 -- A span is adjacent rows of one conversation: handle, earliest and latest enqueued time, first and last id, rows, bytes.
 -- archive:state: indexed (the last id), rows (in all spans), mover (a lease), waiting (since when nothing that is due has moved).
+-- For archive_move it also has losses (how many were found in the database), copied ENTRY (that count and the time of the copy), and cursor and
+-- span (the last ones copied).
 local SPAN_ROWS, SPAN_BYTES = 128, 262144
 
 local function parse_span(span)
@@ -77,6 +79,7 @@ local function delete_ending(c, entry)
   local has_rows = spans_of(c, handle, 1)[1] or call('EXISTS', c.P .. 'rt:' .. handle) == 1
   if has_rows or call('ZREM', c.P .. 'archive:order', entry) == 0 then return false end
   call('HDEL', c.P .. 'archive:ends', handle, 'error ' .. handle)
+  call('HDEL', c.P .. 'archive:state', 'copied ' .. entry)
   if call('EXISTS', c.P .. 'archive:order') == 0 then call('UNLINK', c.P .. 'archive:state') end
   return true
 end

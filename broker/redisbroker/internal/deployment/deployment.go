@@ -157,9 +157,38 @@ func (ds *Deployments) publish(ctx context.Context, hint string) {
 
 // WatchDeployments implements broker.Deployments.
 func (ds *Deployments) WatchDeployments(ctx context.Context, changed func(plugin string)) error {
+	read := func() (map[string]string, error) {
+		return ds.conn.Redis().HGetAll(ctx, ds.conn.Keys().Key("plugins")).Result()
+	}
+	known, _ := read() // after a failure, the first poll reports every plugin
 	defer ds.hub.ListenPlugins(changed)()
-	<-ctx.Done()
-	return nil
+	for {
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-ds.hub.NextPoll():
+		}
+		if stored, err := read(); err == nil { // or else the next poll tries again
+			for _, field := range changedFields(known, stored) {
+				ds.hub.HintPlugin(record.Unescape(field))
+			}
+			known = stored
+		}
+	}
+}
+
+func changedFields(before, after map[string]string) (fields []string) {
+	for field, value := range after {
+		if before[field] != value {
+			fields = append(fields, field)
+		}
+	}
+	for field := range before {
+		if _, exists := after[field]; !exists {
+			fields = append(fields, field)
+		}
+	}
+	return fields
 }
 
 // TellUndeployed implements broker.Deployments.

@@ -19,7 +19,6 @@ type Tail struct {
 	from, to uint64        // ms; 0: nothing was read yet
 	list     []broker.Event
 	news     uint64 // hub.NewsSoFar at the last read
-	readAt   time.Time
 }
 
 const (
@@ -28,8 +27,6 @@ const (
 	// monopolize the server.
 	tailRest  = 10
 	tailRetry = time.Second
-	// A Cluster can drop a notification between its nodes, so followers there read this often without one.
-	clusterPoll = 10 * time.Second
 
 	clocksApart = 100 * time.Millisecond // clock skew between Cluster masters that is tolerated without delaying events
 )
@@ -47,8 +44,7 @@ func (t *Tail) read(ctx context.Context, b *Events) (list []broker.Event, from, 
 		return nil, 0, 0, false, ctx.Err()
 	}
 	news := b.hub.NewsSoFar()
-	mayLackNews := b.conn.Clustered() && time.Since(t.readAt) >= clusterPoll
-	if t.to > 0 && t.news == news && !mayLackNews {
+	if t.to > 0 && t.news == news {
 		return t.list, t.from, t.to, false, nil
 	}
 	now, last, err := b.settledTime(ctx)
@@ -65,7 +61,7 @@ func (t *Tail) read(ctx context.Context, b *Events) (list []broker.Event, from, 
 		t.to = 0
 		return nil, 0, 0, false, err
 	}
-	t.to, t.readAt = now, time.Now()
+	t.to = now
 	if late = now <= last; !late {
 		t.news = news
 	}
@@ -139,13 +135,8 @@ func (es *Events) follow(ctx context.Context, q broker.EventQuery, after place, 
 			said, rest = true, tailRetry
 		default:
 			q.Last, said = 0, false
-			var poll <-chan time.Time
-			if es.conn.Clustered() {
-				poll = time.After(clusterPoll)
-			}
 			select {
 			case <-news:
-			case <-poll:
 			case <-ctx.Done():
 				return nil
 			}

@@ -34,6 +34,7 @@ type Hub struct {
 	onPong func()        // set by tests before the first subscription
 	ready  bool          // the subscription is established
 	done   chan struct{}
+	polled chan struct{} // closed and replaced at each poll
 }
 
 // Hooks are the client's own callbacks for the hub's notifications, independent of other listeners.
@@ -46,7 +47,7 @@ type Hooks struct {
 
 // New returns a hub that subscribes when somebody first listens.
 func New(conn *conn.Client, on Hooks) *Hub {
-	return &Hub{conn: conn, on: on, chans: map[chan struct{}]string{}, wakes: map[int]func(string){}, news: map[int]func(){}, jobs: map[jobName][]chan struct{}{}, plugs: map[int]func(string){}, stop: make(chan struct{})}
+	return &Hub{conn: conn, on: on, chans: map[chan struct{}]string{}, wakes: map[int]func(string){}, news: map[int]func(){}, jobs: map[jobName][]chan struct{}{}, plugs: map[int]func(string){}, stop: make(chan struct{}), polled: make(chan struct{})}
 }
 
 // Watch returns a channel that is signalled by each wake-up for prefix, and a function that unregisters it.
@@ -99,6 +100,7 @@ func (h *Hub) start() {
 	h.sub = h.conn.Subscribe(context.Background())
 	h.done = make(chan struct{})
 	go h.loop(h.sub, h.done)
+	go h.poll()
 }
 
 // hubSilence is how long a subscription may be silent before it is pinged, and then again before it is replaced: a dead connection

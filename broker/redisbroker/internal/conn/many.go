@@ -2,6 +2,7 @@ package conn
 
 import (
 	"context"
+	"time"
 
 	"github.com/redis/go-redis/v9"
 
@@ -17,6 +18,22 @@ type AnswerOf struct {
 // CallMany calls an idempotent script for many key prefixes of one node, in one round trip, until each is answered, at most
 // server.MaxCallTries times. Each call succeeds or fails independently.
 func (cl *Client) CallMany(ctx context.Context, name string, prefixes []string, args ...any) []AnswerOf {
+	return cl.callMany(ctx, ctx, name, prefixes, args)
+}
+
+// CallManyWithin is CallMany for a caller that gives up on a silent node after timeout. That excludes linking the script and loading it
+// into the node, which can take longer on a busy machine.
+func (cl *Client) CallManyWithin(ctx context.Context, timeout time.Duration, name string, prefixes []string, args ...any) []AnswerOf {
+	cl.scripts[name]()
+	loading, cancelLoading := context.WithTimeout(ctx, timeout+server.CallTimeout)
+	defer cancelLoading()
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	return cl.callMany(ctx, loading, name, prefixes, args)
+}
+
+// callMany switches from ctx to loading once the node has answered that it lacks the script.
+func (cl *Client) callMany(ctx, loading context.Context, name string, prefixes []string, args []any) []AnswerOf {
 	out := make([]AnswerOf, len(prefixes))
 	todo := make([]int, len(prefixes))
 	for i := range todo {
@@ -36,7 +53,7 @@ func (cl *Client) CallMany(ctx context.Context, name string, prefixes []string, 
 			}
 		}
 		if teach = len(unknown) > 0; teach {
-			todo = append(unknown, failed...)
+			ctx, todo = loading, append(unknown, failed...)
 			continue
 		}
 		if todo = failed; len(todo) == 0 || p.Tries+1 == server.MaxCallTries || !p.Wait(ctx) {

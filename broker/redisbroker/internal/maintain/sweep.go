@@ -59,16 +59,17 @@ func (s *Sweeper) Sweep(ctx context.Context, queues []string) ([]string, error) 
 
 // sweepNode sweeps the queues of one node. A node that did not answer is skipped for awayFor.
 func (s *Sweeper) sweepNode(ctx context.Context, node string, prefixes []string) (work []string, err error) {
+	var answers []conn.AnswerOf
 	if s.conn.Clustered() {
 		if err := s.away.reason(node); err != nil {
 			return nil, err
 		}
-		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, server.LookTimeout)
-		defer cancel()
+		answers = s.conn.CallManyWithin(ctx, server.LookTimeout, "sweep", prefixes, s.conn.Now())
+	} else {
+		answers = s.conn.CallMany(ctx, "sweep", prefixes, s.conn.Now())
 	}
 	var failed error // the last error recorded: a dead server gives one error, not a thousand
-	for i, a := range s.conn.CallMany(ctx, "sweep", prefixes, s.conn.Now()) {
+	for i, a := range answers {
 		switch {
 		case a.Err != nil: // this queue or its node failed; continue with the others
 			if ferr := s.conn.Fault("sweep", a.Err); failed == nil || ferr.Error() != failed.Error() {

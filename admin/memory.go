@@ -82,7 +82,7 @@ func (a *Admin) MemoryUsage(ctx context.Context) (api.MemoryUsage, error) {
 	for _, q := range queues {
 		byQueue[q.Queue] = &api.QueueMemory{
 			Queue: q.Queue, Address: q.Server, BacklogBytes: q.Backlog, WorkflowBytes: q.Workflows, HistoryBytes: q.History,
-			DeadLetterBytes: q.DeadLetters, LogBytes: q.Logs,
+			DeadLetterBytes: q.DeadLetters, LogBytes: q.Logs, StateBytes: q.State,
 		}
 	}
 	pluginsErr := a.addPluginMemory(ctx, byQueue)
@@ -92,7 +92,7 @@ func (a *Admin) MemoryUsage(ctx context.Context) (api.MemoryUsage, error) {
 		usage.OtherBytes += s.UsedBytes
 	}
 	for name, q := range byQueue {
-		q.TotalBytes = q.BacklogBytes + q.WorkflowBytes + q.HistoryBytes + q.DeadLetterBytes + q.LogBytes + q.ModuleBytes
+		q.TotalBytes = q.BacklogBytes + q.WorkflowBytes + q.StateBytes + q.HistoryBytes + q.DeadLetterBytes + q.LogBytes + q.ModuleBytes
 		if name != "" || q.TotalBytes > 0 {
 			usage.Queues, usage.OtherBytes = append(usage.Queues, *q), max(0, usage.OtherBytes-q.TotalBytes)
 		}

@@ -63,6 +63,15 @@ func (a *Admin) Purge(ctx context.Context, plan api.PurgePlan) (api.Purged, erro
 	}
 	left, err := a.broker.PlanPurge(ctx, plan.Path)
 	result.Cancelling = left.Cancelling
+	if err != nil || broker.ParsePath(plan.Path).Sub != broker.SubNone {
+		return result, err
+	}
+	queue, err := a.broker.Queue(ctx, result.Queue)
+	if err != nil {
+		return result, err
+	}
+	result.Deferred = queue.Counts.Deferred
+	result.SessionsWithState, err = a.broker.SessionsWithState(ctx, result.Queue)
 	return result, err
 }
 

@@ -21,6 +21,7 @@ type QueueMemory struct {
 	Address         string `json:"address,omitempty"` // of its master, on a Cluster
 	BacklogBytes    int64  `json:"backlog_bytes"`
 	WorkflowBytes   int64  `json:"workflow_bytes"`
+	StateBytes      int64  `json:"state_bytes"`
 	HistoryBytes    int64  `json:"history_bytes"`
 	DeadLetterBytes int64  `json:"dead_letter_bytes"`
 	LogBytes        int64  `json:"log_bytes"`

@@ -184,6 +184,9 @@ type Purged struct {
 	Purged int64  `json:"purged"`
 
 	Cancelling int64 `json:"cancelling,omitempty"` // jobs that are left until a host has ended them, such as workflows with children
+
+	Deferred          int64 `json:"deferred,omitempty"`            // deferred messages, which a purge leaves
+	SessionsWithState int64 `json:"sessions_with_state,omitempty"` // sessions whose state is left
 }
 
 // QueueStatus is the result of enabling, disabling or deleting a queue.

@@ -48,9 +48,10 @@ type QueueMemory struct {
 	Server      string // the address of its master; "" outside a Cluster
 	Backlog     int64  // messages and jobs that are ready, locked, scheduled or in transmission
 	Workflows   int64  // those that wait, with their journals
-	History     int64  // finished jobs, and the archive of conversations
+	History     int64  // finished jobs, and the retained and archived messages of conversations
 	DeadLetters int64
 	Logs        int64 // events and trace steps
+	State       int64 // all other keys: the state of sessions, conversations, deduplication, schedules and settings
 }
 
 // Meter provides metrics for monitoring.

@@ -17,7 +17,7 @@ func (b *Broker) ServerOf(ctx context.Context, queue string) string {
 	return b.conn.HomeOf(ctx, b.conn.Keys().Prefix(queue))
 }
 
-// QueueMemory estimates the memory of every queue. Its cost grows with queues, not with messages. Unreadable ones are omitted and reported
+// QueueMemory estimates the memory of every queue. It scans the names of all keys, and reads only samples. Unreadable ones are omitted and reported
 // in the error.
 func (b *Broker) QueueMemory(ctx context.Context) ([]broker.QueueMemory, error) {
 	return b.queues.Memory(ctx)

@@ -20,3 +20,8 @@ func (b *Broker) SessionState(ctx context.Context, queue, session string) (broke
 func (b *Broker) SetSessionState(ctx context.Context, queue, session string, change broker.GroupState) error {
 	return b.dialogs.SetSessionState(ctx, queue, session, change)
 }
+
+// SessionsWithState counts the sessions of a queue that have state. Unlike Sessions, it reads no messages.
+func (b *Broker) SessionsWithState(ctx context.Context, queue string) (int64, error) {
+	return b.dialogs.SessionsWithState(ctx, queue)
+}

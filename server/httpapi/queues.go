@@ -26,6 +26,9 @@ type deletion struct {
 	DryRun   bool   `json:"dry_run"`
 
 	Cancelling int64 `json:"cancelling,omitempty" doc:"After a purge: jobs that are left until a host has ended them, such as workflows with children"`
+
+	Deferred          int64 `json:"deferred,omitempty" doc:"After a purge: deferred messages, which it leaves"`
+	SessionsWithState int64 `json:"sessions_with_state,omitempty" doc:"After a purge: sessions whose state it leaves"`
 }
 
 type purgeInput struct {
@@ -96,7 +99,9 @@ func (h *Handler) purge(ctx context.Context, path string, in *purgeInput) (delet
 		return deletion{Path: plan.Path, Messages: plan.Messages, DryRun: true}, err
 	}
 	purged, err := h.admin.Purge(ctx, plan)
-	return deletion{Path: purged.Path, Messages: purged.Purged, Cancelling: purged.Cancelling}, err
+	return deletion{
+		Path: purged.Path, Messages: purged.Purged, Cancelling: purged.Cancelling, Deferred: purged.Deferred, SessionsWithState: purged.SessionsWithState,
+	}, err
 }
 
 func (h *Handler) testRules(ctx context.Context, c *call, _ *none) (list[api.RuleVerdict], error) {

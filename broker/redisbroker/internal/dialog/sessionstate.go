@@ -20,6 +20,23 @@ func (ds *Dialogs) SessionState(ctx context.Context, queue, session string) (bro
 	return ds.state(ctx, ds.conn.Keys().Prefix(queue), record.SessionGroup(session))
 }
 
+// SessionsWithState scans the keys of a queue, unless it has never had state.
+func (ds *Dialogs) SessionsWithState(ctx context.Context, queue string) (int64, error) {
+	prefix := ds.conn.Keys().Prefix(queue)
+	meta, err := ds.conn.Redis().HMGet(ctx, prefix+"meta", "hasstate").Result()
+	if err != nil || meta[0] != "1" {
+		return 0, ds.conn.Fault("count the sessions of queue "+queue, err)
+	}
+	found := map[string]bool{} // a scan can repeat a key
+	err = ds.conn.EachKey(ctx, prefix+"st:s:", func(keys []string) error {
+		for _, key := range keys {
+			found[key] = true
+		}
+		return nil
+	})
+	return int64(len(found)), err
+}
+
 // DialogState implements broker.DialogInspector.
 func (ds *Dialogs) DialogState(ctx context.Context, handle string) (broker.GroupState, error) {
 	prefix, lock, err := ds.group(ctx, handle)

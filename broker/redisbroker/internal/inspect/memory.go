@@ -70,5 +70,5 @@ func (qs *Queues) Memory(ctx context.Context) (all []broker.QueueMemory, failed 
 			})
 		}
 	}
-	return all, failed
+	return all, cmp.Or(failed, qs.addScannedKeys(ctx, all))
 }

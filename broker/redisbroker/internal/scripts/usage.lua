@@ -1,9 +1,10 @@
 -- usage: estimate the memory of a queue from its counters and a few samples. It writes nothing, and reads no more of a long queue than of a short one.
+-- isCountedByUsage in internal/inspect lists the keys that it covers; key_sizes measures all others.
 -- lib: names base jobhash flow
 -- KEYS 1: meta of the queue; its sub-queues are counted too.
 -- ARGV 1: now in ms, unused  2: the bytes of a job's record, without its result, input and journal.
 -- RETURNS the bytes of the backlog, of waiting workflows, of history, of dead letters and of logs. Or an empty list.
-local SAMPLES, MOST_TARGETS = 16, 32
+local SAMPLES = 16
 local MESSAGE_BYTES, SCHEDULED_BYTES = 100, 300 -- what Redis needs for one, beyond the body and the sender's properties
 local ARCHIVE_INDEX_BYTES = 550 -- for each conversation
 local record_bytes = tonumber(ARGV[2])
@@ -59,10 +60,6 @@ if c.jobs then -- its other scheduled messages are those of waiting workflows
   end)
 else
   backlog = backlog + sampled(P .. 'sch', scheduled_bytes)
-end
-for i, target in ipairs(call('HKEYS', P .. 'txs')) do
-  if i > MOST_TARGETS then break end
-  backlog = backlog + stream_bytes(P .. 'tx:' .. target)
 end
 local history = (finished_bytes or 0) + (input_bytes or 0) + record_bytes * call('LLEN', P .. JOB_KEY.finished) + stream_bytes(P .. 'archive')
 history = history + ARCHIVE_INDEX_BYTES * call('ZCARD', P .. 'archive:order')

@@ -29,7 +29,7 @@ func PurgeCommand(d cmdutil.Deps, short string, deadLetters *cmdutil.DeadLetterF
 		Long: short + `.
 
 Counts the messages and asks for confirmation, unless --yes is given. Locked messages, and messages that arrive after
-the count, are kept. An event records who ran the command.
+the count, are kept. So are deferred messages and the state of sessions. An event records who ran the command.
 
 Readers go on receiving meanwhile, so a handler may get a session's later messages after earlier ones were purged.
 To prevent that, first run parley queue disable QUEUE --what receive.`,
@@ -58,12 +58,23 @@ To prevent that, first run parley queue disable QUEUE --what receive.`,
 					d.Out.Warn(fmt.Sprintf("%s left in %s: a workflow stays until a host of its queue has cancelled its children. Start one, or delete the queue",
 						english.Plural(purged.Cancelling, "job"), purged.Queue))
 				}
+				warnOfWhatIsLeft(d.Out, &purged)
 				return purged, purged.Purged, err
 			})
 		}),
 	}
 	sure.Flag(cmd)
 	return cmd
+}
+
+func warnOfWhatIsLeft(out *term.Console, purged *api.Purged) {
+	if purged.Deferred > 0 {
+		out.Warn(fmt.Sprintf("%s left in %s: parley peek lists them, and parley message delete deletes one", english.Plural(purged.Deferred, "deferred message"), purged.Queue))
+	}
+	if purged.SessionsWithState > 0 {
+		out.Warn(fmt.Sprintf("the state of %s is left in %s: parley session list shows them, and parley session state clear deletes the state of one",
+			english.Plural(purged.SessionsWithState, "session"), purged.Queue))
+	}
 }
 
 // purge plans, asks for confirmation and executes.

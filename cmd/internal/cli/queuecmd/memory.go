@@ -20,11 +20,14 @@ func (g commands) memory() *cobra.Command {
 	return &cobra.Command{
 		Use:   "memory",
 		Short: "Show what fills Redis, for each queue",
-		Long: `Show what fills Redis, for each queue, largest first. The figures are estimates from counters and samples, so the
-command is cheap however long the queues are.
+		Long: `Show what fills Redis, for each queue, largest first. The figures are estimates from counters and samples. The
+command scans the names of all keys, so it takes longer with many sessions or jobs.
 
-BACKLOG is the messages and jobs that wait or run, WORKFLOWS the waiting workflows, HISTORY the finished jobs and archived
-conversations, and DEAD the dead letters. LOGS and MODULES include those of the queue's plugins; plugins that no live
+BACKLOG is the messages and jobs that wait or run, WORKFLOWS the waiting workflows, HISTORY the finished jobs and retained
+or archived conversations, and DEAD the dead letters. STATE is every other key of the queue: the state of sessions, open
+conversations, deduplication, schedules and settings.
+
+LOGS and MODULES include those of the queue's plugins; plugins that no live
 host runs are in the row "(no host)", and parley plugin delete frees their modules. Finished jobs are evicted when Redis
 needs the room; nothing else is.`,
 		Args: cmdutil.Exactly(),
@@ -42,7 +45,7 @@ needs the room; nothing else is.`,
 }
 
 func (g commands) printMemory(cmd *cobra.Command, usage *api.MemoryUsage) error {
-	head := []string{"NAME", "TOTAL", "BACKLOG", "WORKFLOWS", "HISTORY", "DEAD", "LOGS", "MODULES"}
+	head := []string{"NAME", "TOTAL", "BACKLOG", "WORKFLOWS", "HISTORY", "DEAD", "LOGS", "MODULES", "STATE"}
 	isCluster := len(usage.Servers) > 1
 	if isCluster {
 		head = append(head, "SERVER")
@@ -50,7 +53,7 @@ func (g commands) printMemory(cmd *cobra.Command, usage *api.MemoryUsage) error 
 	p := g.Out.Rows(cmd, head...)
 	for _, q := range usage.Queues {
 		cells := []any{cmp.Or(q.Queue, "(no host)")}
-		for _, bytes := range []int64{q.TotalBytes, q.BacklogBytes, q.WorkflowBytes, q.HistoryBytes, q.DeadLetterBytes, q.LogBytes, q.ModuleBytes} {
+		for _, bytes := range []int64{q.TotalBytes, q.BacklogBytes, q.WorkflowBytes, q.HistoryBytes, q.DeadLetterBytes, q.LogBytes, q.ModuleBytes, q.StateBytes} {
 			cells = append(cells, sizeCell(bytes))
 		}
 		if isCluster {

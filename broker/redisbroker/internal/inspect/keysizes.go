@@ -1,0 +1,135 @@
+package inspect
+
+import (
+	"cmp"
+	"context"
+	"strings"
+
+	"parley/broker"
+	"parley/broker/redisbroker/internal/layout"
+	"parley/broker/redisbroker/internal/record"
+)
+
+// The sample of a family of keys ends at either bound.
+const (
+	sampledKeys  = 1000
+	sampledBytes = 32 << 20
+)
+
+// keyFamily is the keys of one queue whose names are equal up to the first colon.
+type keyFamily struct {
+	column *int64
+	count  int64
+	sample []string // in the order of SCAN, which is that of their hashes
+
+	measured, measuredBytes int64
+}
+
+// scannedQueue collects the keys of a queue that usage.lua does not count.
+type scannedQueue struct {
+	memory   *broker.QueueMemory
+	families map[string]*keyFamily
+}
+
+// isCountedByUsage reports whether usage.lua estimates a key from the queue's counters.
+func isCountedByUsage(name string) bool {
+	switch name {
+	case "sch", "schm", "schn", "events", "trail", "archive", "archive:ends", "archive:order", "archive:spans", "d:s:5", "d:s:sys", "t:s:5", "t:s:sys",
+		layout.KeyEarly, layout.KeyFinished, layout.KeyIDs:
+		return true
+	}
+	return strings.HasPrefix(name, "s:") || strings.HasPrefix(name, layout.KeyRecord) || isJobIndex(name)
+}
+
+func isJobIndex(name string) bool {
+	switch index, isOfJobs := strings.CutPrefix(name, layout.KeyIndex); index {
+	case layout.IndexScheduled, layout.IndexActive, layout.IndexWaiting, layout.IndexCompleted, layout.IndexFailed, layout.IndexCancelled:
+		return isOfJobs
+	}
+	return false
+}
+
+// columnOf returns the figure that a family counts in. State is the default, so that no new key goes uncounted.
+func columnOf(m *broker.QueueMemory, family string) *int64 {
+	switch family {
+	case "tx", "b", "bw", "bp", "ready", "retry", "lock", "att", "ex", "df", "fair", layout.KeyEarly:
+		return &m.Backlog
+	case "rt", "archive":
+		return &m.History
+	case "d", "t":
+		return &m.DeadLetters
+	}
+	return &m.State
+}
+
+func (q *scannedQueue) add(name string) {
+	if isCountedByUsage(name) {
+		return
+	}
+	family, _, _ := strings.Cut(name, ":")
+	if name == "d:meta" || name == "t:meta" { // a queue without dead letters has these too
+		family = "meta"
+	}
+	f := q.families[family]
+	if f == nil {
+		f = &keyFamily{column: columnOf(q.memory, family)}
+		q.families[family] = f
+	}
+	if f.count++; len(f.sample) < sampledKeys {
+		f.sample = append(f.sample, name)
+	}
+}
+
+// addScannedKeys adds all keys that usage.lua leaves out. Only a scan finds them: nothing lists the sessions that have state, for example.
+func (qs *Queues) addScannedKeys(ctx context.Context, all []broker.QueueMemory) error {
+	byPrefix := map[string]*scannedQueue{}
+	for i := range all {
+		byPrefix[qs.conn.Keys().Prefix(all[i].Queue)] = &scannedQueue{memory: &all[i], families: map[string]*keyFamily{}}
+	}
+	failed := qs.conn.EachKey(ctx, qs.conn.Keys().Queues(), func(keys []string) error {
+		for _, key := range keys {
+			// The longest prefix wins, since that of a subscription begins with its topic's.
+			for end := strings.LastIndexByte(key, ':'); end >= 0; end = strings.LastIndexByte(key[:end], ':') {
+				if q := byPrefix[key[:end+1]]; q != nil {
+					q.add(key[end+1:])
+					break
+				}
+			}
+		}
+		return nil
+	})
+	for prefix, q := range byPrefix {
+		if err := qs.measureSamples(ctx, prefix, q); err != nil {
+			return cmp.Or(failed, err)
+		}
+		for _, f := range q.families {
+			*f.column += f.measuredBytes * f.count / f.measured
+		}
+	}
+	return failed
+}
+
+func (qs *Queues) measureSamples(ctx context.Context, prefix string, q *scannedQueue) error {
+	for {
+		args := []any{qs.conn.Now()}
+		var owners []*keyFamily
+		for _, f := range q.families {
+			for _, name := range f.sample[f.measured:] {
+				if f.measuredBytes < sampledBytes && len(owners) < record.BudgetEntries {
+					args, owners = append(args, name), append(owners, f)
+				}
+			}
+		}
+		if len(owners) == 0 {
+			return nil
+		}
+		sizes, err := qs.conn.RepeatStrings(ctx, "key_sizes", prefix+"meta", args...)
+		if err != nil {
+			return err
+		}
+		for i, size := range sizes {
+			owners[i].measured++
+			owners[i].measuredBytes += record.Int(size)
+		}
+	}
+}

@@ -299,6 +299,9 @@ func (p *parity) stored() (lines []string) {
 			}
 		case "zset":
 			for _, z := range client.ZRangeWithScores(ctx, key, 0, -1).Val() {
+				if strings.HasSuffix(key, ":ready") { // a group's place among the others follows from its turns with readers
+					z.Score = 0
+				}
 				add(z.Member, z.Score)
 			}
 		case "stream": // some have ids from the real clock

@@ -35,14 +35,9 @@ func (p *Plugin) collectorLimit() string {
 // ordinaryMemory is what an instance should stay within in the long run. The default limit is higher, for the occasional large file.
 func (o *Options) ordinaryMemory() int64 { return orDefault(o.stated.Memory, smallMemory) }
 
-// isBloated reports whether the attempt that began with so much memory has left too much of it for the instance to be reused.
-func (in *instance) isBloated(before int64) bool {
-	if in.calls.IsValid() && in.calls.Len() > maxKeptStack {
-		return true
-	}
-	o := &in.plugin.opts
-	return in.memory.counted-before > min(max(o.Limits.Memory, smallMemory)/2, o.ordinaryMemory())
-}
+// hasDeepStack reports whether an attempt has left a call stack that is too large to keep. Linear memory is no such reason: growth may be a
+// cache, and the budget closes instances when their memory is needed.
+func (in *instance) hasDeepStack() bool { return in.calls.IsValid() && in.calls.Len() > maxKeptStack }
 
 func (in *instance) isWorn() bool {
 	return in.memory.counted-in.startMemory > in.plugin.opts.Limits.Memory/wornShare

@@ -265,7 +265,7 @@ func (f readerFunc) Read(b []byte) (int, error) { return f(b) }
 // run makes one attempt and reports whether the instance may be used again.
 func (in *instance) run(ctx context.Context, inv *host.Invocation, res *host.Result) (keep bool) {
 	in.runs++
-	memoryBefore, wasWorn := in.memory.counted, in.isWorn()
+	wasWorn := in.isWorn()
 	if in.workflows != nil && in.wasQuick {
 		in.plugin.pool.admitWaiters(in.workflows)
 	} else {
@@ -297,7 +297,7 @@ func (in *instance) run(ctx context.Context, inv *host.Invocation, res *host.Res
 	in.freeBuffers()
 	in.computed = nil
 	in.inv, in.effects = nil, nil // they belong to the caller again
-	return keep && !in.discard && !in.leaksFiles() && !in.isBloated(memoryBefore)
+	return keep && !in.discard && !in.leaksFiles() && !in.hasDeepStack()
 }
 
 // giveUp returns the result of an attempt whose instance failed to start. Its unit is released uncounted, since the handler

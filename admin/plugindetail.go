@@ -48,6 +48,9 @@ func (a *Admin) Plugin(ctx context.Context, req api.PluginRequest) (api.PluginDe
 			HostVersion: version, Queue: h.Queue, Workers: h.Slots, MaxWorkers: h.MaxReaders, Running: h.Running,
 			Instances: h.Instances, Memory: h.InstanceMemory, Error: h.fault(defined),
 		})
+		if h.Warning != "" && d.Warnings == nil {
+			d.Warnings = []string{h.Warning}
+		}
 		d.Capabilities, queues = append(d.Capabilities, splitLines(h.Capabilities)...), append(queues, h.Queue)
 	}
 	d.Capabilities = sortedSet(d.Capabilities)

@@ -60,6 +60,7 @@ type MonitorReport struct {
 	Compiling bool `json:"compiling,omitempty"` // a large version of the plugin is being compiled
 
 	WaitsFor string `json:"waits_for,omitempty"` // what the host lacks for more attempts, such as memory or connections
+	Warning  string `json:"warning,omitempty"`   // what costs the plugin much time, and the remedy
 }
 
 // AttemptLimits are the limits of one attempt of a plugin. Zero is no limit.

@@ -33,10 +33,18 @@ type attempts struct {
 	onInstanceLost func()
 }
 
+// attemptLimits is a broker.Reader that knows the limits of its queue.
+type attemptLimits interface {
+	IsLastAttempt(context.Context, *broker.Unit) bool
+}
+
 // of returns the function that runs the units of rd. retired is closed when rd stops receiving.
 func (a *attempts) of(rd broker.Reader, slots int, retired <-chan struct{}) runUnit {
 	slot := attemptSlot{inv: a.template, reader: rd.Name(), currentName: rd.Name, retired: retired}
 	slot.outages, _ = rd.(broker.OutageReader)
+	if limits, ok := rd.(attemptLimits); ok {
+		slot.inv.IsLastAttempt = limits.IsLastAttempt
+	}
 	all := slices.Repeat([]attemptSlot{slot}, slots)
 	return func(ctx context.Context, slot int, u *broker.Unit) finished { return a.runAll(ctx, &all[slot], u) }
 }

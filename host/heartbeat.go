@@ -142,7 +142,7 @@ func newMonitorReport(i *MonitorInfo) broker.MonitorReport {
 		Instances: i.Idle + i.Busy, WaitsFor: i.waitsFor,
 	}
 	if state := i.Inspection; state != nil {
-		m.InstanceMemory, m.Limits = state.Memory, state.Limits
+		m.InstanceMemory, m.Limits, m.Warning = state.Memory, state.Limits, state.Warning
 		if len(state.Breakers) > 0 {
 			text, _ := json.Marshal(state.Breakers) // strings, numbers and recent times always encode
 			m.Breakers = string(text)

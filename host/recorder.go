@@ -37,6 +37,7 @@ type Inspection struct {
 	Limits   broker.AttemptLimits
 	Memory   int64 // bytes of all its instances
 	Breakers []broker.OpenBreakers
+	Warning  string // what costs it much time, and the remedy; "": nothing
 }
 
 // Inspect implements Inspected. It describes the current version, with the memory of all versions. The versions share

@@ -46,6 +46,9 @@ type Invocation struct {
 	Recorder  Recorder        // gets the handler's log lines; nil: only the host's log does
 	Workflow  *workflow.Call  // lets the handler of a job run as a workflow; nil: it cannot
 
+	// IsLastAttempt reports whether a rollback of the unit could dead-letter a message or turn the queue OFF. nil: it always could.
+	IsLastAttempt func(context.Context, *broker.Unit) bool
+
 	// Draining is closed when the reader stops receiving. A Database then releases a unit that still waits for a connection. It may be nil.
 	Draining <-chan struct{}
 }

@@ -94,7 +94,7 @@ func (c *checker) plugins() {
 		c.between(p.MaxReaders, 0, host.MaxReadersLimit, "plugins", i, "max_queue_readers")
 		c.atLeast(p.Top, 1, "plugins", i, "top")
 		c.atLeast(p.MaxInvocations, 1, "plugins", i, "max_invocations")
-		c.oneOf(p.Instances, []string{"pooled", "per_attempt"}, "plugins", i, "instances")
+		c.oneOf(p.Instances, []string{"pooled", "warm", "per_attempt"}, "plugins", i, "instances")
 		for j, k := range p.Capabilities {
 			c.refuse(checkGrant(k), "plugins", i, "capabilities", j)
 		}

@@ -189,7 +189,7 @@ type Plugin struct {
 	Queue          string            `yaml:"queue"`
 	MaxReaders     *int              `yaml:"max_queue_readers"` // the host's default when nil
 	Top            *int              `yaml:"top"`               // the host's default when nil
-	Instances      string            `yaml:"instances"`         // pooled (the default) or per_attempt
+	Instances      string            `yaml:"instances"`         // pooled (the default), warm or per_attempt
 	MaxInvocations *int              `yaml:"max_invocations"`   // no limit when nil
 	Limits         Limits            `yaml:"limits"`
 	Config         map[string]string `yaml:"config"`       // what the plugin reads as its configuration

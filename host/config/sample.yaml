@@ -230,7 +230,7 @@ plugins:
     queue: inventory               # Required. A queue, or QUEUE/$DeadLetterQueue for its dead letters. Each can have one plugin.
     max_queue_readers: 4           # Concurrent attempts across all hosts; 0 pauses the plugin. Default: 4.
     top: 1                         # Batch size: most messages of one group in a unit of work. Default: 1.
-    instances: pooled              # pooled: reuse an instance while its attempts commit. per_attempt: never reuse. Default: pooled.
+    instances: pooled              # pooled: reuse an instance while its attempts commit. warm: also after an error, so that its libraries do not start again. per_attempt: never reuse. Default: pooled.
     max_invocations: 100000        # Replace an instance after this many attempts. Default: never.
     limits:
       memory: 64MiB                # Memory of an instance. If unset, a host.memory_budget below 1GiB lowers it. Default: 512MiB.

@@ -43,8 +43,8 @@ func (in *instance) isWorn() bool {
 	return in.memory.counted-in.startMemory > in.plugin.opts.Limits.Memory/wornShare
 }
 
-// secondChances lists the latest messages that were released because they ran out of memory on a worn instance. They get no such instance again, so
-// a message that is too large does fail.
+// secondChances lists the latest messages that were released because they ran out of memory on a worn instance, or were rejected by one that had
+// failed before (warm.go). They get no such instance again, so a bad message does fail.
 type secondChances struct {
 	mu   sync.Mutex
 	uids []string

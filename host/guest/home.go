@@ -21,13 +21,18 @@ func (p *pool) takeHome(home *workflow.Functions) *instance {
 	if home == nil {
 		return nil
 	}
+	return p.takeLast(func(in *instance) bool { return in.workflows == home })
+}
+
+// takeLast returns the most recently used idle instance that is wanted, or nil.
+func (p *pool) takeLast(wanted func(*instance) bool) *instance {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if hot := p.hot.Swap(nil); hot != nil {
 		p.idle = append(p.idle, hot)
 	}
 	for i := len(p.idle) - 1; i >= 0; i-- {
-		if in := p.idle[i]; in.workflows == home {
+		if in := p.idle[i]; wanted(in) {
 			p.idle = slices.Delete(p.idle, i, i+1)
 			return in
 		}

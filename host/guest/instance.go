@@ -51,6 +51,8 @@ type instance struct {
 	lastStart      time.Time // see catchUpTicks
 	lastStartTicks int64
 	discard        bool // the guest asked not to be reused
+	hasFailed      bool // its handler has returned an error; see warm.go
+	failuresInRow  int
 
 	workflows    *workflow.Functions // the guest's suspended workflows; nil: none yet
 	shedAtMemory int64               // the size of memory beyond which it drops some; 0: not set yet
@@ -158,7 +160,8 @@ func (p *Plugin) newInstance(messageVariables map[string]string) *instance {
 
 // start instantiates the module and runs its start functions. After an error the instance is closed.
 func (in *instance) start(ctx context.Context, inv *host.Invocation, deadline int64) error {
-	p := in.plugin
+	p, began := in.plugin, mono()
+	defer func() { p.startCost.starting.Add(mono() - began) }()
 	in.reset(inv)
 	in.starting = true
 	in.freezeTime()
@@ -265,7 +268,7 @@ func (f readerFunc) Read(b []byte) (int, error) { return f(b) }
 // run makes one attempt and reports whether the instance may be used again.
 func (in *instance) run(ctx context.Context, inv *host.Invocation, res *host.Result) (keep bool) {
 	in.runs++
-	wasWorn := in.isWorn()
+	wasWorn, hadFailed := in.isWorn(), in.hasFailed
 	if in.workflows != nil && in.wasQuick {
 		in.plugin.pool.admitWaiters(in.workflows)
 	} else {
@@ -285,7 +288,11 @@ func (in *instance) run(ctx context.Context, inv *host.Invocation, res *host.Res
 	} else {
 		keep = in.settle(res, int32(in.stack[0]))
 	}
-	if wasWorn && res.Settlement.FailReason == broker.ReasonMemoryLimit {
+	in.plugin.startCost.running.Add(int64(res.Elapsed))
+	mayBeCrowded := wasWorn && res.Settlement.FailReason == broker.ReasonMemoryLimit
+	mayBeSpoiled := hadFailed && refusesRetry(inv, &res.Settlement)
+	if mayBeCrowded || mayBeSpoiled {
+		keep = false
 		in.plugin.secondChances.add(inv)
 		res.Settlement, res.Trap, err = released(inv.Unit).Settlement, "", errReleased
 	}

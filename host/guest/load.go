@@ -140,7 +140,7 @@ func (p *Plugin) start(ctx context.Context) error {
 	if !dependsOnConfig {
 		p.program.started(in.module)
 	}
-	if p.opts.Instances == Pooled {
+	if p.opts.Instances != PerAttempt {
 		p.pool.put(in)
 	} else {
 		in.close()

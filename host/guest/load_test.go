@@ -63,7 +63,7 @@ func TestRefusedAtLoad(t *testing.T) {
 		{"unknown module", handler([][]byte{importFunc("js", "eval", 0)}, 1, memory, shifted), Options{}, []string{"js.eval", "only"}},
 		{"reserved name", handler(nil, 1, memory, handle, export("__rt.counter", 0, 0)), Options{}, []string{"reserved name"}},
 		{"start traps", startTrap(), Options{}, []string{"does not start", "unreachable"}},
-		{"bad policy", wat(t, "empty"), Options{Instances: "cloned"}, []string{`"cloned"`, `"pooled" or "per_attempt"`}},
+		{"bad policy", wat(t, "empty"), Options{Instances: "cloned"}, []string{`"cloned"`, `"pooled", "warm" or "per_attempt"`}},
 		{"bad limit", wat(t, "empty"), Options{Limits: Limits{Memory: 1}}, []string{"limits.memory"}},
 		{"no time", wat(t, "empty"), Options{Limits: Limits{Time: time.Microsecond}}, []string{"limits.time"}},
 	} {

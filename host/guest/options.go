@@ -17,6 +17,7 @@ type Instances string
 // The instance policies.
 const (
 	Pooled     Instances = "pooled"      // used again as long as its attempts commit
+	Warm       Instances = "warm"        // also used again after its handler has returned an error
 	PerAttempt Instances = "per_attempt" // a fresh one for every attempt
 )
 
@@ -57,8 +58,8 @@ func (o Options) withDefaults() (Options, error) {
 	if o.Instances == "" {
 		o.Instances = Pooled
 	}
-	if o.Instances != Pooled && o.Instances != PerAttempt {
-		return o, fmt.Errorf("instances is %q: it must be %q or %q", o.Instances, Pooled, PerAttempt)
+	if o.Instances != Pooled && o.Instances != Warm && o.Instances != PerAttempt {
+		return o, fmt.Errorf("instances is %q: it must be %q, %q or %q", o.Instances, Pooled, Warm, PerAttempt)
 	}
 	if o.MaxInvocations < 0 || o.MaxInstances < 0 {
 		return o, fmt.Errorf("max_invocations and max_instances must not be negative")

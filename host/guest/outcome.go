@@ -25,6 +25,7 @@ func (in *instance) settle(res *host.Result, answer int32) (keep bool) {
 	switch answer {
 	case abi.Commit:
 		in.flushOutput()
+		in.failuresInRow = 0
 		s.Verdict, s.Effects = broker.VerdictCommit, in.effects
 		return true
 	case abi.DeadLetter:
@@ -36,7 +37,7 @@ func (in *instance) settle(res *host.Result, answer int32) (keep bool) {
 		text = in.blame(fmt.Sprintf("the handler returned %d", answer))
 	}
 	in.rollback(res, broker.ReasonHandlerError, text)
-	return in.postponeReturned(res) // an outage must not destroy every instance
+	return in.postponeReturned(res) || in.survivesFailure() // an outage must not destroy every instance
 }
 
 // rollback sets res to a rollback with the given reason.

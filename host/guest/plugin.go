@@ -25,6 +25,7 @@ type Plugin struct {
 	httpRules     outbound.Rules
 	footprint     footprint
 	secondChances secondChances
+	startCost     startCost
 	writesStray   atomic.Bool // see isolateFiles
 
 	dropWarnings dropWarnings
@@ -94,6 +95,14 @@ func (p *Plugin) runOnInstance(ctx context.Context, inv *host.Invocation) (res h
 			return in.giveUp(inv, err)
 		}
 	}
+	if in.hasFailed && p.needsUnfailedInstance(ctx, inv) {
+		var err error
+		if in, err = p.exchangeFailed(ctx, inv, in); err != nil {
+			return in.giveUp(inv, err)
+		} else if in == nil {
+			return p.runOnInstance(ctx, inv)
+		}
+	}
 	if in.isWorn() && p.secondChances.has(inv) {
 		in.close()
 		return p.runOnInstance(ctx, inv)
@@ -111,6 +120,7 @@ func (p *Plugin) putBack(in *instance, reusable bool) (lost bool) {
 	switch {
 	case !reusable || !p.keeps(in) || p.closing.Load():
 		p.lostAt.Store(mono())
+		p.startCost.replaced.Add(1)
 		in.close()
 		return true
 	case p.opts.Budget.sheds(p, in.memory.counted):
@@ -144,7 +154,7 @@ func (p *Plugin) take(home *workflow.Functions) *instance {
 // fresh creates an instance for an attempt. Per-attempt instances do not queue for a start, since that would be the plugin's only
 // bottleneck.
 func (p *Plugin) fresh(ctx context.Context, inv *host.Invocation) (*instance, error) {
-	if p.opts.Instances != Pooled {
+	if p.opts.Instances == PerAttempt {
 		return p.instantiate(ctx, inv, p.deadline(), nil)
 	}
 	return p.replace(ctx, inv, p.opts.startTime())
@@ -154,7 +164,7 @@ func (p *Plugin) fresh(ctx context.Context, inv *host.Invocation) (*instance, er
 func (p *Plugin) deadline() int64 { return mono() + int64(p.opts.startTime()) }
 
 func (p *Plugin) keeps(in *instance) bool {
-	return p.opts.Instances == Pooled && !p.writesStray.Load() && (p.opts.MaxInvocations == 0 || in.runs < p.opts.MaxInvocations)
+	return p.opts.Instances != PerAttempt && !p.writesStray.Load() && (p.opts.MaxInvocations == 0 || in.runs < p.opts.MaxInvocations)
 }
 
 // leave ends a Run. The last one of a closing plugin tells Close.

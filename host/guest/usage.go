@@ -17,7 +17,7 @@ func (p *Plugin) Inspect() host.Inspection {
 	if p.info.Command {
 		l.Reply = own.Reply
 	}
-	state.Memory = p.memoryBytes.Load()
+	state.Memory, state.Warning = p.memoryBytes.Load(), p.startWarning()
 	return state
 }
 

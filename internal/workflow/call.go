@@ -1,6 +1,7 @@
 package workflow
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"sync"
@@ -126,6 +127,28 @@ func (c *Call) StepName() string {
 		return ""
 	}
 	return c.journal.Command(c.step).Name
+}
+
+// IsLastAttempt reports whether a failure could use up the step's own attempts. One without a limit gets the default if it has lost a race.
+// A replay that checks a version is not retried either.
+func (c *Call) IsLastAttempt() bool {
+	if c == nil {
+		return false
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	runsStep := c.step != 0 && c.given == nil
+	return c.verify || runsStep && c.attempt >= cmp.Or(c.journal.Command(c.step).AttemptLimit(), broker.DefaultMaxDelivery)
+}
+
+// HasFailedFatally reports whether the step has asked for no retry.
+func (c *Call) HasFailedFatally() bool {
+	if c == nil {
+		return false
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.inStep && c.failure == fatalError
 }
 
 // Names for CheckEffect of some effects.

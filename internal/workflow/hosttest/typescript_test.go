@@ -107,3 +107,12 @@ func TestATypeScriptInstanceDropsFunctionsBeforeItRunsOutOfMemory(t *testing.T) 
 	x.equal("functions started in the first instance", functionsStarted(x, "299"), 300)
 	x.equal("and after a replay", functionsStarted(x, "0"), 301)
 }
+
+func TestWarmTypeScriptInstances(t *testing.T) {
+	t.Parallel()
+	source, err := filepath.Abs("../testdata/spoiled-ts")
+	if err != nil {
+		t.Fatal(err)
+	}
+	checkWarmInstances(t, source)
+}

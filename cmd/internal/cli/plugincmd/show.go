@@ -71,6 +71,9 @@ func summaryOf(d *api.PluginDetail) []any {
 	if d.DroppedLines+d.DroppedFailures > 0 {
 		pairs = append(pairs, "dropped", english.Plural(d.DroppedLines, "log line")+", the output of "+english.Plural(d.DroppedFailures, "failure"))
 	}
+	for _, warning := range d.Warnings {
+		pairs = append(pairs, "warning", warning)
+	}
 	return append(pairs, "grants", strings.Join(d.Capabilities, ", "))
 }
 

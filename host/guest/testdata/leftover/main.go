@@ -15,7 +15,7 @@ var (
 )
 
 func init() {
-	sdk.HandleMessage(func(_ *sdk.Unit, m sdk.Message) error {
+	sdk.Handle(sdk.ByType{"*": func(_ *sdk.Unit, m sdk.Message) error {
 		attempts++
 		switch string(m.Body()) {
 		case "load":
@@ -37,7 +37,7 @@ func init() {
 			}
 		}
 		return nil
-	})
+	}}.Handle)
 }
 
 func main() {}

@@ -1,4 +1,4 @@
 queues:
   - {name: newplugin, jobs: {}}
 plugins:
-  - {name: newplugin, source: ., queue: newplugin}
+  - {name: newplugin, source: ., queue: newplugin, instances: warm}

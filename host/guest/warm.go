@@ -1,0 +1,70 @@
+package guest
+
+import (
+	"context"
+	"slices"
+
+	"parley/broker"
+	"parley/host"
+)
+
+// A Warm plugin keeps an instance whose handler has returned an error. That attempt may have spoiled its variables, so such an instance decides
+// nothing that a retry cannot repair.
+
+const (
+	// An instance keeps failing, and is replaced, once it has failed so many attempts in a row. The same holds if it fails a message's
+	// suspiciousAttempt, which finds a fault that only some messages meet.
+	maxFailuresInRow  = 16
+	suspiciousAttempt = 3
+	// maxPassedOver is how many failed instances stay idle while one starts in their place. They may have suspended workflows.
+	maxPassedOver = 2
+)
+
+// survivesFailure notes that the handler has returned an error, and reports whether the instance may be used again.
+func (in *instance) survivesFailure() bool {
+	failsRetries := in.hasFailed && in.inv.Unit.Messages[0].DeliveryCount+1 == suspiciousAttempt
+	in.hasFailed = true
+	in.failuresInRow++
+	keepsFailing := failsRetries || in.failuresInRow >= maxFailuresInRow
+	return in.plugin.opts.Instances == Warm && !keepsFailing && !in.memory.refused
+}
+
+// needsUnfailedInstance reports whether a failure of the attempt could be final.
+func (p *Plugin) needsUnfailedInstance(ctx context.Context, inv *host.Invocation) bool {
+	return inv.IsLastAttempt == nil || inv.IsLastAttempt(ctx, inv.Unit) || inv.Workflow.IsLastAttempt() || p.secondChances.has(inv)
+}
+
+// refusesRetry reports whether the handler itself has asked for a dead letter, or for the end of its step's attempts.
+func refusesRetry(inv *host.Invocation, s *broker.Settlement) bool {
+	isDeadLetter := func(e broker.Effect) bool { return e.Kind == broker.EffectDeadLetter }
+	return s.Verdict == broker.VerdictDeadLetter || slices.ContainsFunc(s.Effects, isDeadLetter) || inv.Workflow.HasFailedFatally()
+}
+
+// exchangeFailed gives up an instance for one that has never failed. It returns nil if the budget has no room for one more.
+func (p *Plugin) exchangeFailed(ctx context.Context, inv *host.Invocation, failed *instance) (*instance, error) {
+	p.pool.dismissWaiters(failed.workflows)
+	if in := p.pool.takeUnfailed(p.opts.Secrets.current()); in != nil {
+		p.pool.put(failed)
+		return in, nil
+	}
+	started, fits := p.opts.Budget.reserve(p, nil)
+	if !fits {
+		failed.close()
+		return nil, nil
+	}
+	defer started()
+	if idle := p.pool.size(); idle >= maxPassedOver {
+		p.CloseIdle(idle - 1)
+	}
+	p.pool.put(failed)
+	p.startCost.replaced.Add(1)
+	in := p.newInstance(nil)
+	in.awaitStart(&starters)
+	defer in.endStart()
+	return in, in.start(ctx, inv, p.deadline())
+}
+
+// takeUnfailed returns an idle instance with those secrets that has never failed, or nil.
+func (p *pool) takeUnfailed(secrets *secretSet) *instance {
+	return p.takeLast(func(in *instance) bool { return !in.hasFailed && in.secrets == secrets })
+}

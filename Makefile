@@ -193,6 +193,7 @@ test-stack: tools ## the Helm chart on a kube-apiserver, and the Compose file's 
 
 test-compat: tools ## stored data, Go API, flags, JSON, config keys and metrics against the last release, built from git history; COMPAT=-releases=all
 	@.ci/tools git npm postgresql pgbouncer pyclient
+	@$(MAKE) --silent clients/node/$(NPM)
 	cd compat && $(GOTEST) -tags compat . $(COMPAT)
 
 lint-format: ## the formatting of Go, TypeScript and Python

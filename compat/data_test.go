@@ -3,8 +3,6 @@
 package compat
 
 import (
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 )
@@ -280,9 +278,8 @@ func deferralAndState(w cli) func(cli) {
 }
 
 func deployments(w cli) func(cli) {
-	const emptyCustomSection = "\x00\x02\x01x" // gives the same code another digest
-	oldest, deployed := oldestSelected(releases), filepath.Join(w.t.TempDir(), "deployed.wasm")
-	check(w.t, os.WriteFile(deployed, append(readFile(w.t, need(w.t, oldest.plugin)), emptyCustomSection...), 0o600))
+	oldest := oldestSelected(releases)
+	deployed := withAnotherDigest(w.t, need(w.t, oldest.plugin), 'x')
 	config := forwarding(w.t, oldest, "")
 	stop := w.serve(config)
 	digest := w.run("plugin deploy forward --wait 2m --file", deployed).get("sha256")

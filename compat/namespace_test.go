@@ -24,6 +24,8 @@ type cli struct {
 	build     *build
 	server    *redistest.Server
 	namespace string
+
+	remote, token string // of a host's API, which then takes the place of Redis
 }
 
 // pair returns the command lines of a release and of the current build, for the same empty namespace.
@@ -34,7 +36,7 @@ func pair(t *testing.T, release *build) (old, now cli) {
 func pairOn(t *testing.T, release *build, server *redistest.Server) (old, now cli) {
 	need(t, release.binary) // before any lock starts to expire
 	need(t, current.binary)
-	old = cli{t, release, server, redistest.Namespace(t)}
+	old = cli{t: t, build: release, server: server, namespace: redistest.Namespace(t)}
 	return old, old.as(current)
 }
 
@@ -49,7 +51,13 @@ func (c cli) command(line string, more ...string) *exec.Cmd {
 	binary := need(c.t, c.build.binary)
 	ctx, cancel := context.WithTimeout(c.t.Context(), 3*time.Minute)
 	c.t.Cleanup(cancel)
-	return exec.CommandContext(ctx, binary, append(append(strings.Fields(line), more...), "--redis", c.server.URL(), "--namespace", c.namespace)...)
+	cmd := exec.CommandContext(ctx, binary, append(append(strings.Fields(line), more...), "--namespace", c.namespace)...)
+	if c.remote == "" {
+		cmd.Args = append(cmd.Args, "--redis", c.server.URL())
+	} else {
+		cmd.Args, cmd.Env = append(cmd.Args, "--remote", c.remote), append(os.Environ(), "PARLEY_TOKEN="+c.token)
+	}
+	return cmd
 }
 
 // rows are the JSON lines that a command printed.

@@ -4,8 +4,6 @@ package compat
 
 import (
 	"fmt"
-	"io"
-	"net/http"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -127,12 +125,7 @@ func TestMetrics(t *testing.T) {
 			c.run("send in --body x --session s")
 			c.want("receive out --wait 1m", "body", "x")
 		}
-		response, err := http.Get("http://" + address + "/metrics")
-		check(t, err)
-		defer func() { _ = response.Body.Close() }()
-		page, err := io.ReadAll(response.Body)
-		check(t, err)
-		for _, sample := range promSample.FindAllStringSubmatch(string(page), -1) {
+		for _, sample := range promSample.FindAllStringSubmatch(scrape(t, address), -1) {
 			names = append(names, sample[1])
 			for _, label := range promLabel.FindAllStringSubmatch(sample[2], -1) {
 				if strings.HasPrefix(label[1], "otel_scope_") { // the exporter adds these to every series

@@ -19,7 +19,8 @@ var (
 	fourth   = release("cf3bcd95", 4)
 	fifth    = release("9b772af9", 4)
 	sixth    = release("3539b80c", 4)
-	releases = []*build{first, second, third, fourth, fifth, sixth}
+	seventh  = release("b9948d13", 4)
+	releases = []*build{first, second, third, fourth, fifth, sixth, seventh}
 
 	selections = map[string][]*build{"last": releases[len(releases)-1:], "older": releases[:len(releases)-1], "all": releases}
 	selection  = flag.String("releases", "last", "the releases to build and test: last, older or all")

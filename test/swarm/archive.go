@@ -13,7 +13,7 @@ import (
 	"parley/internal/dialogarchive"
 )
 
-// audited is a queue and its service, whose conversations end during the faults. Those of the other queues end only afterwards.
+// audited is a queue and its service, whose client ends its conversations during the faults. Those of the drawn queues end only afterwards.
 const audited = "swarm-audited"
 
 const archiveKey = "archive_database"
@@ -30,14 +30,21 @@ func drawArchiveRetention(p *plan, d dice, e *entity) any {
 	return when(with("archive"), "1h", "30d")(p, d, e)
 }
 
-func (p *plan) addAuditedQueue(sections map[string][]any) {
-	queue := map[string]any{"name": audited, "retention": "on", "archive": "on"}
+// archiveSettings are those of the queues that exist only to be archived.
+func (p *plan) archiveSettings() map[string]any {
+	queue := map[string]any{"retention": "on", "archive": "on"}
 	if p.has[archiveKey] {
 		queue[archiveKey] = "app"
 	}
 	if p.has[archiveKey] && p.has["archive_retention"] {
 		queue["archive_retention"] = "1s"
 	}
+	return queue
+}
+
+func (p *plan) addAuditedQueue(sections map[string][]any) {
+	queue := p.archiveSettings()
+	queue["name"] = audited
 	sections["queues"] = append(sections["queues"], queue)
 	sections["services"] = append(sections["services"], map[string]any{"name": audited, "queue": audited, "contracts": []string{"DEFAULT"}})
 }
@@ -66,10 +73,15 @@ type retainedDialog struct {
 	bodies        []string
 }
 
+// Values of RetainedStatus.
+const (
+	retainedWaiting = 1
+	retainedSent    = 3
+)
+
 func consumedBodies(messages []broker.RetainedMessage) (bodies []string) {
-	const waiting = 1
 	for _, m := range messages {
-		if m.RetainedStatus != waiting && m.Kind == broker.KindApp {
+		if m.RetainedStatus != retainedWaiting && m.Kind == broker.KindApp {
 			bodies = append(bodies, string(m.Body))
 		}
 	}
@@ -105,7 +117,7 @@ func (w *world) retainedDialogs() (all []retainedDialog) {
 }
 
 // checkArchives checks that each message is in the archive once and in order, and that Redis keeps nothing which belongs in the database.
-func (w *world) checkArchives(retained []retainedDialog) (problems []string, err error) {
+func (w *world) checkArchives(retained []retainedDialog, found *evidence) (problems []string, err error) {
 	if !w.has["archive"] {
 		return nil, nil
 	}
@@ -128,24 +140,30 @@ func (w *world) checkArchives(retained []retainedDialog) (problems []string, err
 			problems = append(problems, fmt.Sprintf("rule 5: Redis still has the archived dialog %s of %q", left[0].Handle, q.Name))
 		}
 	}
-	archived := func(queue, handle string) []string {
+	archived := func(queue, handle string) []broker.RetainedMessage {
 		transcript, readErr := archive.Read(w.ctx, store, queue, handle, "", 10_000)
 		if !errors.Is(readErr, broker.ErrUnknownConversation) {
 			err = cmp.Or(err, readErr)
 		}
-		return consumedBodies(transcript.Messages)
+		return transcript.Messages
 	}
 	for _, want := range retained {
-		if got := archived(want.queue, want.handle); !slices.Equal(got, want.bodies) {
+		if got := consumedBodies(archived(want.queue, want.handle)); !slices.Equal(got, want.bodies) {
 			problems = append(problems, fmt.Sprintf("rule 1: the archive of %q has %.40q for %s, which retained %.40q", want.queue, got, want.handle, want.bodies))
 		}
 	}
 	for _, begun := range w.every(beginAudited) {
-		if got := archived(audited, begun.subject); !w.matchesSends(got, begun.subject) {
+		if got := consumedBodies(archived(audited, begun.subject)); !w.matchesSends(got, begun.subject) {
 			problems = append(problems, fmt.Sprintf("rule 1: the archive has %q for the audited dialog %s", got, begun.subject))
 		}
 	}
-	return problems, err
+	c := newChecker(w.plan, w.history, found)
+	for client, side := range w.dialogs {
+		if client.queue.settings["archive"] != nil {
+			c.checkTranscript(client, archived(client.queue.name, side.FarHandle))
+		}
+	}
+	return append(problems, c.problems...), err
 }
 
 func (w *world) matchesSends(bodies []string, handle string) bool {

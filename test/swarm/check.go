@@ -69,13 +69,12 @@ func (t *task) mayBeCancelledBy(at time.Time) bool {
 	return t.stoppable && (at.IsZero() || !at.Before(t.stoppableFrom))
 }
 
-func check(p *plan, h *history, found *evidence) []string {
+func newChecker(p *plan, h *history, found *evidence) *checker {
 	c := &checker{
 		plan: p, history: h, evidence: found, sightings: map[actionKey][]sighting{}, attempted: map[actionKey][]*program.Mark{},
 		rerunOf: map[string]*broker.Job{}, visited: map[actionKey]bool{}, results: map[string]bool{}, heard: map[string]bool{},
 		stranded: map[string]int64{}, startedAfter: map[string][]string{},
 	}
-	h.forgetExcuses()
 	for _, e := range h.every(rerunJob) {
 		c.rerunOf[e.subject] = e.job
 	}
@@ -86,7 +85,6 @@ func check(p *plan, h *history, found *evidence) []string {
 			c.sightings[key] = append(c.sightings[key], sighting{place, mark})
 			c.attempted[key] = append(c.attempted[key], mark)
 		}
-		c.checkSinkOrder(place)
 	}
 	for i := range found.attempts {
 		key := c.actionOf(&found.attempts[i])
@@ -97,6 +95,15 @@ func check(p *plan, h *history, found *evidence) []string {
 	}
 	for _, e := range h.every(completed) {
 		c.noteStarted(e.subject)
+	}
+	return c
+}
+
+func check(p *plan, h *history, found *evidence) []string {
+	h.forgetExcuses()
+	c := newChecker(p, h, found)
+	for _, place := range slices.Sorted(maps.Keys(found.marks)) {
+		c.checkSinkOrder(place)
 	}
 	for _, client := range p.allClients() {
 		c.checkClient(client)
@@ -121,6 +128,7 @@ func check(p *plan, h *history, found *evidence) []string {
 	}
 	c.checkKeysAreUnique()
 	c.checkResults()
+	c.checkUploads()
 	return c.problems
 }
 
@@ -285,6 +293,9 @@ func (c *checker) checkEffects(t task, call int, a *program.Action, seen []sight
 	}
 	if a.SQL {
 		missing[sqlTable]++
+	}
+	if a.Upload > 0 && len(c.find(uploaded, first.Attempt)) == 0 {
+		c.fail(1, "call %d of %s: %s committed, but its upload never arrived", call, t.ID, describe(first.Mark))
 	}
 	mayLoseReply := (t.started != surely || t.mayLackConversation) && len(c.find(discarded, first.Attempt)) > 0
 	if a.Reply && !c.excused(lostDialog.onlyIf(mayLoseReply), t.ID) {

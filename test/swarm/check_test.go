@@ -129,6 +129,18 @@ func (e *example) commitInvoice(at int, heard string) {
 	}
 }
 
+// charge makes the parcel a priced child.
+func (e *example) charge(cents int) {
+	e.plan.clients[0].messages[0].Calls[3].Priced = true
+	e.change("ship", func(m *program.Mark) { m.Charged = cents })
+}
+
+// upload gives the message m1 one, and has the server get that of an attempt.
+func (e *example) upload(attempt string, verdict answer) {
+	e.plan.clients[1].messages[0].Action = &program.Action{Sends: []string{"sink"}, SQL: true, Upload: 1}
+	e.history.add(event{verb: uploaded, subject: attempt, answer: verdict})
+}
+
 func (e *example) expect(t *testing.T, name, want string) {
 	t.Helper()
 	got := strings.Join(check(e.plan, &e.history, &e.evidence), "\n")
@@ -203,6 +215,13 @@ func TestChecker(t *testing.T) {
 		{"signal after the timeout", func(e *example) { timeOut(e, 1) }, ""},
 		{"early timeout", func(e *example) { timeOut(e, 9) }, "timed out before"},
 		{"lost signal", func(e *example) { timeOut(e, 4) }, `the signal "s1" was accepted`},
+		{"price", func(e *example) { e.charge(2500) }, ""},
+		{"price in the other unit", func(e *example) { e.charge(250000) }, "charged 250000"},
+		{"price after the child's retry", func(e *example) { e.charge(25); e.event(resubmitted, `"c" of flows`, 3) }, ""},
+		{"price after the parent's retry", func(e *example) { e.charge(25); e.event(resubmitted, `"o" of flows`, 3) }, "charged 25"},
+		{"upload", func(e *example) { e.upload("first", accepted) }, ""},
+		{"upload of another attempt", func(e *example) { e.upload("failed", accepted) }, "its upload never arrived"},
+		{"damaged upload", func(e *example) { e.upload("first", rejected) }, "not those that it wrote"},
 		{"undone", func(e *example) { e.cancel(6) }, ""},
 		{"not undone", func(e *example) { e.cancel(0) }, "undo step 0 never ran"},
 		{"child outlives the undo", func(e *example) { e.cancel(3) }, "after its parent began to undo"},

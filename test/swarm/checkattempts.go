@@ -19,6 +19,9 @@ func (p *plan) deliveryLimits(q *entity) (least, most int) {
 		limit, _ := value.(int)
 		limits = append(limits, cmp.Or(limit, usualDeliveryLimit))
 	}
+	if p.messageCanary() == q { // the stable version gets one attempt after a canary's failure, whatever the limit
+		return slices.Min(limits), max(slices.Max(limits), 2)
+	}
 	return slices.Min(limits), slices.Max(limits)
 }
 
@@ -73,6 +76,9 @@ func (c *checker) checkAttempts(t task, call int, attempts []*program.Mark) {
 // passedPoisonLimit reports whether an attempt came although its queue should have been OFF. Faults and the operator can reset the count.
 func (c *checker) passedPoisonLimit(q *entity, a *program.Mark) bool {
 	limit := c.poisonLimit(q)
+	if limit > 0 && c.messageCanary() == q { // a canary's failure is no rollback
+		limit++
+	}
 	countsEachFailure := q.initial["poison_message_handling.scope"] != "queue" && !q.batches() && len(c.faults) == 0 && !c.has["move"] && !c.has["reconfigure"]
 	wasEnabledBefore := slices.ContainsFunc(c.find(enableQueue, q.name), func(e event) bool { return e.begin.UnixMicro() <= a.At+roundingMicros })
 	return limit > 0 && a.Failures >= limit && countsEachFailure && !wasEnabledBefore

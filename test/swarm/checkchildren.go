@@ -13,6 +13,7 @@ func (w *trace) checkChildren() {
 		if call.Kind == program.Child {
 			w.children[i] = w.checkChildCall(i)
 			w.checkChildVersion(i, w.children[i])
+			w.checkPrice(i, w.children[i])
 			w.checkNotOutlived(w.entity(call.Child.Queue))
 		}
 	}

@@ -69,12 +69,12 @@ func (w *world) persist(v verb, call func() error, subjects ...string) (err erro
 }
 
 func (w *world) beginDialogs() {
-	w.dialogs = map[*client]string{}
-	for _, c := range w.clients {
+	w.dialogs = map[*client]broker.Endpoint{}
+	for _, c := range w.allClients() {
 		if c.style == dialog {
 			endpoint, err := w.broker.Begin(w.ctx, broker.Dialog{From: w.home.service, To: c.queue.service})
 			w.must(err)
-			w.dialogs[c] = endpoint.Handle
+			w.dialogs[c] = endpoint
 		}
 	}
 }
@@ -171,7 +171,7 @@ func (w *world) send(b *redisbroker.Broker, c *client, messages ...message) {
 		case front != nil:
 			err = front(c.sendOrder(options, out))
 		case c.style == dialog:
-			_, err = b.SendOn(w.ctx, w.dialogs[c], out[0])
+			_, err = b.SendOn(w.ctx, w.dialogs[c].Handle, out[0])
 		case c.style == scheduled:
 			_, err = b.SetSchedule(w.ctx, broker.RuntimeSchedule{Name: c.name, Cron: w.cron(), Queue: c.queue.name, Type: out[0].Type, Body: string(out[0].Body)}, nil)
 		default:

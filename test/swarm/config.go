@@ -25,11 +25,14 @@ const (
 
 // site is what a config file needs to know of the machine.
 type site struct {
-	cache, pushURL, secretFile string
-	module                     func(variant string) string
+	cache, pushURL, uploadURL, secretFile string
+	module                                func(variant string) string
 }
 
-var exampleSite = site{cache: "cache", secretFile: "secret", pushURL: "http://127.0.0.1:8026", module: func(variant string) string { return variant + ".wasm" }}
+var exampleSite = site{
+	cache: "cache", secretFile: "secret", pushURL: "http://127.0.0.1:8026", uploadURL: "http://127.0.0.1:8027",
+	module: func(variant string) string { return variant + ".wasm" },
+}
 
 // config returns the hosts' config file, with one definition on each line.
 func (p *plan) config(at site) []byte {
@@ -127,12 +130,20 @@ func (p *plan) pluginConfig(e *entity, index int, at site) map[string]any {
 	keys["source"] = at.module(e.variant(cmp.Or(e.version, "A")))
 	keys["config"] = map[string]string{
 		"jobs": strconv.FormatBool(e.is(jobQueue)), "ends": strconv.FormatBool(e.endsDialogs()), "files": strconv.FormatBool(e.packsFiles),
+		"uploads": at.uploadURL,
 	}
 	if e.packsFiles { // testdata/plugin/sandbox.go expects these
 		keys["args"], keys["env.MODE"], keys["secrets.KEY"] = []string{"--swarm"}, "swarm", "file:"+at.secretFile
 	}
+	var capabilities []string
 	if e.database {
-		keys["capabilities"] = []string{"database:app"}
+		capabilities = append(capabilities, "database:app")
+	}
+	if uploads(p, e) {
+		capabilities = append(capabilities, "http:"+at.uploadURL)
+	}
+	if len(capabilities) > 0 {
+		keys["capabilities"] = capabilities
 	}
 	return nest(keys)
 }

@@ -88,7 +88,7 @@ func (w *world) resubmit(path string, m *broker.Message) error {
 	if body := bodyOf(m); !m.Dead.Parks {
 		w.history.add(event{verb: reordered, subject: body.ID + body.Attempt, begin: time.Now()})
 	}
-	return w.record("resubmit", func() error {
+	return w.record(resubmitted, func() error {
 		_, err := w.broker.Resubmit(w.ctx, path, m.SequenceNumber)
 		return err
 	}, fmt.Sprintf("%q of %s (%s: %.200s)", m.MessageID, path, m.Dead.Reason, m.Dead.LastError+m.Dead.Description))

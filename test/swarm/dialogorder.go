@@ -24,8 +24,31 @@ func (p *plan) drawDialogEvents() {
 }
 
 func (w *world) setTimer(c *client) {
-	call := func() error { return w.broker.Timer(w.ctx, w.dialogs[c], millis(c.timer), "", "", time.Second) }
+	if w.has["token-timers"] && w.setTimerUnderLock(c) {
+		return
+	}
+	call := func() error { return w.broker.Timer(w.ctx, w.dialogs[c].Handle, millis(c.timer), "", "", time.Second) }
 	_ = w.record(setTimer, call, c.name) // the history has the answer
+}
+
+// setTimerUnderLock holds a reply meanwhile, and reports whether one came. It then releases the reply, which must not take the timer back.
+func (w *world) setTimerUnderLock(c *client) (hadReply bool) {
+	handle := w.dialogs[c].Handle
+	held, _ := w.broker.Receive(w.ctx, w.home.name, broker.ReceiveOptions{Max: 1, Top: 1, Wait: 2 * time.Second, Lock: lease, Conversation: handle})
+	if len(held) == 0 {
+		return false
+	}
+	set := func() error { return w.broker.TimerUnderLock(w.ctx, held[0].Token, handle, millis(c.timer), "", "") }
+	err := w.record(setTimer, set, c.name)
+	isCalm := len(w.faults) == 0 && !w.has["move"] // a loss can take the lock away, or bring it back
+	if isCalm && isAny(err, []error{broker.ErrLockLost, broker.ErrGroupLocked}) && time.Until(held[0].LockedUntil) > roundingMicros*time.Microsecond {
+		w.reportFault(w.home, "the lock holder could not set the timer of %q: %v", c.name, err)
+	}
+	result, err := w.broker.Settle(w.ctx, w.home.name, held[0].Token, broker.Settlement{Verdict: broker.VerdictRelease})
+	if isReleased := err == nil && result.Err == nil; isCalm && isReleased && set() == nil {
+		w.reportFault(w.home, "a settled lock token set the timer of %q", c.name)
+	}
+	return true
 }
 
 // checkDialogs follows a run that has settled, and consumes the replies. It receives only when all messages wait, so their order does not
@@ -44,7 +67,7 @@ func (w *world) checkDialogs() (problems []string) {
 	}
 	byHandle := w.receiveReplies()
 	for _, c := range clients {
-		delivered := byHandle[w.dialogs[c]]
+		delivered := byHandle[w.dialogs[c].Handle]
 		if problem := cmp.Or(w.timerProblem(c, delivered), dialogOrderProblem(delivered, hasError[c])); problem != "" {
 			problems = append(problems, fmt.Sprintf("rule 1: the dialog %q %s", c.name, problem))
 		}
@@ -55,7 +78,7 @@ func (w *world) checkDialogs() (problems []string) {
 // awaitSide waits until the client's side of its dialog meets a condition, and returns it.
 func (w *world) awaitSide(c *client, what string, condition func(broker.Endpoint) bool) (side broker.Endpoint) {
 	w.insist(fmt.Sprintf("the dialog %q waits for %s", c.name, what), func() (err error) {
-		if side, err = w.broker.Endpoint(w.ctx, w.dialogs[c]); err == nil && !condition(side) {
+		if side, err = w.broker.Endpoint(w.ctx, w.dialogs[c].Handle); err == nil && !condition(side) {
 			err = fmt.Errorf("it is %+v", side)
 		}
 		return err

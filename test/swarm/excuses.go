@@ -9,7 +9,7 @@ import (
 // excuse lets the checker pass over a loss or a repeat. A nil one does not apply.
 type excuse struct {
 	name     string
-	sentence string // of docs/concepts/guarantees.md or docs/operations/failover.md, which allows it
+	sentence string // of the manual, which allows it
 }
 
 var allExcuses []*excuse
@@ -46,6 +46,14 @@ var (
 	evictedInput    = newExcuse("evicted-input", "A job's input is not kept with `keep_input: off`, and is evicted when the queue or Redis is full.")
 	resubmitOrder   = newExcuse("resubmit-order", "A resubmitted dead letter loses its place in its session, unless it had parked the session.")
 	agedPriority    = newExcuse("priority-aging", "With `priority_aging`, a job that has waited can pass one of a higher priority.")
+	retriedJob      = newExcuse("retried-job", "**Move too**, so that a retry can take any fix.")
+)
+
+// Excuses of a host of the last release.
+var (
+	oldReceipt      = newExcuse("old-receipt", "If an old host writes or applies a receipt, its request can be missing from the dialog archive, or be out of order there.")
+	oldChildMove    = newExcuse("old-child-move", "An old host can run a child on another version than the one that wrote its input.")
+	oldMissedDeploy = newExcuse("old-missed-deploy", "An old host that misses the notification of a deploy keeps its version.")
 )
 
 func (e *excuse) onlyIf(applies bool) *excuse {

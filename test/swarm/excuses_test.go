@@ -10,7 +10,7 @@ import (
 func TestEachExcuseQuotesTheGuarantees(t *testing.T) {
 	t.Parallel()
 	var unwrapped string
-	for _, name := range []string{"concepts/guarantees.md", "operations/failover.md"} {
+	for _, name := range []string{"concepts/guarantees.md", "operations/failover.md", "concepts/workflows.md", "upgrading.md"} {
 		page, err := os.ReadFile("../../docs/" + name)
 		if err != nil {
 			t.Fatal(err)
@@ -19,7 +19,7 @@ func TestEachExcuseQuotesTheGuarantees(t *testing.T) {
 	}
 	for _, e := range allExcuses {
 		if !strings.HasSuffix(e.sentence, ".") || !strings.Contains(unwrapped, " "+e.sentence) {
-			t.Errorf("the excuse %s quotes %q, which is no sentence of guarantees.md or failover.md", e.name, e.sentence)
+			t.Errorf("the excuse %s quotes %q, which is no sentence of those pages", e.name, e.sentence)
 		}
 	}
 }

@@ -39,6 +39,7 @@ var injections = []struct {
 	{"cut-commits", (*world).cutCommits},
 	{"kill-postgres", (*world).killPostgres},
 	{"outage", (*world).outage},
+	{"lose-notifications", (*world).loseNotifications},
 }
 
 func (p *plan) drawFaults(d dice) {
@@ -155,6 +156,12 @@ func (w *world) cutReplies(f fault) {
 		}
 		w.sleep(millis(f.millis / 16))
 	}
+}
+
+// loseNotifications leaves the subscribers connected, so nothing tells them to catch up.
+func (w *world) loseNotifications(f fault) {
+	defer w.proxy.DropNotifications()()
+	w.sleep(millis(f.millis))
 }
 
 func (w *world) cutCommits(f fault) {

@@ -39,7 +39,7 @@ var features = []feature{
 	{name: "lock-token", percent: 30},
 	{name: "batch-settle", percent: 65, needs: needs("lock-token")},
 	{name: "late-settle", percent: 50, needs: needs("lock-token")}, // after the lock has expired
-	{name: "crashes", percent: 25, excludes: []string{"release"}},  // a host of 0.6 marks no suspects
+	{name: "crashes", percent: 25},
 
 	{name: "plain", percent: 45},
 	{name: "sessions", percent: 55},
@@ -99,10 +99,15 @@ var features = []feature{
 	{name: "endless-children", percent: 70, needs: needs("child")},
 	{name: "busy-cancels", percent: 80, needs: needs("workflows", "cancel")},
 	{name: "polls", percent: 60, needs: needs("signal")},
+	{name: "prices", percent: 85, needs: needs("deploy")},
+	{name: "uploads", percent: 50, needs: needs("plugin")},
 
 	// See drawDialogEvents.
 	{name: "dialog-timers", percent: 75, needs: needs("dialogs")},
 	{name: "dialog-errors", percent: 75, needs: needs("dialogs")},
+	{name: "token-timers", percent: 60, needs: needs("dialog-timers")},
+
+	{name: "turns", percent: 25, excludes: []string{"slow"}}, // see checkTurns
 
 	{name: "faults", percent: 70},
 	{name: "aimed", percent: 85, needs: needs("faults", "signal")}, // see aim
@@ -118,11 +123,15 @@ var features = []feature{
 	{name: "flush-scripts", percent: 8, needs: needs("faults")},
 	{name: "kill-clients", percent: 12, needs: needs("faults")},
 	{name: "cut-replies", percent: 15, needs: needs("faults"), excludes: []string{"cluster", "no-info"}},
+	{name: "lose-notifications", percent: 20, needs: needs("faults"), excludes: []string{"cluster", "no-info"}},
 	{name: "cut-commits", percent: 25, needs: needs("faults", "database")},
 	{name: "kill-postgres", percent: 35, needs: needs("faults", "database")},
 
 	// SIGHUP ends a host that is just starting, and a reload would define a deleted queue.
 	{name: "revert-config", percent: 60, needs: needs("roll-back"), excludes: []string{"faults", "recreate"}},
+	{name: "canary", percent: 45, needs: needs("deploy"), excludes: []string{"revert-config"}},
+	{name: "job-upgrade", percent: 50, needs: needs("deploy"), excludes: []string{"revert-config"}},
+	{name: "held-rollout", percent: 50, needs: needs("prices"), excludes: []string{"revert-config"}}, // see finishRollout
 	{name: "move", percent: 10, excludes: []string{"revert-config"}},
 
 	// A repeat of a send that Redis has lost is a second message.

@@ -36,6 +36,7 @@ const (
 	sawEnd      verb = "saw the end of"
 	sawRun      verb = "saw a run of"
 	completed   verb = "complete" // by an external consumer
+	resubmitted verb = "resubmit" // its subject begins with the quoted message id
 	reordered   verb = "resubmit out of order"
 	discarded   verb = "discard the undeliverable reply of"
 	purgeQueue  verb = "purge"

@@ -16,10 +16,10 @@ func (w *world) checkLeftovers() []string {
 	if problems := slices.Concat(w.reportedFaults(), w.checkJournals(), w.eventually(w.checkPoisonEvents), w.eventually(w.checkJobHistory), w.eventually(w.audit), w.loadSnapshots()); len(problems) > 0 {
 		return problems
 	}
-	retained := w.retainedDialogs()
-	for _, handle := range w.dialogs {
+	retained, found := w.retainedDialogs(), w.mustCollect()
+	for _, side := range w.dialogs {
 		w.insist("end a dialog", func() error {
-			if err := w.broker.End(w.ctx, handle, broker.Ending{}, time.Second); !errors.Is(err, broker.ErrUnknownConversation) {
+			if err := w.broker.End(w.ctx, side.Handle, broker.Ending{}, time.Second); !errors.Is(err, broker.ErrUnknownConversation) {
 				return err
 			}
 			return nil
@@ -47,7 +47,7 @@ func (w *world) checkLeftovers() []string {
 	}
 	w.configMu.Unlock()
 	w.insist("shorten the retention", w.apply)
-	checkArchives := func() ([]string, error) { return w.checkArchives(retained) }
+	checkArchives := func() ([]string, error) { return w.checkArchives(retained, found) }
 	return slices.Concat(w.eventually(checkArchives), w.eventually(w.leftovers), w.eventually(w.audit), w.loadSnapshots())
 }
 

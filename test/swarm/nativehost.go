@@ -144,6 +144,8 @@ func (u nativeUnit) Send(queue, id, session string, properties map[string]string
 
 func (u nativeUnit) Reply(body []byte) error { return u.Message.Reply(parley.Outgoing{Body: body}) }
 
+func (u nativeUnit) End() error { return u.Conversation().End() }
+
 func (u nativeUnit) Insert(mark string) error {
 	_, err := u.Tx().Exec(u.ctx, program.InsertMark, mark)
 	return err

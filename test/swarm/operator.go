@@ -3,7 +3,6 @@ package main
 import (
 	"errors"
 	"fmt"
-	"os"
 	"slices"
 	"time"
 
@@ -131,47 +130,6 @@ func (w *world) reconfigure(o operation) {
 	_ = w.record("apply", w.apply, o.key)
 }
 
-const deployVersion verb = "deploy"
-
-func (w *world) deploy(o operation) {
-	plugin := pluginName(slices.Index(w.entities, o.queue))
-	change := func(to func(broker.Deployment) (broker.Deployment, error)) error {
-		was, err := w.broker.Deployment(w.ctx, plugin)
-		if err != nil {
-			return err
-		}
-		next, err := to(was)
-		if err == nil {
-			_, err = w.broker.ChangeDeployment(w.ctx, was, next)
-		}
-		return err
-	}
-	code, err := os.ReadFile(w.tools.module(o.queue.variant("B")))
-	w.must(err)
-	deployB := func() error {
-		return w.record(deployVersion, func() error {
-			return change(func(was broker.Deployment) (broker.Deployment, error) {
-				digest, err := w.broker.StoreModule(w.ctx, code)
-				return was.Deploy(broker.DeployedVersion{Digest: digest}), err
-			})
-		}, "version B")
-	}
-	if w.has["revert-config"] {
-		w.insist("deploy version B", deployB) // a full Redis rejects it
-		w.awaitSource(o.queue, "A", "B")
-		w.reloadSource(o.queue, "B")
-		w.sleep(time.Second + millis(o.millis))
-		w.reloadSource(o.queue, "A")
-		return
-	}
-	_ = deployB() // restoreService repeats one that has failed
-	if w.has["roll-back"] && w.sleep(time.Second+millis(o.millis)) {
-		_ = w.record("roll back", func() error {
-			return change(func(was broker.Deployment) (broker.Deployment, error) { return was.RollBack("") })
-		}, "version B")
-	}
-}
-
 // restoreService takes back what the operator has switched off, and stops the schedules. Faults have ended.
 func (w *world) restoreService() {
 	if w.has["recreate"] || w.has["reconfigure"] {
@@ -181,8 +139,11 @@ func (w *world) restoreService() {
 		if o.name == "disable" || o.name == "recreate" { // a deletion begins by disabling, and Redis may have lost the rest
 			w.insist("enable a queue", func() error { return w.setStatus(o.queue, broker.QueueActive) })
 		}
-		if deployed, _ := w.happened(deployVersion, "version B"); o.name == "deploy" && deployed != surely {
+		if deployed, _ := w.happened(deployVersion, o.queue.name); o.name == "deploy" && deployed != surely {
 			w.deploy(o)
+		}
+		if o.name == "deploy" && w.has["held-rollout"] {
+			w.insist("enable a queue", func() error { return w.setStatus(o.queue, broker.QueueActive) })
 		}
 	}
 	for _, c := range w.clients {

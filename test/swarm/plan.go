@@ -109,6 +109,8 @@ func drawPlan(seed uint64, forced narrowing) *plan {
 	p.drawScenes(sceneDraws)
 	p.drawSettings()
 	p.drawOperations()
+	p.addAnsweringQueue()
+	p.addTurnQueues()
 	for _, e := range p.entities {
 		e.initial = maps.Clone(e.settings)
 	}
@@ -141,8 +143,10 @@ func (p *plan) drawName(d dice, odd string) string {
 	return name
 }
 
-func (p *plan) add(d dice, k kind) *entity {
-	e := &entity{name: p.drawName(d, oddInName), kind: k, settings: map[string]any{}, plugin: map[string]any{}, packsFiles: p.has["files"]}
+func (p *plan) add(d dice, k kind) *entity { return p.addNamed(p.drawName(d, oddInName), k) }
+
+func (p *plan) addNamed(name string, k kind) *entity {
+	e := &entity{name: name, kind: k, settings: map[string]any{}, plugin: map[string]any{}, packsFiles: p.has["files"]}
 	p.entities = append(p.entities, e)
 	return e
 }

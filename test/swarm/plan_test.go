@@ -10,15 +10,9 @@ import (
 	"parley/host/config"
 )
 
-const noCalls = "programs make no HTTP calls"
-
 // undrawn are the settings that no seed sets, with the reasons.
 var undrawn = map[string]string{
 	"plugins.limits.reply":         "it limits only WASI commands, and the interpreter is none",
-	"plugins.limits.http_calls":    noCalls,
-	"plugins.limits.http_open":     noCalls,
-	"plugins.limits.http_request":  noCalls,
-	"plugins.limits.http_response": noCalls,
 	"plugins.push.signing_secrets": "it only adds headers to a request",
 	"plugins.push.url_property":    "it only chooses the address of a request",
 }

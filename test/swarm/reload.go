@@ -4,7 +4,6 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"os"
-	"slices"
 	"syscall"
 )
 
@@ -28,7 +27,7 @@ func (w *world) awaitSource(q *entity, source, deployed string) {
 	}
 	wantSource, wantDeployed := digest(source), digest(deployed)
 	w.insist("follow the config file's source", func() error {
-		d, err := w.broker.Deployment(w.ctx, pluginName(slices.Index(w.entities, q)))
+		d, err := w.broker.Deployment(w.ctx, w.pluginOf(q))
 		if err == nil && (d.Source != wantSource || d.Digest != wantDeployed) {
 			err = fmt.Errorf("the source is %.12s and %.12s is deployed, want versions %s and %s", d.Source, d.Digest, source, deployed)
 		}

@@ -41,6 +41,9 @@ var lateSceneDraws = []sceneDraw{
 	{"trees", (*plan).deployedWorkflows, 2, 3, (*plan).drawTree},
 	{"busy-cancels", func(p *plan) []*entity { return p.all(workflowQueue) }, 1, 1, (*plan).drawBusyCancel},
 	{"polls", func(p *plan) []*entity { return p.all(workflowQueue) }, 1, 1, (*plan).drawPolls},
+	{"prices", (*plan).deployedWorkflows, 1, 1, (*plan).drawPrices},
+	{"handler-ends", (*plan).answeringQueues, 1, 1, (*plan).drawHandlerEnds},
+	{"uploads", (*plan).uploadingQueues, 2, 4, (*plan).drawUpload},
 }
 
 func (p *plan) drawScenes(kinds []sceneDraw) {
@@ -91,6 +94,15 @@ func (w *world) watchForEmpty(q *entity) {
 		begin := time.Now()
 		if info, err := w.broker.Queue(w.ctx, q.name); err == nil && info.Counts == (broker.Counts{}) {
 			w.history.add(event{verb: sawEmpty, subject: q.name, begin: begin})
+		}
+	}
+}
+
+// awaitEvent gives another actor some time to record an event.
+func (w *world) awaitEvent(v verb, subject string, timeout time.Duration) {
+	for deadline := time.Now().Add(timeout); time.Now().Before(deadline) && w.sleep(20*time.Millisecond); {
+		if len(w.find(v, subject)) > 0 {
+			return
 		}
 	}
 }

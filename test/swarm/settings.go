@@ -116,11 +116,15 @@ var settings = []setting{
 	{key: "limits.tmp_bytes", of: worker, plugin: true, draw: when(usesFiles, "70KiB", "1GiB")},
 	{key: "limits.tmp_files", of: worker, plugin: true, draw: when(usesFiles, 1, 100000)},
 	{key: "limits.http_time", of: worker, plugin: true, draw: when(pushes, "1s", "5s")},
+	{key: "limits.http_calls", of: worker, plugin: true, draw: when(uploads, 1, 1000)},
+	{key: "limits.http_open", of: worker, plugin: true, draw: when(uploads, 1, 16)},
+	{key: "limits.http_request", of: worker, plugin: true, draw: when(uploads, "3MiB", "16MiB")},
+	{key: "limits.http_response", of: worker, plugin: true, draw: when(uploads, "1KiB", "16MiB")},
 	{key: "on_unavailable", of: worker, plugin: true, percent: 30, draw: when(pushes, "fail")},
 	{key: "max_postponement", of: worker, plugin: true, percent: 15, draw: drawPostponement("1s", "1h")},
 	{key: "max_unanswered", of: worker, plugin: true, percent: 15, draw: drawPostponement(1, 100)},
 	{key: "unavailable_statuses", of: worker, plugin: true, percent: 30, draw: when(func(p *plan, e *entity) bool { return pushes(p, e) && e.plugin["on_unavailable"] == nil }, []int{529})},
-	{key: "service_name", of: worker, plugin: true, percent: 15, draw: when(func(p *plan, _ *entity) bool { return !p.has["release"] }, "billing", "shop/api v2")},
+	{key: "service_name", of: worker, plugin: true, percent: 15, draw: oneOf("billing", "shop/api v2")},
 	{key: "push.headers", of: worker, plugin: true, percent: 30, draw: when(pushes, map[string]string{"X-Swarm": "1"})},
 }
 

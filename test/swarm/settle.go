@@ -207,6 +207,14 @@ func (w *world) collect() (*evidence, error) {
 	return found, err
 }
 
+func (w *world) mustCollect() (found *evidence) {
+	w.insist("collect the evidence", func() (err error) {
+		found, err = w.collect()
+		return err
+	})
+	return found
+}
+
 func (e *evidence) addMark(place string, body []byte) {
 	var mark program.Mark
 	if json.Unmarshal(body, &mark) != nil || mark.Attempt == "" {

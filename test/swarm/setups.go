@@ -26,6 +26,7 @@ var setupFeatures = []feature{
 	{name: historyKey, percent: 40, needs: needs("database")},
 	{name: "archive", percent: 50},
 	{name: archiveKey, percent: 75, needs: needs("database", "archive")},
+	{name: "handler-ends", percent: 60, needs: needs("archive")},
 }
 
 // fitSetup changes the drawn queues and programs as the set-up requires.
@@ -41,7 +42,7 @@ func (p *plan) fitSetup() {
 }
 
 // lastRelease is a commit, spelled as in compat so that both use one binary.
-const lastRelease = "3539b80c"
+const lastRelease = "b9948d13"
 
-// notWithRelease are the features that lastRelease lacks, and one-host, because it runs as the second host.
-var notWithRelease = []string{"one-host", "no-info", "idle-database", archiveKey, "archive_retention"}
+// notWithRelease are the features whose rules lastRelease does not keep, and one-host, because it runs as the second host.
+var notWithRelease = []string{"one-host", "crashes", "turns", "lose-notifications"}

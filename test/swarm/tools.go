@@ -72,6 +72,9 @@ func (w *tools) prepare(t *rig.TB, plans []*plan) (err error) {
 	if anyHas("deploy") {
 		variants = append(variants, "WB")
 	}
+	if slices.ContainsFunc(plans, func(p *plan) bool { return p.messageCanary() != nil }) {
+		variants = append(variants, "MB")
+	}
 	if err := w.buildModules(t, variants); err != nil {
 		return err
 	}

@@ -28,7 +28,7 @@ func (p *plan) drawTree(d dice, q *entity) *scene {
 
 // checkChildVersion checks that the child of a call ran the version of its parent, unless something may have moved one of them.
 func (w *trace) checkChildVersion(index int, child *childTrace) {
-	mayMoveAlone := w.has["roll-back"] || w.has["release"] || w.queue.deadLetters || w.lostBetween(w.task.since, w.ended)
+	mayMoveAlone := w.has["roll-back"] || w.has["job-upgrade"] && w.Portable || w.queue.deadLetters || w.lostBetween(w.task.since, w.ended)
 	if w.Calls[index].Child.Queue != w.queue.name || mayMoveAlone {
 		return
 	}

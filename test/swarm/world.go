@@ -13,6 +13,7 @@ import (
 
 	"github.com/jackc/pgx/v5/pgxpool"
 
+	"parley/broker"
 	"parley/broker/redisbroker"
 	"parley/host/config"
 	"parley/host/postgres"
@@ -50,11 +51,11 @@ type world struct {
 	remark     string         // for the report
 	aim        aim
 	keyed      keyedSends
-	keyWindow  time.Duration // of idempotency keys
-	frontEnds  []frontEnd    // besides the library
-	dialogs    map[*client]string
-	processMu  sync.Mutex // a fault and a move must not restart the same processes at once
-	configMu   sync.Mutex // guards the settings of the entities, and the config file
+	keyWindow  time.Duration               // of idempotency keys
+	frontEnds  []frontEnd                  // besides the library
+	dialogs    map[*client]broker.Endpoint // as they were begun
+	processMu  sync.Mutex                  // a fault and a move must not restart the same processes at once
+	configMu   sync.Mutex                  // guards the settings of the entities, and the config file
 }
 
 // guard runs f, and aborts the run if it fails.
@@ -106,6 +107,9 @@ func (w *world) start() {
 	w.site = site{cache: compiled.Dir(), module: w.module, secretFile: w.tools.secretFile()}
 	if w.has["push"] {
 		w.site.pushURL = w.servePush()
+	}
+	if w.has["uploads"] {
+		w.site.uploadURL = w.serveUploads()
 	}
 	w.broker = w.connect()
 	w.insist("apply the config", w.apply)
@@ -177,7 +181,7 @@ func (w *world) startRedis() {
 	if w.has["no-info"] {
 		w.url = "redis://blind:any@" + server.Addr()
 	}
-	if w.has["cut-replies"] {
+	if w.has["cut-replies"] || w.has["lose-notifications"] {
 		w.proxy = redistest.NewProxy(w.t, server.Addr())
 		w.url = w.proxy.URL()
 	}
@@ -311,8 +315,8 @@ func (w *world) run() []string {
 	if problems := w.settle(); len(problems) > 0 {
 		return problems
 	}
-	if problems := slices.Concat(w.checkOutput(), w.checkReruns(), w.checkDialogs()); len(problems) > 0 {
+	if problems := slices.Concat(w.checkOutput(), w.checkReruns(), w.checkDialogs(), w.eventually(w.checkDeployments)); len(problems) > 0 {
 		return problems
 	}
-	return slices.Concat(w.checkCrashes(), w.loadBackups(stopBackups()), w.checkLeftovers())
+	return slices.Concat(w.checkCrashes(), w.loadBackups(stopBackups()), w.checkTurns(), w.checkLeftovers())
 }

@@ -3,6 +3,7 @@ package redistest
 import (
 	"bufio"
 	"net"
+	"regexp"
 	"strings"
 	"sync"
 )
@@ -85,6 +86,9 @@ func (l *link) file(words []string) *Fault {
 	return fault
 }
 
+// notification matches a pub/sub message in RESP2 or RESP3.
+var notification = regexp.MustCompile(`^[*>][34]\r\n\$[78]\r\n[ps]?message\r\n`)
+
 // replies carries the server's answers back.
 func (l *link) replies() error {
 	r := bufio.NewReader(l.server)
@@ -92,6 +96,9 @@ func (l *link) replies() error {
 		raw, err := readValue(r, nil)
 		if err != nil {
 			return err
+		}
+		if l.proxy.dropping.Load() > 0 && notification.Match(raw) {
+			continue
 		}
 		fault := l.answered(raw)
 		if fault != nil && !l.strike(fault) {

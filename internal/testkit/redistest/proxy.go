@@ -5,6 +5,7 @@ import (
 	"net"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"testing"
 )
 
@@ -16,6 +17,7 @@ import (
 //
 // A cluster client leaves the proxy: it follows the addresses of the nodes.
 type Proxy struct {
+	dropping atomic.Int64 // calls of DropNotifications that have not ended
 	target   string
 	listener net.Listener
 	done     sync.WaitGroup
@@ -93,6 +95,12 @@ func (p *Proxy) faultFor(words []string) *Fault {
 		}
 	}
 	return nil
+}
+
+// DropNotifications discards pub/sub messages until stop is called. Their subscribers stay connected.
+func (p *Proxy) DropNotifications() (stop func()) {
+	p.dropping.Add(1)
+	return func() { p.dropping.Add(-1) }
 }
 
 // Stall lets nothing pass in either direction, with all connections left open,

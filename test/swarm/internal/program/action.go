@@ -55,7 +55,8 @@ type Delivery struct {
 	Resubmitted bool
 	Run         string // the planned time of a schedule's message
 	Jobs        Jobs
-	Note        func(Mark) // records the attempt outside its transaction; may be nil
+	Note        func(Mark)                           // records the attempt outside its transaction; may be nil
+	Upload      func(attempt string, size int) error // only the Go plugin has it
 	Unit
 
 	SandboxFault string // as in Mark
@@ -67,6 +68,8 @@ type Unit interface {
 	Send(queue, id, session string, properties map[string]string, body []byte) error
 	// Reply stages a message to the far side of the dialog.
 	Reply(body []byte) error
+	// End stages the end of this side of the dialog.
+	End() error
 	// Insert runs InsertMark.
 	Insert(mark string) error
 	// Get reads the session's state.
@@ -111,6 +114,9 @@ func (a *Action) run(d *Delivery, mark *Mark, doomed bool) error {
 	if mark.Wrote = d.Jobs.Output != nil; mark.Wrote {
 		errs = append(errs, d.Jobs.Output([]byte(d.Attempt)))
 	}
+	if a.Upload > 0 {
+		errs = append(errs, d.Upload(d.Attempt, a.Upload))
+	}
 	d.Work(time.Duration(a.Millis) * time.Millisecond)
 	var failure error
 	switch {
@@ -143,6 +149,9 @@ func (a *Action) run(d *Delivery, mark *Mark, doomed bool) error {
 	}
 	if a.Reply {
 		errs = append(errs, d.Reply(text))
+	}
+	if a.End {
+		errs = append(errs, d.End())
 	}
 	if a.SQL {
 		errs = append(errs, d.Insert(string(text)))

@@ -12,6 +12,9 @@ type Program struct {
 	From   string  `json:",omitempty"` // the attempt that sent it, if a handler did
 	Pad    string  `json:",omitempty"`
 
+	Portable bool `json:",omitempty"` // its calls have the same names in each version, so its journal replays on all
+	Amount   int  `json:",omitempty"` // of a priced child, in the unit of the version that started it
+
 	Past []Outcome `json:",omitempty"` // of the calls up to a Restart, after which the workflow goes on
 }
 
@@ -20,6 +23,8 @@ type Action struct {
 	Sends  []string `json:",omitempty"` // queues and topics that get its mark
 	SQL    bool     `json:",omitempty"` // so does the table marks
 	Reply  bool     `json:",omitempty"` // so does the far side of its dialog
+	End    bool     `json:",omitempty"` // its side of the dialog
+	Upload int      `json:",omitempty"` // bytes that it streams to an HTTP server
 	Starts []Start  `json:",omitempty"`
 	Millis int      `json:",omitempty"` // of work
 	Fail   int      `json:",omitempty"` // attempts that fail, unless the message was resubmitted
@@ -71,6 +76,7 @@ type Call struct {
 	Branch     int     `json:",omitempty"` // from 1; adjacent steps run in parallel if their branches differ
 	Child      *Start  `json:",omitempty"`
 	AwaitRetry bool    `json:",omitempty"`
+	Priced     bool    `json:",omitempty"` // the child gets PriceCents as its Amount
 	Of         int     `json:",omitempty"` // index of the call that started the joined child
 	Catch      bool    `json:",omitempty"` // the workflow goes on if the call fails
 
@@ -99,6 +105,7 @@ type Mark struct {
 	From     string    `json:",omitempty"` // as in Program
 	Job      string    `json:",omitempty"` // the message id
 	Version  string    `json:",omitempty"` // of the handler
+	Charged  int       `json:",omitempty"` // the cents that this version took the program's Amount for
 	Trace    string    `json:",omitempty"` // of the attempt
 	Session  string    `json:",omitempty"` // or conversation
 	Count    int       `json:",omitempty"` // of the session's commits, by its state

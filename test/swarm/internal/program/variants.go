@@ -24,8 +24,11 @@ func stepOptions(call *Call) flow.StepOptions {
 	return o
 }
 
-func childInput(call *Call, heard string) any {
-	child := call.Child.After(heard).Program
+func (e *execution) childInput(call *Call) any {
+	child := *call.Child.After(e.program.Heard(e.outcomes)).Program
+	if call.Priced {
+		child.Amount = PriceCents / e.centsPerUnit()
+	}
 	if call.Variant {
 		return flow.Message{Type: cmp.Or(child.Type, defaultType), Properties: map[string]any{"variant": true}, Input: child}
 	}

@@ -11,7 +11,7 @@ import (
 
 // Interpreter runs programs as workflows.
 type Interpreter struct {
-	Version  string // is part of each step's name, so no version replays the steps of another
+	Version  string // is part of each step's name, so no version replays the steps of another, unless a program is Portable
 	Delivery func(step *flow.Context) *Delivery
 
 	// Parallel runs branches at once, which package flow cannot. It returns the name of a step that stands for them all, and whose result
@@ -74,6 +74,9 @@ func (in Interpreter) Run(w *flow.Workflow, p Program) (Mark, error) {
 
 // NameOf returns the name of a call in the journal. The calls after a restart have the names of those before it.
 func (p *Program) NameOf(version string, call int) string {
+	if p.Portable {
+		version = "any"
+	}
 	first := call
 	for first > 0 && p.Calls[first-1].Kind != Restart {
 		first--
@@ -84,7 +87,10 @@ func (p *Program) NameOf(version string, call int) string {
 func (e *execution) name() string { return e.program.NameOf(e.Version, len(e.outcomes)) }
 
 func (e *execution) newMark(call int) Mark {
-	return Mark{Program: e.program.ID, From: e.program.From, Call: call, Outcomes: slices.Clone(e.outcomes), Heard: e.program.Heard(e.outcomes)}
+	return Mark{
+		Program: e.program.ID, From: e.program.From, Call: call, Outcomes: slices.Clone(e.outcomes), Heard: e.program.Heard(e.outcomes),
+		Charged: e.program.Amount * e.centsPerUnit(),
+	}
 }
 
 func (e *execution) body(call *Call) func(*flow.Context) (Mark, error) {
@@ -146,7 +152,7 @@ func (e *execution) child(call *Call) (Outcome, error) {
 	if call.AwaitRetry {
 		options = append(options, flow.AwaitRetry)
 	}
-	e.children[len(e.outcomes)] = flow.Child[Mark](e.Workflow, e.name(), call.Child.Queue, childInput(call, e.program.Heard(e.outcomes)), options...)
+	e.children[len(e.outcomes)] = flow.Child[Mark](e.Workflow, e.name(), call.Child.Queue, e.childInput(call), options...)
 	return Outcome{}, nil
 }
 

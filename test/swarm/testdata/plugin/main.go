@@ -5,6 +5,8 @@ import (
 	"database/sql"
 	"encoding/hex"
 	"errors"
+	"fmt"
+	"io"
 	"time"
 
 	"parley/sdk"
@@ -74,7 +76,7 @@ func delivery(u *sdk.Unit, m sdk.Message, sandboxFault string) *program.Delivery
 	return &program.Delivery{
 		ID: m.ID(), Attempt: hex.EncodeToString(random[:]), Version: version, Failures: m.DeliveryCount(), Unit: unit{u, m},
 		Resubmitted: m.Property("parley.resubmit_count") != "", Run: m.Property("parley.planned"), Traceparent: u.Traceparent(),
-		SandboxFault: sandboxFault,
+		SandboxFault: sandboxFault, Upload: unit{u, m}.upload,
 	}
 }
 
@@ -88,6 +90,21 @@ func (u unit) Send(queue, id, session string, properties map[string]string, body
 }
 
 func (u unit) Reply(body []byte) error { return u.message.Reply(sdk.Outgoing{Body: body}) }
+
+func (u unit) End() error { return u.message.Conversation().End() }
+
+func (u unit) upload(attempt string, size int) error {
+	length := int64(size)
+	if isChunked := size%2 == 0; isChunked {
+		length = -1
+	}
+	request := sdk.Request{Method: "PUT", URL: fmt.Sprintf("%s/?attempt=%s&size=%d", u.Config("uploads"), attempt, size)}
+	response, body, err := u.HTTPUpload(request, io.NopCloser(program.UploadBody(attempt, size)), length)
+	if err != nil {
+		return err
+	}
+	return errors.Join(response.Err(), body.Close())
+}
 
 func (unit) Insert(mark string) error {
 	_, err := db.Exec(program.InsertMark, mark)

@@ -17,7 +17,7 @@ func sandboxFault(u *sdk.Unit) string {
 	}
 	leftovers, listErr := os.ReadDir("/tmp")
 	writeErr := os.WriteFile("/tmp/scratch", make([]byte, 1024), 0o600)
-	if _, isCurrentHost := os.LookupEnv("GOMEMLIMIT"); isCurrentHost && writeErr == nil {
+	if writeErr == nil {
 		writeErr = useWorkingDirectory(u.Message(0).UID())
 	}
 	environment := slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, "GOMEMLIMIT=") })

@@ -8,6 +8,7 @@ interface Program {
     Sends?: string[];
     SQL?: boolean;
     Reply?: boolean;
+    End?: boolean;
     Starts?: { Queue: string; Program: Program; Repeatable?: boolean }[];
     Millis?: number;
     Fail?: number;
@@ -62,6 +63,7 @@ export default async function handle(message: Message<Program>, unit: Unit<Progr
     unit.send(start.Queue, next, { id: next.ID, properties });
   }
   if (action.Reply) message.reply(mark);
+  if (action.End) message.conversation.end();
   if (action.SQL) await unit.sql`INSERT INTO marks (mark) VALUES (${JSON.stringify(mark)})`;
   if (failure) throw failure;
   return isJob ? mark : undefined;

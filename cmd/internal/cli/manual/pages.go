@@ -55,7 +55,7 @@ func allPages() (pages []Page) {
 func Index() []Page { return slices.DeleteFunc(allPages(), Page.isInternal) }
 
 // Find returns the page that name stands for: its name, its path, or a link to it. Those of earlier releases count too.
-// A name that several folders have finds nothing.
+// A page of the index takes its name from an internal or moved one. A name that several of them have finds nothing.
 func Find(name string) (Page, bool) {
 	wanted, _, _ := strings.Cut(name, "#")
 	wanted = strings.TrimPrefix(path.Join("/", strings.TrimSuffix(wanted, ".md")), "/") // drops a leading ../
@@ -69,16 +69,18 @@ func Find(name string) (Page, bool) {
 	}
 	var named []Page
 	for _, page := range known {
-		current := cmp.Or(moved[page], page)
 		if strings.EqualFold(string(page), wanted) {
-			return current, true
+			return cmp.Or(moved[page], page), true
 		}
 		if strings.EqualFold(page.Name(), wanted) {
-			named = append(named, current)
+			named = append(named, page)
 		}
+	}
+	if len(named) > 1 {
+		named = slices.DeleteFunc(named, func(page Page) bool { return moved[page] != "" || page.isInternal() })
 	}
 	if len(named) != 1 {
 		return "", false
 	}
-	return named[0], true
+	return cmp.Or(moved[named[0]], named[0]), true
 }

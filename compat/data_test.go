@@ -189,7 +189,7 @@ func (c cli) converse(flags string) (near, far string) {
 
 func dialogs(w cli) func(cli) {
 	const system = "http://schemas.microsoft.com/SQL/ServiceBroker/"
-	near, far := w.converse("")
+	near, far := w.converse("--lifetime 9600h") // beyond the yearly timer
 	w.run("dialog send --body usual --prop k=v", near)
 	w.run("dialog send --body {} --type JSON", w.begin("--contract Urgent"))
 	w.run("dialog timer --after 1s", near)

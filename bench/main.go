@@ -212,6 +212,7 @@ func workloads(o options, node *contenders.Node, guests *contenders.Guests) (wor
 	for _, nats := range o.natsServers {
 		for _, work := range slices.Concat(
 			contenders.Peers(o.messages, node, nats), contenders.Parley(o.messages, guests), contenders.Postgres(o.messages, guests),
+			contenders.Failures(o.messages, guests, node),
 			contenders.TypeScript(o.messages, guests, node), contenders.Jobs(o.messages, node), contenders.Steady(o.messages, guests, nats),
 			contenders.Sweep(o.messages, node, nats), contenders.Workflows(o.messages, guests, node, o.redisServer), contenders.NodeClient(o.messages, node),
 			contenders.ScaleOut(o.messages, guests, o.redisServer, measure.AOF(o.aof)...), contenders.EndToEnd(o.messages, guests, node, nats),

@@ -78,6 +78,8 @@ func compare(r row, results []measure.Result, missing map[string]string) compari
 		pick = p99Of
 	case r.serverCPU:
 		pick, kind = serverCPUOf, measure.ServerCost
+	case r.hostCPU:
+		pick, kind = hostCPUOf, measure.ServerCost
 	case r.perSecond:
 		pick, kind = perSecondOf, measure.Rate
 	}
@@ -140,6 +142,8 @@ func p99Of(r measure.Result) float64 { return r.P99 }
 
 func serverCPUOf(r measure.Result) float64 { return r.RedisUS }
 
+func hostCPUOf(r measure.Result) float64 { return r.HostUS }
+
 // within reports whether a ratio meets the limit of its row.
 func within(ratio float64, r row) bool {
 	if r.upper {
@@ -193,7 +197,7 @@ func summarize(work measure.Workload, results []measure.Result, missing map[stri
 	s.PerSecond = median(perSecondOf)
 	s.P99 = median(p99Of)
 	s.RedisUS = median(serverCPUOf)
-	s.HostUS = median(func(r measure.Result) float64 { return r.HostUS })
+	s.HostUS = median(hostCPUOf)
 	middle := slices.Sorted(slices.Values(values))[len(values)/2]
 	for _, result := range results {
 		if result.Workload == work.Name && result.Value == middle {

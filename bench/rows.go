@@ -24,6 +24,8 @@ type row struct {
 	p99 bool
 	// serverCPU compares the servers' CPU time per message in place of the workloads' figures.
 	serverCPU bool
+	// hostCPU does that for the hosts.
+	hostCPU bool
 	// perSecond compares the counts per second of elapsed time in place of the workloads' figures.
 	perSecond bool
 }
@@ -141,7 +143,7 @@ var allRows = append([]row{
 	{flag: "timers", work: "1,000,000 armed timers, host CPU", ours: contenders.ParleyTimersIdle, limit: 3, upper: true},
 	{flag: "timers", work: "1,000 timers due at once", ours: contenders.ParleyTimersDue, limit: 1_000_000, upper: true},
 	{flag: "timers", work: "memory, dialog with an armed timer", ours: contenders.ParleyMemoryTimers, theirs: contenders.ParleyMemoryDialogs, limit: 1.4, upper: true},
-}, sweepRows()...)
+}, slices.Concat(failureRows(), sweepRows())...)
 
 // sweepRows shows each peer at each level of concurrency.
 func sweepRows() (rows []row) {
@@ -197,4 +199,27 @@ func needed(rows []row) map[string]bool {
 		}
 	}
 	return names
+}
+
+// failureRows compare each contender's CPU time with failures to that without, and the rate of warm plugins to their peers.
+func failureRows() (rows []row) {
+	peerOfWarm := map[string]string{contenders.ParleyGoWarm: contenders.Asynq, contenders.ParleyTSWarm: contenders.BullMQDrain}
+	for _, name := range []string{
+		contenders.ParleyGoWarm, contenders.ParleyGoPooled, contenders.Asynq, contenders.ParleyTSWarm, contenders.ParleyTSPooled, contenders.BullMQDrain,
+	} {
+		for _, percent := range contenders.FailurePercents {
+			work, ours := fmt.Sprintf("%s, %d %% failing", name, percent), contenders.Failing(name, percent)
+			cost := row{flag: "failures", work: work + ", host CPU", ours: ours, theirs: contenders.Failing(name, 0), hostCPU: true, upper: true}
+			if peer, isWarm := peerOfWarm[name]; isWarm {
+				rows = append(rows, row{flag: "failures", work: work, ours: ours, theirs: contenders.Failing(peer, percent)})
+				if percent == 1 {
+					cost.limit = 1.5
+				}
+			}
+			if percent > 0 {
+				rows = append(rows, cost)
+			}
+		}
+	}
+	return rows
 }

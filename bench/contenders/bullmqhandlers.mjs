@@ -1,5 +1,5 @@
 // Drains a BullMQ queue with the Node version of a handler in ../guests/*-ts. It speaks the protocol of bullmq.mjs.
-// The last two arguments are "triage" and the folder of the webhooks, or "http" and a URL.
+// The last two arguments are "triage" and the folder of the webhooks, "http" and a URL, or "flaky" and the percentage of first attempts that fail.
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
@@ -31,16 +31,25 @@ function http() {
   return { jobs: [{ name: 'call', data: { body } }], handle, concurrency: 1000, sends: 0, failures: 0 };
 }
 
-const { jobs, handle, concurrency, sends, failures } = { triage, http }[work]();
+function flaky() {
+  const jobs = Array.from({ length: 100 }, (_, i) => ({ name: i < Number(target) ? 'fail' : 'pass', data: { body } }));
+  const retries = Array.from({ length: want }, (_, i) => jobs[i % jobs.length]).filter((job) => job.name === 'fail').length;
+  async function handle(job) {
+    if (job.name === 'fail' && job.attemptsMade === 0) throw new Error('the first attempt fails');
+  }
+  return { jobs, handle, concurrency: Number(defaultConcurrency), sends: 0, failures: 0, retries, options: { attempts: 2 } };
+}
+
+const { jobs, handle, concurrency, sends, failures, retries = 0, options } = { triage, http, flaky }[work]();
 const lines = createInterface({ input: process.stdin })[Symbol.asyncIterator]();
 for (let sent = 0; sent < want; sent += 200) {
-  await queue.addBulk(Array.from({ length: Math.min(200, want - sent) }, (_, i) => ({ ...jobs[(sent + i) % jobs.length], opts: { removeOnComplete: true } })));
+  await queue.addBulk(Array.from({ length: Math.min(200, want - sent) }, (_, i) => ({ ...jobs[(sent + i) % jobs.length], opts: { removeOnComplete: true, ...options } })));
 }
 console.log('ready');
 await lines.next();
 await new Promise((resolve, reject) => {
   let finished = 0;
-  const finish = () => { if (++finished === want) resolve(); };
+  const finish = () => { if (++finished === want + retries) resolve(); };
   new Worker('measured', handle, { connection, concurrency }).on('completed', finish).on('failed', finish).on('error', reject);
 });
 console.log('done');

@@ -5,6 +5,7 @@ import (
 	_ "embed"
 	"errors"
 	"fmt"
+	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
@@ -110,5 +111,12 @@ func buildTypeScript(ctx context.Context, name string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	return pluginbuild.Compile(ctx, filepath.Join(module, "guests", name))
+	folder := filepath.Join(module, "guests", name)
+	if _, err := os.Stat(filepath.Join(folder, "package-lock.json")); err == nil {
+		install := exec.CommandContext(ctx, "npm", "ci", "--prefix", folder, "--prefer-offline", "--no-audit", "--no-fund", "--ignore-scripts")
+		if err := install.Run(); err != nil {
+			return nil, fmt.Errorf("%w: npm ci for %s: %v", measure.ErrNotRun, name, err)
+		}
+	}
+	return pluginbuild.Compile(ctx, folder)
 }

@@ -76,3 +76,12 @@ func TestDrainReportsAFrozenRedis(t *testing.T) {
 		t.Errorf("Run returned %v, and logged no warning", err)
 	}
 }
+
+func TestDrainSaysWhatItInterrupts(t *testing.T) {
+	t.Parallel()
+	_, r, _ := startWithOneAttempt(t, time.Millisecond)
+	r.halt()
+	if r.log.count("raise host.drain") != 1 || r.log.count("queue=q attempts=1") != 1 {
+		t.Errorf("want a warning with the attempts and the setting:\n%s", &r.log.buf)
+	}
+}

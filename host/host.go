@@ -86,6 +86,7 @@ func (h *Host) drain(endCalls, endSettling context.CancelFunc, endGuests context
 	h.cfg.Log.Info("host is draining", slog.Int("running", running), slog.Duration("at_most", max(h.cfg.Drain, 0)))
 	calls := time.AfterFunc(settleLimit, endCalls)
 	guests := time.AfterFunc(max(h.cfg.Drain, 0), func() {
+		h.warnOfInterruptions()
 		endGuests(fmt.Errorf("host: the drain timed out after %v: %w", h.cfg.Drain, context.Canceled))
 	})
 	late := time.AfterFunc(h.cfg.Drain-settleLimit, func() { h.life.lateInDrain.Store(true) })
@@ -104,6 +105,16 @@ func (h *Host) drain(endCalls, endSettling context.CancelFunc, endGuests context
 	}
 	h.cfg.Log.Info("host has drained")
 	return nil
+}
+
+// warnOfInterruptions names the attempts that the end of the drain is about to stop.
+func (h *Host) warnOfInterruptions() {
+	for _, m := range h.allMonitors() {
+		if running := m.running(); running > 0 {
+			h.cfg.Log.Warn("the drain has timed out, so running attempts are interrupted and will be repeated uncounted; to let them finish, raise host.drain",
+				slog.String("plugin", m.name), slog.String("queue", m.queue), slog.Int("attempts", running), slog.Duration("drain", max(h.cfg.Drain, 0)))
+		}
+	}
 }
 
 // left describes the attempts that are still running.

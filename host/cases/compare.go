@@ -40,10 +40,17 @@ func (c *comparison) differ(field, want, got string, path ...any) {
 // nothing is shown for an absent value.
 const nothing = "nothing"
 
-// matches reports whether got equals want. A want that ends with … matches by prefix.
+// matches reports whether got equals want. A want that ends with an ellipsis matches by prefix.
 func matches(want, got string) bool {
-	start, open := strings.CutSuffix(want, "…")
+	start, open := cutEllipsis(want)
 	return want == got || open && strings.HasPrefix(got, start)
+}
+
+func cutEllipsis(text string) (start string, found bool) {
+	if start, found = strings.CutSuffix(text, "…"); found {
+		return start, true
+	}
+	return strings.CutSuffix(text, "...")
 }
 
 // want compares the fields that the case sets.

@@ -9,7 +9,6 @@ import (
 	"net/http"
 	"slices"
 	"strconv"
-	"strings"
 
 	"parley/host"
 	"parley/host/guest"
@@ -101,7 +100,7 @@ func (r *remote) intercept(req *host.HTTPRequest, _ host.HTTPTransport) (host.HT
 
 // matchesURL is like matches for a URL, but the case need not percent-encode what the host does.
 func matchesURL(want, got string) bool {
-	start := strings.TrimSuffix(want, "…")
+	start, _ := cutEllipsis(want)
 	req, err := outbound.NewRequest("", start, nil)
 	return matches(want, got) || err == nil && matches(req.URL.String()+want[len(start):], got)
 }

@@ -48,7 +48,7 @@ func (r *Runner) Close() { _ = r.compiled.Close(context.Background()) } // no at
 // Result is how a case ended.
 type Result struct {
 	Case        *Case
-	Steps       []Want       // each step's actual result
+	Steps       []Want       // each step's actual result, up to one that an unlisted call or statement has stopped
 	Differences []Difference // from the expected results; none: the case passes
 }
 

@@ -40,6 +40,8 @@ type conversation struct {
 	due   time.Time // of its timer; zero: none
 	again cronspec.Schedule
 	cron  bool // the timer repeats, on the schedule in the field again
+
+	retained []broker.RetainedMessage // what earlier steps have received and sent
 }
 
 func newWorld(c *Case, s *Setup) *world {
@@ -162,6 +164,7 @@ func (w *world) conversation(handle string) *conversation {
 // commit applies a commit's effects for the following steps.
 func (w *world) commit(s broker.Settlement) {
 	broker.AutoEnd(&s)
+	w.retain(&s)
 	for i := range s.Effects {
 		e := &s.Effects[i]
 		switch e.Kind {
@@ -310,26 +313,6 @@ func (w *world) Peek(_ context.Context, path string, from int64, limit int) (fou
 		}
 	}
 	return found, nil
-}
-
-// Retained implements broker.Retainer.
-func (w *world) Retained(_ context.Context, handle string) (rows []broker.RetainedMessage, err error) {
-	if err := w.refused("dialog_retained", handle); err != nil {
-		return nil, err
-	}
-	for i := range w.c.Retained {
-		if m := w.c.Retained[i].message(); m.Conversation == "" || m.Conversation == handle {
-			m.Conversation = handle
-			rows = append(rows, broker.RetainedMessage{Message: m, RetainedStatus: w.c.Retained[i].RetainedStatus})
-		}
-	}
-	const waits = 1
-	for _, m := range w.unit.Messages {
-		if m.Conversation == handle {
-			rows = append(rows, broker.RetainedMessage{Message: m, RetainedStatus: waits})
-		}
-	}
-	return rows, nil
 }
 
 // valuesOf merges a state's text and binary values into the broker's form.

@@ -78,3 +78,17 @@ func TestPluginTest(t *testing.T) {
 	write(filepath.Join(dir, "no.wasm"), "text")
 	s.refused(2, []string{"plugin", "test", filepath.Join(dir, "no.wasm"), "--cases", file}, "no.wasm", "it is not a WebAssembly module")
 }
+
+func TestAnUnlistedStatementIsADifference(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
+	file := filepath.Join(t.TempDir(), "a.yaml")
+	const text = `cases: [{name: a, steps: [{messages: [{body: '{"part": "bolt", "quantity": 2}'}], sql: [{text: INSERT INTO ..., count: 1}]}]}]`
+	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	r := newCLI(t).run("plugin", "test", "../../../plugins/examples/stock", "--cases", file, "-o", "table")
+	if r.code != 1 || !strings.Contains(r.out, "step 1, sql: want only the statements that the step lists under sql, got UPDATE parts") {
+		t.Errorf("exit %d, %s%s", r.code, r.out, r.err)
+	}
+}

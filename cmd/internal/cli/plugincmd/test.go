@@ -164,7 +164,7 @@ func (t *pluginTest) tell(cmd *cobra.Command, f *cases.File, res *cases.Result) 
 	err := term.Printf(w, "FAIL  %s\n", res.Case.Name)
 	step := 0
 	for _, d := range res.Differences {
-		if d.Step != step {
+		if hasResult := d.Step <= len(res.Steps); d.Step != step && hasResult {
 			step = d.Step
 			for _, line := range res.Steps[step-1].Logs {
 				err = cmp.Or(err, term.Printf(w, "      step %d said: %s\n", step, line))

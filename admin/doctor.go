@@ -24,6 +24,7 @@ func Doctor(ctx context.Context, opt client.Options) (api.Diagnosis, error) {
 	d := api.Diagnosis{URL: info.URL, Findings: diagnose(&info, opt.AllowEviction)}
 	if d.Err() == nil {
 		d.Findings = append(d.Findings, fenceFindings(ctx, opt)...)
+		d.Findings = append(d.Findings, hostMemoryFindings(ctx, opt)...)
 	}
 	return d, nil
 }
@@ -170,6 +171,28 @@ func memoryFinding(s *redisbroker.ServerInfo) api.Finding {
 		}
 	}
 	return f
+}
+
+// hostMemoryFindings names the running hosts that have modules and no memory limit.
+func hostMemoryFindings(ctx context.Context, opt client.Options) []api.Finding {
+	f := api.Finding{Check: "host memory", Level: api.LevelWarning}
+	hosts, err := redisbroker.InspectHosts(ctx, opt.Broker())
+	if err != nil {
+		f.Value, f.Advice = "unknown", "it could not be checked: "+err.Error()
+		return []api.Finding{f}
+	}
+	var unlimited []string
+	for _, h := range hosts {
+		if slices.ContainsFunc(h.Monitors, func(m broker.MonitorReport) bool { return m.DefaultBudget }) {
+			unlimited = append(unlimited, h.Name)
+		}
+	}
+	if len(unlimited) == 0 {
+		return nil
+	}
+	f.Value = "no limit on " + someOf(unlimited)
+	f.Advice = "plugins may take most of the machine's memory: set a container limit, systemd's MemoryMax, or host.memory_budget"
+	return []api.Finding{f}
 }
 
 // persistenceFinding: how much is lost with the server depends on when it

@@ -34,6 +34,9 @@ func (a *Admin) describeQueues(ctx context.Context, infos ...broker.QueueInfo) (
 	monitors := map[string][]broker.MonitorReport{}
 	for _, h := range hosts {
 		for _, m := range h.Monitors {
+			if !principal(ctx).Unscoped() {
+				m.MemoryHolders = "" // it names the plugins of other scopes
+			}
 			monitors[m.Queue] = append(monitors[m.Queue], m)
 			if serving[m.Queue] = append(serving[m.Queue], h.Name); m.Recess != "" && stalled[m.Queue] == "" {
 				stalled[m.Queue] = "Plugin " + m.Plugin + " cannot run: " + m.Recess

@@ -61,6 +61,9 @@ type MonitorReport struct {
 
 	WaitsFor string `json:"waits_for,omitempty"` // what the host lacks for more attempts, such as memory or connections
 	Warning  string `json:"warning,omitempty"`   // what costs the plugin much time, and the remedy
+
+	MemoryHolders string `json:"memory_holders,omitempty"` // who has the memory that the plugin waits for, in words
+	DefaultBudget bool   `json:"default_budget,omitempty"` // the host has neither a stated memory budget nor a container limit
 }
 
 // AttemptLimits are the limits of one attempt of a plugin. Zero is no limit.

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/bottleneck"
 )
 
 // HeartbeatInterval is how often a host with Config.Hosts publishes the monitors that changed.
@@ -143,6 +144,10 @@ func newMonitorReport(i *MonitorInfo) broker.MonitorReport {
 	}
 	if state := i.Inspection; state != nil {
 		m.InstanceMemory, m.Limits, m.Warning = state.Memory, state.Limits, state.Warning
+		m.DefaultBudget = state.DefaultBudget
+		if i.waitsFor == bottleneck.Memory || i.waitsFor == bottleneck.MemoryIsFull {
+			m.MemoryHolders = state.MemoryHolders
+		}
 		if len(state.Breakers) > 0 {
 			text, _ := json.Marshal(state.Breakers) // strings, numbers and recent times always encode
 			m.Breakers = string(text)

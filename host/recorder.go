@@ -1,6 +1,10 @@
 package host
 
-import "parley/broker"
+import (
+	"cmp"
+
+	"parley/broker"
+)
 
 // Recorder keeps the statistics, log and failures of one plugin for operators. Its methods are called on the paths of delivery, from many
 // goroutines at once: they never block, and must not retain their arguments.
@@ -38,6 +42,9 @@ type Inspection struct {
 	Memory   int64 // bytes of all its instances
 	Breakers []broker.OpenBreakers
 	Warning  string // what costs it much time, and the remedy; "": nothing
+
+	MemoryHolders string // who has the memory budget, in words; "" unless attempts run
+	DefaultBudget bool   // the host has neither a stated budget nor a container limit
 }
 
 // Inspect implements Inspected. It describes the current version, with the memory of all versions. The versions share
@@ -47,7 +54,8 @@ func (w Wrapper) Inspect() (all Inspection) {
 		all = r.Inspect()
 	}
 	for r := range wrapped[Inspected](w[1:]) {
-		all.Memory += r.Inspect().Memory
+		other := r.Inspect()
+		all.Memory, all.MemoryHolders = all.Memory+other.Memory, cmp.Or(all.MemoryHolders, other.MemoryHolders)
 	}
 	return all
 }

@@ -2,6 +2,7 @@ package host
 
 import (
 	"context"
+	"strings"
 	"testing"
 	"time"
 
@@ -41,9 +42,13 @@ func TestAHostReportsTheResourceThatItLacks(t *testing.T) {
 		{busyPool{}, 20, 0, ""},
 	} {
 		info := MonitorInfo{Running: c.running, MaxReaders: 8, waitsFor: waitsFor(c.database, &plugin{runner: fitsOnly{attempts: c.fit}}, c.running, 8)}
+		info.Inspection = &Inspection{MemoryHolders: "plugin big holds"}
 		got := ""
 		if held := bottleneck.Find(&q, []broker.MonitorReport{newMonitorReport(&info)}, false); held != nil {
 			got = held.Setting
+			if strings.Contains(held.Detail, "plugin big holds") != (got == "memory_budget") {
+				t.Errorf("%+v: the detail is %q", c, held.Detail)
+			}
 		}
 		if got != c.want {
 			t.Errorf("%+v: got %q", c, got)

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"io/fs"
 	"log/slog"
 
@@ -8,6 +9,22 @@ import (
 	"parley/host/guest"
 	"parley/internal/cgroup"
 )
+
+const (
+	// machinePercent is the part of the machine's memory that a host without a limit may use.
+	machinePercent = 75
+	// assumedMemory is that of a machine that does not report it.
+	assumedMemory = 8 << 30
+)
+
+// newBudget returns the host's memory budget. There always is one.
+func newBudget(stated *config.Size, root fs.FS, log *slog.Logger) *guest.Budget {
+	chosen := memoryBudget(stated, root, log)
+	share := cmp.Or(machineMemory(), assumedMemory) / 100 * machinePercent
+	b := guest.NewBudget(cmp.Or(chosen, share))
+	b.Log, b.IsDefault = log, chosen == 0
+	return b
+}
 
 // memoryBudget returns host.memory_budget, or else the container's limit, or else 0. A stated budget may exceed the limit,
 // because it counts the pages that instances share once for each.

@@ -33,5 +33,8 @@ func TestTheMemoryBudgetFollowsTheContainer(t *testing.T) {
 		if warned := log.Len() > 0; got != c.want || warned != c.warns {
 			t.Errorf("%s: got %d, want %d; the log has %q", name, got, c.want, &log)
 		}
+		if b := newBudget(c.stated, root, slog.New(slog.DiscardHandler)); b.IsDefault != (c.want == 0) {
+			t.Errorf("%s: the budget is the default: %v", name, b.IsDefault)
+		}
 	}
 }

@@ -23,7 +23,7 @@ type resources struct {
 	opt      *Options
 	log      *slog.Logger
 	network  *outbound.Network
-	budget   *guest.Budget // nil: none
+	budget   *guest.Budget
 	circuits chan broker.CircuitChange
 	broker   atomic.Pointer[redisbroker.Broker] // nil until connected, which is after modules are loaded
 
@@ -34,10 +34,7 @@ type resources struct {
 func newResources(opt *Options, log *slog.Logger) (r *resources, err error) {
 	r = &resources{opt: opt, log: log, circuits: make(chan broker.CircuitChange, pendingCircuits), current: &resourceSet{}}
 	opt.Redactor.AddURL(opt.Config.Host.Outbound.Proxy)
-	if bytes := memoryBudget(opt.Config.Host.MemoryBudget, os.DirFS("/"), log); bytes > 0 {
-		r.budget = guest.NewBudget(bytes)
-		r.budget.Log = log
-	}
+	r.budget = newBudget(opt.Config.Host.MemoryBudget, os.DirFS("/"), log)
 	r.network, err = deploy.Network(opt.Config, r.serverAddresses)
 	return r, err
 }

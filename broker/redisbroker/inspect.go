@@ -3,6 +3,7 @@ package redisbroker
 import (
 	"context"
 
+	"parley/broker"
 	"parley/broker/redisbroker/internal/record"
 	"parley/broker/redisbroker/internal/recovery"
 	"parley/broker/redisbroker/internal/server"
@@ -36,6 +37,17 @@ func LeastRights(opt Options) (Rights, error) {
 
 // Wishes returns the ACL names of optional commands that let parley doctor report more.
 func Wishes() []string { return server.Wishes() }
+
+// InspectHosts is ListHosts for package admin. Unlike Open it migrates nothing.
+func InspectHosts(ctx context.Context, opt Options) ([]broker.HostReport, error) {
+	opt.onlyInspects = true
+	b, err := Open(ctx, opt)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { _ = b.Close() }()
+	return b.ListHosts(ctx)
+}
 
 // InspectFence returns the databases that queues would wait for after a restart, for package admin. Unlike Open it migrates nothing.
 // The type of a hold is internal.

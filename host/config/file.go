@@ -39,7 +39,7 @@ type Host struct {
 	Cache     string    `yaml:"cache"` // folder of compiled plugins; "": the user's cache folder
 
 	TrustCache   Switch   `yaml:"trust_cache"`   // use the cache folder whatever its owner and mode
-	MemoryBudget *Size    `yaml:"memory_budget"` // the cgroup's limit when nil
+	MemoryBudget *Size    `yaml:"memory_budget"` // when nil, the cgroup's limit, or else a share of the machine
 	LogStorage   *Size    `yaml:"log_storage"`   // of each plugin; 8 MiB when nil
 	Outbound     Outbound `yaml:"outbound"`
 	API          API      `yaml:"api"`

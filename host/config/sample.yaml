@@ -84,7 +84,7 @@ host:
   trusted_keys: []         # PEM files with ed25519 or ECDSA P-256 public keys, reloaded on SIGHUP. Required by require_signature.
   cache: ""          # Folder for compiled plugins. Default: parley in the user's cache folder.
   trust_cache: off   # Use cache although other users could write to it, as for a volume that only hosts mount. Default: off.
-  memory_budget: 2GiB   # Memory that the host stays within, by running fewer attempts at once. At least 64MiB. Default: the container's memory limit, if any.
+  memory_budget: 2GiB   # Memory that the host stays within, by running fewer attempts at once. At least 64MiB. Default: the container's memory limit, or else 75% of the machine's memory.
   compile_memory: 4GiB  # Memory for compiling one module. A container's memory limit applies too. At least 64MiB. Default: 4GiB.
   compile_time: 10m     # CPU time for compiling one module. At least 1s. Default: 10m.
   log_storage: 8MiB     # Redis memory for each plugin's log, the output of its failed attempts, and its traces in the console. 0 keeps none; otherwise at least 256KiB. Default: 8MiB.

@@ -2,12 +2,13 @@ package guest
 
 import (
 	"context"
+	"reflect"
 	"slices"
 
 	"parley/host/guest/internal/memfs"
 )
 
-// An instance has one account in the Budget: its linear memory, plus the files and the HTTP and SQL buffers that the host keeps for its attempt.
+// An instance has one account in the Budget: its linear memory, plus all that the host keeps for its attempt.
 // All of them wait for room in the same way, on the guest's goroutine.
 
 // smallBuffer is the size up to which instanceOverhead covers a buffer.
@@ -17,6 +18,60 @@ const smallBuffer = 64 << 10
 func (in *instance) hold(n int) {
 	if in.memory.footprint != nil {
 		in.awaitMemory(growth{buffers: int64(n)})
+	}
+}
+
+// heldBytes has the parts of an attempt's account that are released only when it ends.
+type heldBytes struct {
+	stack, records int // what the account has for them
+
+	seen, journal, jobOutput int // sizes of the records that nothing else measures
+}
+
+// recordOverhead is what an effect or a file takes besides its contents.
+const recordOverhead = 512
+
+// recordBytes is the size of what host functions keep on the Go heap for the attempt.
+func (in *instance) recordBytes() int {
+	n := in.effectBytes + (len(in.effects)+in.files.Peak.Files)*recordOverhead
+	n += in.held.seen + in.held.journal + in.held.jobOutput + len(in.instruction) + len(in.cuts.last)
+	n += len(in.stdout.buf) + len(in.stderr.buf) + in.logs.bytes
+	if in.next != nil {
+		n += in.next.bytes
+	}
+	if t := in.telemetry; t != nil {
+		const valueBytes = 8
+		n += t.spanBytes + t.attemptBytes + t.measurements*valueBytes
+	}
+	return n
+}
+
+// holdRecords counts the attempt's records, and those that it is about to add. It follows every host call.
+func (in *instance) holdRecords(planned int) {
+	if more := in.recordBytes() + planned - in.held.records; more > smallBuffer {
+		in.hold(more)
+		in.held.records += more
+	}
+}
+
+// holdStack holds room for a deep call stack to double, which wazero does without asking. The present one counts as part of the Go runtime.
+func (in *instance) holdStack() {
+	if !in.calls.IsValid() {
+		return
+	}
+	size := in.calls.Len()
+	if mayDouble := size > deepStack && size <= maxStack; mayDouble && 2*size > in.held.stack {
+		in.hold(2*size - in.held.stack)
+		in.held.stack = 2 * size
+	}
+}
+
+// dropStack leaves the call stack of a closed instance to the garbage collector.
+func (in *instance) dropStack() {
+	if b := in.plugin.opts.Budget; b != nil && in.calls.IsValid() {
+		size := in.calls.Len()
+		in.calls, in.handle = reflect.Value{}, nil
+		b.garbage.Add(int64(size))
 	}
 }
 
@@ -59,7 +114,9 @@ func (a backgroundAccount) Release(n int) { a.in.memory.countBuffers(-int64(n)) 
 
 // freeBuffers frees the attempt's blocks and settles its account. Its calls have ended, and nothing reads its files any more.
 func (in *instance) freeBuffers() {
-	in.sqlOutcome = sqlOutcome{}
+	in.dropComputed()
+	in.cuts.reset()
+	in.sqlOutcome, in.held, in.seen = sqlOutcome{}, heldBytes{}, nil
 	for _, slab := range in.blocks.mapped {
 		release(slab)
 	}

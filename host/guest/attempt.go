@@ -47,8 +47,6 @@ type attempt struct {
 	sqlOutcome  sqlOutcome // of the last statement
 	inStatement bool       // the guest waits for the database
 
-	computed []byte // the outcome of the last compute_run, until the guest has read it
-
 	stepTimeout time.Duration // of the workflow's step, or 0
 	instruction []byte        // of workflow_next, until the guest has read it
 }
@@ -61,7 +59,7 @@ func (t *attempt) reset(inv *host.Invocation) {
 	t.pause, t.denied, t.seen, t.next, t.refusal.call = -1, "", nil, nil, ""
 	t.failCause, t.exceededLimit, t.requestMemory = "", nil, nil
 	t.startError, t.deniedAddress, t.postponed = nil, "", false
-	t.inStatement, t.computed, t.instruction, t.stepTimeout = false, nil, nil, 0
+	t.inStatement, t.instruction, t.stepTimeout = false, nil, 0
 	if !t.logs.empty() {
 		t.logs.reset()
 	}

@@ -127,10 +127,19 @@ func (c *clock) supply(fuel uint64) {
 	if c.slice == 0 {
 		c.slice = firstSlice
 	}
-	n := c.meter.Begin(int64(fuel), c.slice, time.Time{})
+	n := c.meter.Begin(int64(fuel), c.affordableSlice(), time.Time{})
 	if c.counter != nil {
 		c.counter.Set(uint64(n))
 	}
+}
+
+// affordableSlice is the next slice. It is short if the budget could not take the call stacks that the running guests can build in full ones.
+func (c *clock) affordableSlice() int64 {
+	const withDiscardedCopies = 3 * maxStack
+	if b := c.plugin.opts.Budget; b != nil && b.lastUsed()+int64(busy.Load()+1)*withDiscardedCopies > b.limit {
+		return min(c.slice, longestSlice/deepSlices)
+	}
+	return c.slice
 }
 
 // end returns how many units were used and how long it took.
@@ -191,7 +200,11 @@ func (c *clock) endWait(asked int64) {
 }
 
 // checkpoint is what a guest calls whenever a slice is used up. A panic unwinds the guest.
-func checkpoint(ctx context.Context, _ api.Module, _ []uint64) { instanceOf(ctx).nextSlice() }
+func checkpoint(ctx context.Context, _ api.Module, _ []uint64) {
+	in := instanceOf(ctx)
+	in.holdStack()
+	in.nextSlice()
+}
 
 // nextSlice lets the guest go on for a slice, or stops it.
 func (c *clock) nextSlice() {
@@ -200,7 +213,7 @@ func (c *clock) nextSlice() {
 		panic(err)
 	}
 	c.slice = sliceAfter(c.slice, now-c.resumed)
-	next := c.slice
+	next := c.affordableSlice()
 	if c.calls.IsValid() && c.calls.Len() > deepStack {
 		if c.calls.Len() > maxStack {
 			panic(errStack)

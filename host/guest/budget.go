@@ -17,10 +17,19 @@ type Budget struct {
 	// Log gets one warning if the budget is too small to hold. It may be nil, and must be set before the budget is used.
 	Log *slog.Logger
 
-	warned atomic.Bool
-	limit  int64
-	linear atomic.Int64  // linear memory and buffers of all instances
-	freed  chan struct{} // capacity 1: an instance became idle or was closed
+	// IsDefault marks a budget that nobody chose. It makes attempts wait like any other, but lowers no default limit and rejects no module.
+	// It must be set before the budget is used.
+	IsDefault bool
+
+	warned, warnedOfDefault atomic.Bool
+
+	waiting      atomic.Int64 // attempts that wait for memory
+	recycled     atomic.Int64 // resident bytes of recycled memories that no instance counts
+	garbage      atomic.Int64 // bytes of buffers released since the last collection
+	lastOverhead atomic.Int64 // for lastUsed
+	limit        int64
+	linear       atomic.Int64  // linear memory and buffers of all instances
+	freed        chan struct{} // capacity 1: an instance became idle or was closed
 
 	mu          sync.Mutex // guards everything below
 	plugins     map[*Plugin]bool
@@ -28,14 +37,21 @@ type Budget struct {
 	code        int64              // bytes of all parts
 	runtime     int64              // held by the Go runtime at sampledAt
 	sampledAt   int64              // by the clock mono
-	collectedAt int64              // mono: when makeLastRoom last collected garbage
+	collectedAt int64              // mono: when collectGarbage last ran
 	growing     []*memoryWaiter    // attempts whose instance waits to grow
 	firsts      []*memoryWaiter    // attempts that wait for their plugin's first instance, in order of arrival
 }
 
 const (
-	// Instances are added up to the first percentage of the budget and grow up to the second. The rest is for what the estimates miss.
-	fillPercent, shedPercent = 85, 92
+	// Instances are added up to the first percentage of the budget and grow up to the second. The rest is for small plugins, and for what the
+	// estimates miss.
+	fillPercent, shedPercent = 85, 90
+	// Below roomyPercent, attempts end without the budget's lock, and memories are recycled.
+	roomyPercent = 50
+	// Released buffers of garbagePercent are worth a garbage collection when room is short.
+	garbagePercent = 3
+	// From ampleAttempts on, MaxAttempts keeps its result for sampleInterval, since readers ask at every fetch.
+	ampleAttempts = 64
 
 	executableBytes  = 32 << 20  // the resident part of the program itself
 	instanceOverhead = 128 << 10 // what an attempt adds to the Go runtime before the next sample shows it
@@ -59,6 +75,9 @@ type footprint struct {
 	bytes     atomic.Int64 // of their linear memories and buffers
 	typical   atomic.Int64 // moving average of an instance's memory after an attempt
 	waiting   atomic.Int64 // attempts that wait for memory
+	excuses   excuses
+
+	ample, ampleUntil atomic.Int64 // a result of MaxAttempts, and until when it holds, by mono
 }
 
 // resized records that a linear memory changed size; 0 means that it does not exist. f may be nil.
@@ -110,6 +129,24 @@ func (p *Plugin) committed() int64 {
 	return max(f.bytes.Load(), (f.instances.Load()+int64(f.starting))*p.instanceBytes())
 }
 
+// held is what the instances of p have now.
+func (p *Plugin) held() int64 { return p.footprint.bytes.Load() }
+
+// lastUsed is the memory in use, by the latest sample.
+func (b *Budget) lastUsed() int64 { return b.lastOverhead.Load() + b.linear.Load() }
+
+// isRoomy reports whether memory is far from short. It takes no lock. b may be nil.
+func (b *Budget) isRoomy() bool {
+	return b == nil || b.waiting.Load() == 0 && b.lastUsed() < b.percent(roomyPercent)
+}
+
+// countRecycled notes a change of recycled. b may be nil.
+func (b *Budget) countRecycled(change int64) {
+	if b != nil && change != 0 {
+		b.recycled.Add(change)
+	}
+}
+
 // join adds p to the budget, counts its code again once that is compiled, or removes it. b may be nil.
 func (b *Budget) join(p *Plugin, member bool) {
 	if b == nil {
@@ -127,6 +164,7 @@ func (b *Budget) join(p *Plugin, member bool) {
 	}
 	b.countOnce(p.program, newUsers, int64(p.program.data.size()))
 	b.countOnce(p.program.sharedCode, newUsers, p.program.machineCode())
+	b.overhead() // for lastUsed
 }
 
 // sharedPart is memory that several plugins may use.
@@ -154,19 +192,55 @@ func (b *Budget) overhead() int64 {
 		metrics.Read(samples)
 		b.runtime, b.sampledAt = int64(samples[0].Value.Uint64()-samples[1].Value.Uint64()), now
 	}
-	return executableBytes + b.code + b.runtime
+	bytes := executableBytes + b.code + b.runtime + b.recycled.Load()
+	b.lastOverhead.Store(bytes)
+	return bytes
 }
 
-// closeIdle closes idle instances, except those of one plugin, until they have freed excess bytes by that measure. It returns what is still
-// missing. The caller holds mu.
-func (b *Budget) closeIdle(excess int64, except *Plugin, measure func(*Plugin) int64) int64 {
+// expireSample makes overhead measure again. The caller holds mu.
+func (b *Budget) expireSample() { b.sampledAt -= int64(sampleInterval) + 1 }
+
+// collectGarbage returns the free part of the Go heap to the system. The caller holds mu.
+func (b *Budget) collectGarbage() {
+	b.garbage.Store(0)
+	debug.FreeOSMemory()
+	b.collectedAt = mono()
+	b.expireSample()
+}
+
+// makeRoom frees excess bytes by that measure, and returns what is still missing. It frees recycled memories, garbage, and idle instances except
+// those of one plugin. The caller holds mu.
+func (b *Budget) makeRoom(excess int64, except *Plugin, measure func(*Plugin) int64) int64 {
+	if excess <= 0 {
+		return excess
+	}
+	before := b.overhead()
+	if b.recycled.Load() > 0 {
+		for p := range b.plugins {
+			p.memory.free(0)
+		}
+	}
+	if mayHelp := b.garbage.Load() > b.percent(garbagePercent) && b.runtime > b.percent(garbagePercent); mayHelp {
+		b.collectGarbage()
+	}
+	excess = b.closeIdle(excess+b.overhead()-before, measure, func(p *Plugin) bool { return p != except && !b.isSmall(p) })
+	small := b.smallBytes(nil, measure)
+	if wouldHelp := excess <= small || small > b.percent(reservePercent); wouldHelp {
+		return b.closeIdle(excess, measure, func(p *Plugin) bool { return p != except })
+	}
+	return excess
+}
+
+// closeIdle is the part of makeRoom that closes the idle instances of some plugins.
+func (b *Budget) closeIdle(excess int64, measure func(*Plugin) int64, isChosen func(*Plugin) bool) int64 {
 	for p := range b.plugins {
 		if excess <= 0 {
 			break
 		}
-		for p != except && excess > 0 && p.pool.size() > 0 {
+		for excess > 0 && p.pool.size() > 0 && isChosen(p) {
 			before := measure(p)
 			p.CloseIdle(max(p.pool.size()-1, 0))
+			p.memory.free(0)
 			excess -= before - measure(p)
 		}
 	}
@@ -176,7 +250,7 @@ func (b *Budget) closeIdle(excess int64, except *Plugin, measure func(*Plugin) i
 // sheds reports whether an idle instance of p with that much memory should be closed: others wait for the room, or the budget is exceeded.
 // b may be nil.
 func (b *Budget) sheds(p *Plugin, bytes int64) bool {
-	if b == nil {
+	if b.isRoomy() {
 		return false
 	}
 	b.mu.Lock()
@@ -184,7 +258,8 @@ func (b *Budget) sheds(p *Plugin, bytes int64) bool {
 	othersWait := len(b.growing) > 0 || len(b.firsts) > 0 && b.firsts[0].plugin != p
 	linear := b.linear.Load()
 	isOnlyInstance := linear <= bytes
-	return othersWait || !isOnlyInstance && b.overhead()+linear > b.limit/100*shedPercent
+	isShort := othersWait || !isOnlyInstance && b.overhead()+linear > b.percent(shedPercent)
+	return isShort && (b.waitsToGrow(p) || !b.fitsReserve(&p.footprint, p.committed()))
 }
 
 // WarnIfTooSmall logs a warning if the process exceeds the budget without any instance. Call it once plugins are loaded. b may be nil.
@@ -200,10 +275,9 @@ func (b *Budget) WarnIfTooSmall() {
 // makeLastRoom is for a single instance of that size, which proceeds in any case. If it exceeds the budget, this collects garbage, and warns once if
 // that is not enough. The caller holds mu.
 func (b *Budget) makeLastRoom(instance int64) {
-	garbageMayBeTheCause := b.overhead()+instance > b.limit/100*shedPercent && executableBytes+b.code+instance < b.limit
+	garbageMayBeTheCause := b.overhead()+instance > b.percent(shedPercent) && executableBytes+b.code+instance < b.limit
 	if garbageMayBeTheCause && (b.collectedAt == 0 || mono()-b.collectedAt > int64(collectInterval)) {
-		debug.FreeOSMemory()
-		b.collectedAt, b.sampledAt = mono(), b.sampledAt-int64(sampleInterval)-1
+		b.collectGarbage()
 	}
 	if idle := b.overhead(); idle+instance > b.limit && b.Log != nil && !b.warned.Swap(true) {
 		b.Log.Warn("the host exceeds its memory budget even with one attempt at a time; raise host.memory_budget or the container's limit, or run fewer plugins",
@@ -220,6 +294,10 @@ func (p *Plugin) MaxAttempts() int {
 	if b == nil {
 		return 0
 	}
+	f := &p.footprint
+	if mono() < f.ampleUntil.Load() {
+		return int(f.ample.Load())
+	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	var demands []int64
@@ -228,10 +306,15 @@ func (p *Plugin) MaxAttempts() int {
 			demands = append(demands, running*other.instanceBytes())
 		}
 	}
-	room := b.limit/100*fillPercent - b.overhead()
+	room := b.percent(fillPercent) - b.overhead()
 	equalShare := room / int64(len(demands)+1)
 	for _, demand := range demands {
 		room -= min(demand, equalShare)
 	}
-	return int(max(room/p.instanceBytes(), 1))
+	fit := max(room/p.instanceBytes(), 1)
+	if fit >= ampleAttempts {
+		f.ample.Store(fit)
+		f.ampleUntil.Store(mono() + int64(sampleInterval))
+	}
+	return int(fit)
 }

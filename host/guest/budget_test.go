@@ -168,6 +168,8 @@ func TestTheYoungestYieldsWhenAllWaitToGrow(t *testing.T) {
 	b := budgetFor(32 << 20)
 	p := budgeted(t, b)
 	p.CloseIdle(0)
+	var log strings.Builder
+	p.logs = newLogSink(slog.New(slog.NewTextHandler(&log, nil)), "p")
 	b.runtime -= b.code // leave all the room to instances
 	older := &linear{footprint: &p.footprint}
 	older.count(18 << 20)
@@ -180,6 +182,9 @@ func TestTheYoungestYieldsWhenAllWaitToGrow(t *testing.T) {
 	}
 	if res := <-younger; res.Settlement.Verdict != broker.VerdictRelease || res.Fault != nil {
 		t.Errorf("the younger one got %+v", res)
+	}
+	if !strings.Contains(log.String(), "released for lack of memory") {
+		t.Errorf("the log is %q", &log)
 	}
 	if granted, _ := b.grow(older, growth{linear: 34<<20 - older.counted}, w); !granted {
 		t.Error("the older one cannot grow alone")

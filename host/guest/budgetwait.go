@@ -10,7 +10,7 @@ import (
 
 // Attempts wait for room in a Budget. Growth goes first, since those attempts hold memory that they free when they end. Plugins without an instance
 // come next, in order of arrival, and further instances last. While either of the first two kinds waits, instances are closed after their attempts, so
-// a busy plugin cannot keep the room.
+// a busy plugin cannot keep the room. Work that fits may pass them; see budgetpass.go.
 //
 // Nobody knows how far an attempt will grow, so all that have memory may come to wait for each other. Then the youngest is released uncounted. Keeping
 // limits.memory free instead would run attempts one at a time wherever that limit is generous.
@@ -21,6 +21,10 @@ type memoryWaiter struct {
 	wake   chan struct{} // capacity 1
 	memory *linear       // of the instance that waits to grow
 	began  int64         // mono: when that instance's attempt began
+
+	// These are guarded by the budget's mu.
+	fitsBeside int64 // the most that may be in use for its request to fit
+	passedBy   []*Plugin
 }
 
 func without(waiters []*memoryWaiter, w *memoryWaiter) []*memoryWaiter {
@@ -29,7 +33,7 @@ func without(waiters []*memoryWaiter, w *memoryWaiter) []*memoryWaiter {
 
 // signal wakes the attempts that are next to get memory. b may be nil.
 func (b *Budget) signal() {
-	if b == nil {
+	if b == nil || b.waiting.Load() == 0 {
 		return
 	}
 	b.mu.Lock()
@@ -54,8 +58,15 @@ func (b *Budget) wakeNext() {
 	wake(b.freed)
 }
 
+func (b *Budget) beginWait(w *memoryWaiter) {
+	b.waiting.Add(1)
+	w.plugin.footprint.waiting.Add(1)
+	b.warnOfDefault()
+}
+
 // endWait removes a waiter, whether or not it got its memory.
 func (b *Budget) endWait(w *memoryWaiter) {
+	b.waiting.Add(-1)
 	w.plugin.footprint.waiting.Add(-1)
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -93,7 +104,7 @@ func (p *Plugin) awaitInstance(ctx context.Context, home *workflow.Functions) (i
 		return idle, started
 	}
 	w := &memoryWaiter{plugin: p, wake: make(chan struct{}, 1)}
-	p.footprint.waiting.Add(1)
+	b.beginWait(w)
 	defer b.endWait(w)
 	for {
 		if idle, started = p.takeOrReserve(home, w); idle != nil || started != nil || !w.pause(ctx, b.freed) {
@@ -121,17 +132,10 @@ func (b *Budget) reserve(p *Plugin, w *memoryWaiter) (started func(), ok bool) {
 	if hasInstance := f.instances.Load()+int64(f.starting) > 0; hasInstance {
 		b.firsts = without(b.firsts, w)
 	} else if w != nil && !slices.Contains(b.firsts, w) {
-		b.firsts = append(b.firsts, w)
+		b.firsts, w.fitsBeside = append(b.firsts, w), b.percent(fillPercent)-p.instanceBytes()
 	}
-	if othersGoFirst := len(b.growing) > 0 || len(b.firsts) > 0 && b.firsts[0] != w; othersGoFirst {
+	if !b.admits(p, w) {
 		return nil, false
-	}
-	excess := b.overhead() + b.committed() + p.instanceBytes() - b.limit/100*fillPercent
-	if b.closeIdle(excess, p, (*Plugin).committed) > 0 {
-		if b.committed() > 0 {
-			return nil, false
-		}
-		b.makeLastRoom(p.instanceBytes())
 	}
 	f.starting++
 	return func() {
@@ -139,6 +143,23 @@ func (b *Budget) reserve(p *Plugin, w *memoryWaiter) (started func(), ok bool) {
 		defer b.mu.Unlock()
 		f.starting--
 	}, true
+}
+
+// admits reports whether one more instance of p may start now. The caller holds mu.
+func (b *Budget) admits(p *Plugin, w *memoryWaiter) bool {
+	f, bytes := &p.footprint, p.instanceBytes()
+	if first := b.firstWaiter(); first != nil && first != w {
+		return p != first.plugin && b.admitsToReserve(p) || b.pass(p, first)
+	}
+	excess := b.overhead() + b.committed() + bytes - b.percent(fillPercent)
+	if b.makeRoom(excess, p, (*Plugin).committed) <= 0 || b.admitsToReserve(p) {
+		return true
+	}
+	isAlone := b.committed() <= b.inReserve(f, (*Plugin).committed)
+	if isAlone {
+		b.makeLastRoom(bytes)
+	}
+	return isAlone
 }
 
 // growth is what an instance adds to its account, in bytes.
@@ -166,7 +187,7 @@ func (in *instance) awaitMemory(more growth) {
 	}
 	w := &memoryWaiter{plugin: p, wake: make(chan struct{}, 1), memory: &in.memory, began: in.started - in.paused}
 	p.footprint.observe(in.memory.account.Load() + more.linear + more.buffers)
-	p.footprint.waiting.Add(1)
+	b.beginWait(w)
 	defer b.endWait(w)
 	p.pool.dismissWaiters(in.workflows)
 	defer in.resume(in.suspend())
@@ -175,22 +196,23 @@ func (in *instance) awaitMemory(more growth) {
 		if granted {
 			return
 		}
+		if mustYield {
+			in.logRelease("all running attempts wait for memory, and it is the youngest; raise host.memory_budget, or lower max_queue_readers",
+				"memory", b.holders())
+		}
 		if mustYield || !w.pause(in.parent, nil) {
 			panic(errReleased)
 		}
 	}
 }
 
-// grow adds to the account of l if it fits, or if no other instance exists. mustYield means that the attempt has to end so that an older one can
+// grow adds to the account of l if it fits, or if only small plugins run beside it. mustYield means that the attempt has to end so that an older one can
 // proceed. w is nil unless the caller will wait.
 func (b *Budget) grow(l *linear, more growth, w *memoryWaiter) (granted, mustYield bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	bytes := more.linear + more.buffers
-	excess := b.overhead() + b.linear.Load() + bytes - b.limit/100*shedPercent
-	fits := b.closeIdle(excess, nil, func(p *Plugin) int64 { return p.footprint.bytes.Load() }) <= 0
-	if isAlone := b.linear.Load() == l.account.Load(); fits || isAlone {
-		b.makeLastRoom(l.account.Load() + bytes)
+	if b.makeRoomToGrow(l, bytes) {
 		b.growing = without(b.growing, w)
 		l.add(more)
 		return true, false
@@ -199,13 +221,29 @@ func (b *Budget) grow(l *linear, more growth, w *memoryWaiter) (granted, mustYie
 		return false, false
 	}
 	if !slices.Contains(b.growing, w) {
-		b.growing = append(b.growing, w)
+		b.growing, w.fitsBeside = append(b.growing, w), b.percent(shedPercent)-bytes
 	}
-	youngest, stalled := w, int64(0)
-	for _, other := range b.growing {
-		if stalled += other.memory.account.Load(); other.began > youngest.began {
-			youngest = other
-		}
+	isYoungest := !slices.ContainsFunc(b.growing, func(other *memoryWaiter) bool { return other.began > w.began })
+	if !isYoungest || len(b.growing) == 1 {
+		return false, false
 	}
-	return false, youngest == w && len(b.growing) > 1 && stalled >= b.linear.Load()
+	return false, b.stalledBytes()+b.inReserve(l.footprint, (*Plugin).held) >= b.linear.Load()
+}
+
+// makeRoomToGrow reports whether l may have that many more bytes. The caller holds mu.
+func (b *Budget) makeRoomToGrow(l *linear, bytes int64) bool {
+	if bytes > slabSize {
+		b.expireSample()
+	}
+	f := l.footprint
+	excess := b.overhead() + b.linear.Load() + bytes - b.percent(shedPercent)
+	if b.makeRoom(excess, nil, (*Plugin).held) <= 0 || b.fitsReserve(f, f.bytes.Load()+bytes) {
+		return true
+	}
+	isAlone := b.linear.Load()-l.account.Load() <= b.inReserve(f, (*Plugin).held)
+	if isAlone {
+		b.makeLastRoom(l.account.Load() + bytes)
+		b.closeIdle(b.overhead()+b.linear.Load()+bytes-b.limit, (*Plugin).held, b.isSmall)
+	}
+	return isAlone
 }

@@ -70,6 +70,7 @@ func (p *Plugin) runMessage(ctx context.Context, inv *host.Invocation, m *broker
 	} else {
 		in.settle(&res, abi.Commit)
 	}
+	in.excuseFailure(&res)
 	replyBytes := 0
 	if replies {
 		in.reply(&res, m)
@@ -78,7 +79,7 @@ func (p *Plugin) runMessage(ctx context.Context, inv *host.Invocation, m *broker
 	}
 	in.collect(&res)
 	res.Usage.Reply = replyBytes
-	in.memory.report()
+	in.memory.report(in.held.stack)
 	in.addStopStack(ctx, &res, err)
 	return res
 }

@@ -50,7 +50,7 @@ func (o *Options) compileHeadroom() headroom {
 // processHeadroom is how much this process itself may grow.
 func (o *Options) processHeadroom() headroom {
 	container, b := containerHeadroom(), o.Budget
-	if b == nil || b.limit == container.limit {
+	if b == nil || b.IsDefault || b.limit == container.limit {
 		return container
 	}
 	b.mu.Lock()

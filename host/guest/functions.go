@@ -134,6 +134,7 @@ func adapt(is abi.Function, f function, anywhere bool) api.GoModuleFunc {
 			return
 		}
 		n := f(in, mod.Memory(), stack)
+		in.holdRecords(0)
 		if wide {
 			stack[0] = uint64(n)
 			return

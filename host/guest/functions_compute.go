@@ -3,6 +3,7 @@ package guest
 import (
 	"errors"
 	"math"
+	"slices"
 
 	"github.com/tetratelabs/wazero/api"
 
@@ -15,7 +16,7 @@ func computeRun(in *instance, mem api.Memory, stack []uint64) int64 {
 	in.hostCalls--
 	a := args{in: in, mem: mem, rest: stack}
 	operation, params, input := a.name(), a.view(), a.view()
-	in.computed = nil
+	in.dropComputed()
 	if a.err != 0 {
 		return int64(a.err)
 	}
@@ -25,13 +26,16 @@ func computeRun(in *instance, mem api.Memory, stack []uint64) int64 {
 			in.needRandom()
 			return len(b), in.randomize(b)
 		}),
+		Grow:      in.growComputed,
+		Hold:      in.holdComputed,
 		MaxResult: int(min(in.plugin.opts.Limits.Memory, math.MaxInt32)),
 	}, operation, params, input)
 	if err == nil {
-		in.computed = result
+		in.computed.data = result
 		return 0
 	}
-	in.computed, in.said = []byte(err.Error()), in.redact(err.Error())
+	in.dropComputed()
+	in.computed.data, in.said = []byte(err.Error()), in.redact(err.Error())
 	if failure, ok := errors.AsType[*compute.Error](err); ok {
 		return int64(failure.Code)
 	}
@@ -47,9 +51,49 @@ func computeRead(in *instance, mem api.Memory, stack []uint64) int64 {
 	if a.err != 0 {
 		return int64(a.err)
 	}
-	n := fill(in, buf, in.computed)
+	n := fill(in, buf, in.computed.data)
 	if n <= int64(len(buf)) {
-		in.computed = nil
+		in.dropComputed()
 	}
 	return n
+}
+
+// computeOutcome is the result or the error of the last compute_run, until the guest has read it.
+type computeOutcome struct {
+	data   []byte
+	mapped []byte // where a large result is: outside the Go heap, like blocks, and with room to grow in place
+	held   int    // bytes in the account
+}
+
+// holdComputed implements compute.Caller.Hold.
+func (in *instance) holdComputed(total int) {
+	if c := &in.computed; total > max(c.held, smallBuffer) {
+		in.hold(total - c.held)
+		c.held = total
+	}
+}
+
+// growComputed implements compute.Caller.Grow.
+func (in *instance) growComputed(result []byte, n int) []byte {
+	c, size := &in.computed, len(result)+n
+	if size > slabSize {
+		size += slabSize - size%slabSize
+	}
+	in.holdComputed(size)
+	if size > slabSize && c.mapped == nil {
+		c.mapped, _ = reserve(in.memory.limit + 2*slabSize)
+		copy(c.mapped, result)
+	}
+	if size > len(c.mapped) {
+		return slices.Grow(result, n)
+	}
+	return c.mapped[:len(result):size]
+}
+
+func (in *instance) dropComputed() {
+	if in.computed.mapped != nil {
+		release(in.computed.mapped)
+	}
+	in.memory.countBuffers(-int64(in.computed.held))
+	in.computed = computeOutcome{}
 }

@@ -45,9 +45,9 @@ func httpStart(in *instance, mem api.Memory, stack []uint64) int64 {
 	case uploads && len(body) > 0:
 		return in.rejectRequest(errUploadForm)
 	case uploads:
-		return in.startCall(outbound.UploadMemory, func() (*outbound.Call, error) { return in.http.Upload(req, length) })
+		return in.startCall(headSize+outbound.UploadMemory, func() (*outbound.Call, error) { return in.http.Upload(req, length) })
 	}
-	return in.startCall(len(body), func() (*outbound.Call, error) {
+	return in.startCall(headSize+len(body), func() (*outbound.Call, error) {
 		req.Body = slices.Clone(body)
 		return in.http.Start(req)
 	})

@@ -70,6 +70,8 @@ func jobOutput(in *instance, mem api.Memory, stack []uint64) int64 {
 		if in.outputRedactor != nil {
 			part = in.outputRedactor.Next(part)
 		}
+		in.held.jobOutput = min(in.held.jobOutput+len(part), broker.MaxJobOutput)
+		in.holdRecords(0)
 		in.passOutput(part)
 	}
 	return 0

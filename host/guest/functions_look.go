@@ -24,6 +24,9 @@ const retainedReady = 1
 // maxPeek bounds the messages of one queue_peek: with the largest bodies they are 25 MiB.
 const maxPeek = 100
 
+// peekedBytes is the room that a message needs before its size is known.
+const peekedBytes = 256 << 10
+
 // queuePeek blocks until the broker has answered, or the guest's time is over.
 func queuePeek(in *instance, mem api.Memory, stack []uint64) int64 {
 	a := args{in: in, mem: mem, rest: stack}
@@ -39,6 +42,7 @@ func queuePeek(in *instance, mem api.Memory, stack []uint64) int64 {
 	case in.plugin.opts.Peeker == nil:
 		return int64(abi.ErrNotAvailable)
 	}
+	in.holdRecords(int(most) * peekedBytes)
 	asked := in.beginWait()
 	messages, err := in.plugin.opts.Peeker.Peek(&in.lazy, queue, from, int(most))
 	in.endWait(asked)
@@ -91,7 +95,7 @@ func (in *instance) keepSeen(found []seen) int64 {
 	if int64(size) > in.plugin.opts.Limits.Memory {
 		return int64(abi.ErrTooLarge)
 	}
-	in.seen = found
+	in.seen, in.held.seen = found, size
 	return int64(len(found))
 }
 

@@ -82,6 +82,7 @@ func (a *args) clone() []byte {
 	if len(b) > a.in.plugin.opts.Limits.EffectBytes {
 		panic(errEffectLimit)
 	}
+	a.in.holdRecords(len(b))
 	return bytes.Clone(b)
 }
 

@@ -43,6 +43,8 @@ type instance struct {
 
 	startMemory      int64 // bytes of linear memory after its start
 	blocks           blocks
+	held             heldBytes
+	computed         computeOutcome
 	files            *memfs.FS
 	startUsedTmp     bool              // its start used /tmp, and so depended on the limits of /tmp
 	environ          []string          // nil until the guest asks for it
@@ -141,9 +143,8 @@ func (p *Plugin) newInstance(messageVariables map[string]string) *instance {
 	in.plugin = p
 	in.lazy.clock = &in.clock
 	in.files = memfs.New(p.program.files, memfs.Space{Bytes: p.opts.Limits.TmpBytes, Files: p.opts.Limits.TmpFiles}, fileOwner{in})
-	if p.opts.Budget == nil {
-		in.memory.spare = &p.memory
-	} else { // a memory that is kept for reuse would stay resident
+	in.memory.spare = &p.memory
+	if p.opts.Budget != nil {
 		in.memory.footprint, in.memory.awaitRoom = &p.footprint, in.awaitGrowth
 	}
 	in.memory.data = p.program.data
@@ -291,18 +292,21 @@ func (in *instance) run(ctx context.Context, inv *host.Invocation, res *host.Res
 	in.plugin.startCost.running.Add(int64(res.Elapsed))
 	mayBeCrowded := wasWorn && res.Settlement.FailReason == broker.ReasonMemoryLimit
 	mayBeSpoiled := hadFailed && refusesRetry(inv, &res.Settlement)
+	if mayBeCrowded {
+		in.logRelease("it reached limits.memory on an instance that earlier attempts have grown")
+	}
 	if mayBeCrowded || mayBeSpoiled {
 		keep = false
 		in.plugin.secondChances.add(inv)
 		res.Settlement, res.Trap, err = released(inv.Unit).Settlement, "", errReleased
 	}
+	in.excuseFailure(res)
 	in.collect(res)
 	in.shedWorkflows()
-	in.memory.report()
+	in.memory.report(in.held.stack)
 	in.addStopStack(ctx, res, err)
 	in.files.Reset()
 	in.freeBuffers()
-	in.computed = nil
 	in.inv, in.effects = nil, nil // they belong to the caller again
 	return keep && !in.discard && !in.leaksFiles() && !in.hasDeepStack()
 }
@@ -338,6 +342,7 @@ func (in *instance) reset(inv *host.Invocation) {
 	in.errLine.reset()
 	in.log = nil
 	in.cuts.reset()
+	in.dropComputed()
 }
 
 func (in *instance) close() {
@@ -345,5 +350,6 @@ func (in *instance) close() {
 	if in.module != nil {
 		_ = in.module.Close(context.Background()) // closing files in memory cannot fail
 	}
+	in.dropStack()
 	in.freeBuffers()
 }

@@ -6,7 +6,7 @@ const (
 	defaultKeptBytes = 1 << 30
 )
 
-// Keepable returns how many plugins, from the first on, a cache can keep loaded: in half of their Budget if that is free, or in 1 GiB without one.
+// Keepable returns how many plugins, from the first on, a cache can keep loaded: in half of their Budget if that is free, or in 1 GiB without a chosen one.
 // It counts their code, data and instances, and what they share only once. They must have the same Budget.
 func Keepable(plugins []*Plugin) int {
 	if len(plugins) == 0 {
@@ -14,11 +14,11 @@ func Keepable(plugins []*Plugin) int {
 	}
 	sizes, allModules := moduleSizes(plugins)
 	room := int64(defaultKeptBytes)
-	if b := plugins[0].opts.Budget; b != nil {
+	if b := plugins[0].opts.Budget; b != nil && !b.IsDefault {
 		b.mu.Lock()
 		others := b.overhead() - allModules // without instances, which the budget closes to make room
 		b.mu.Unlock()
-		room = min(b.limit/100*keptPercent, b.limit/100*fillPercent-others)
+		room = min(b.percent(keptPercent), b.percent(fillPercent)-others)
 	}
 	for i, p := range plugins {
 		if room -= sizes[i] + instanceOverhead + p.memoryBytes.Load(); room < 0 {

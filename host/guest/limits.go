@@ -48,7 +48,7 @@ const (
 
 // within sets the sizes that l leaves open so that one attempt fits the budget, which may be nil.
 func (l Limits) within(b *Budget) Limits {
-	if b != nil {
+	if b != nil && !b.IsDefault {
 		l.Memory = orDefault(l.Memory, min(max(b.limit/2, smallMemory), DefaultLimits.Memory))
 		l.TmpBytes = orDefault(l.TmpBytes, min(max(b.limit/4, smallMemory), DefaultLimits.TmpBytes))
 	}

@@ -48,7 +48,7 @@ func Check(wasm []byte, opts Options) (*Plugin, error) {
 		stop: make(chan struct{}), idled: make(chan struct{}, 1), finished: make(chan struct{}, 1),
 	}
 	p.httpRules = outbound.PluginRules(httpGrants(opts.Capabilities), opts.Limits.HTTP)
-	p.footprint.budget = opts.Budget
+	p.footprint.budget, p.memory.budget = opts.Budget, opts.Budget
 	if opts.MaxInstances > 0 {
 		p.slots = make(chan struct{}, opts.MaxInstances)
 	}

@@ -11,14 +11,15 @@ import (
 // linear is the memory of one instance. Where the system allows it, its whole limit is reserved once, so that growing
 // moves nothing; the OS maps pages as they are touched.
 type linear struct {
-	limit   uint64
-	refused bool   // a growth beyond limit was refused in this attempt
-	wanted  uint64 // the size of that growth
-	buf     []byte
-	used    uint64    // bytes of a reserved buf that the guest ever had
-	spare   *memories // where a reserved buf may be left for the next instance; nil: nowhere
-	mapped  bool
-	data    *sharedData // nil: the runtime places the module's data
+	limit     uint64
+	refused   bool   // a growth beyond limit was refused in this attempt
+	wanted    uint64 // the size of that growth
+	buf       []byte
+	used      uint64    // bytes of a reserved buf that the guest ever had
+	inherited int64     // bytes of a recycled buf that earlier instances made resident
+	spare     *memories // where a reserved buf may be left for the next instance; nil: nowhere
+	mapped    bool
+	data      *sharedData // nil: the runtime places the module's data
 
 	footprint *footprint       // nil without a budget
 	awaitRoom func(size int64) // nil without a budget
@@ -34,13 +35,15 @@ type linear struct {
 // memories recycles the reserved memories of a plugin's closed instances. Clearing one is cheaper than faulting in new pages, which is otherwise most of
 // a fresh instance's cost. It is safe for concurrent use.
 type memories struct {
-	mu   sync.Mutex // guards kept
-	kept []leftover
+	budget *Budget    // counts them; may be nil
+	mu     sync.Mutex // guards kept
+	kept   []leftover
 }
 
 type leftover struct {
-	buf  []byte
-	used uint64
+	buf      []byte
+	used     uint64
+	resident int64 // the most that any instance has used
 }
 
 // maxMemories is how many memories a plugin keeps for reuse. It equals the default number of workers, because if every attempt fails, each worker
@@ -55,7 +58,7 @@ func (l *linear) Allocate(_, most uint64) experimental.LinearMemory {
 	size := min(most, l.limit+stackMemory)
 	if kept := l.spare.take(size); kept.buf != nil {
 		l.data.reset(kept.buf[:kept.used])
-		l.buf, l.mapped = kept.buf, true
+		l.buf, l.mapped, l.inherited = kept.buf, true, kept.resident
 	} else if fresh, ok := reserve(size); ok {
 		l.data.fill(fresh)
 		l.buf, l.mapped = fresh, true
@@ -90,6 +93,9 @@ func (l *linear) Reallocate(size uint64) []byte {
 
 // count notes the new size of the memory.
 func (l *linear) count(size int64) {
+	if l.inherited > 0 {
+		l.spare.budget.countRecycled(min(l.counted, l.inherited) - min(size, l.inherited))
+	}
 	l.account.Add(size - l.counted)
 	l.footprint.resized(l.counted, size)
 	if l.total != nil {
@@ -105,25 +111,29 @@ func (l *linear) countBuffers(change int64) {
 	}
 	l.account.Add(change)
 	l.footprint.add(change)
+	l.footprint.budget.garbage.Add(max(-change, 0))
 	if held := l.buffers.Add(change); held > l.peakBuffers.Load() {
 		l.peakBuffers.Store(held)
 	}
 }
 
-// report tells the budget, if there is one, how much memory an attempt needed, including its buffers.
-func (l *linear) report() {
+// report tells the budget, if there is one, how much memory an attempt needed, including its buffers and that much call stack.
+func (l *linear) report(stack int) {
 	if l.footprint != nil && l.peak > 0 {
-		l.footprint.observe(l.peak + l.peakBuffers.Swap(0))
+		l.footprint.observe(l.peak + l.peakBuffers.Swap(0) + int64(stack))
 	}
 }
 
 // Free implements experimental.LinearMemory.
 func (l *linear) Free() {
 	l.count(0)
-	if l.mapped && !l.spare.leave(l.buf, l.used) {
+	if l.mapped && !l.spare.leave(leftover{l.buf, l.used, max(int64(l.used), l.inherited)}) {
 		release(l.buf)
 	}
-	l.buf, l.mapped = nil, false
+	if l.inherited > 0 {
+		l.spare.budget.countRecycled(-l.inherited)
+	}
+	l.buf, l.mapped, l.inherited = nil, false, 0
 }
 
 // take returns a kept memory of that size. Without one, its buf is nil.
@@ -142,9 +152,9 @@ func (m *memories) take(size uint64) leftover {
 	return l
 }
 
-// leave keeps buf and reports whether it did.
-func (m *memories) leave(buf []byte, used uint64) bool {
-	if m == nil || used > maxSpare {
+// leave keeps a memory and reports whether it did.
+func (m *memories) leave(l leftover) bool {
+	if m == nil || l.used > maxSpare || !m.budget.isRoomy() {
 		return false
 	}
 	m.mu.Lock()
@@ -152,7 +162,8 @@ func (m *memories) leave(buf []byte, used uint64) bool {
 	if len(m.kept) >= maxMemories {
 		return false
 	}
-	m.kept = append(m.kept, leftover{buf, used})
+	m.kept = append(m.kept, l)
+	m.budget.countRecycled(l.resident)
 	return true
 }
 
@@ -163,6 +174,7 @@ func (m *memories) free(keep int) {
 	for len(m.kept) > keep {
 		last := len(m.kept) - 1
 		release(m.kept[last].buf)
+		m.budget.countRecycled(-m.kept[last].resident)
 		m.kept = slices.Delete(m.kept, last, last+1)
 	}
 }

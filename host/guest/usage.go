@@ -18,6 +18,12 @@ func (p *Plugin) Inspect() host.Inspection {
 		l.Reply = own.Reply
 	}
 	state.Memory, state.Warning = p.memoryBytes.Load(), p.startWarning()
+	if b := p.opts.Budget; b != nil {
+		state.DefaultBudget = b.IsDefault
+		if p.running.Load() > 0 || p.WaitingForMemory() {
+			state.MemoryHolders = b.holders()
+		}
+	}
 	return state
 }
 

@@ -34,7 +34,9 @@ func exportWASI(b wazero.HostModuleBuilder) {
 	const i32 = api.ValueTypeI32
 	override := func(name string, f function, params ...api.ValueType) {
 		g := func(ctx context.Context, mod api.Module, stack []uint64) {
-			stack[0] = uint64(f(instanceOf(ctx), mod.Memory(), stack))
+			in := instanceOf(ctx)
+			stack[0] = uint64(f(in, mod.Memory(), stack))
+			in.holdRecords(0)
 		}
 		b.NewFunctionBuilder().WithGoModuleFunction(api.GoModuleFunc(g), params, []api.ValueType{i32}).Export(name)
 	}

@@ -125,7 +125,11 @@ func busyHosts(monitors []broker.MonitorReport) *Bottleneck {
 		case Connections:
 			return &Bottleneck{Connections, "max_connections", "attempts of plugin " + m.Plugin + " wait for a database connection; raise the database's max_connections"}
 		case Memory, MemoryIsFull:
-			return &Bottleneck{Memory, "memory_budget", fmt.Sprintf("no more instances of plugin %s fit in memory; raise host.memory_budget, or add hosts", m.Plugin)}
+			detail := "no more instances of plugin " + m.Plugin + " fit in memory"
+			if m.MemoryHolders != "" {
+				detail += " (" + m.MemoryHolders + ")"
+			}
+			return &Bottleneck{Memory, "memory_budget", detail + "; raise host.memory_budget, or add hosts"}
 		}
 		running, allowed = running+m.Running, max(allowed, m.MaxReaders)
 	}

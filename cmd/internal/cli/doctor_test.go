@@ -4,7 +4,10 @@ import (
 	"os"
 	"strings"
 	"testing"
+	"time"
 
+	"parley/broker"
+	"parley/broker/redisbroker"
 	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"
 )
@@ -34,6 +37,25 @@ func TestDoctorNamesWhatIsUnavailable(t *testing.T) {
 	}
 	unfit := redistest.Start(t, redistest.Config(`rename-command XACK ""`))
 	cli{t, unfit.URL(), "shop"}.refused(2, []string{"doctor"}, "xack is not supported")
+}
+
+func TestDoctorAsksForAMemoryLimit(t *testing.T) {
+	t.Parallel()
+	url, namespace := redistest.Shared(t).URL(), redistest.Namespace(t)
+	b, err := redisbroker.Open(t.Context(), redisbroker.Options{URL: url, Namespace: namespace})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer b.Close()
+	for _, isDefault := range []bool{false, true} {
+		report := broker.HostReport{Name: "one:1", Monitors: []broker.MonitorReport{{Queue: "q", DefaultBudget: isDefault}}}
+		if err := b.PublishHost(t.Context(), report, time.Hour); err != nil {
+			t.Fatal(err)
+		}
+		if out := (cli{t, url, namespace}).must("doctor").out; strings.Contains(out, "no limit on one:1") != isDefault {
+			t.Errorf("with the default budget: %v\n%s", isDefault, out)
+		}
+	}
 }
 
 func TestDoctorAcceptsAClusterOverTLS(t *testing.T) {

@@ -112,6 +112,7 @@ autoscaling:
 
 resources:
   requests: {cpu: 250m, memory: 256Mi}
+  # limits: {memory: 1Gi}  # Set one: the host stays within it. Without it, each host may use 75% of its node's memory.
 serviceAccountName: ""  # An existing one. Parley does not use the Kubernetes API.
 podAnnotations: {}
 podLabels: {}

@@ -24,7 +24,8 @@ func (g commands) doctor() *cobra.Command {
 		Short: "Check a Redis server: version, eviction, ACL permissions, persistence, cluster, clock, latency",
 		Long: `Check whether a Redis server is suitable: version, eviction policy, ACL permissions, persistence, cluster, clock and
 latency. On a Cluster, every master is checked. It also shows the namespace's storage format, and suggests a faster one
-if there is one, and lists the databases that queues would wait for after a restart. Nothing is changed.
+if there is one, and lists the databases that queues would wait for after a restart, and the running hosts that have no
+memory limit. Nothing is changed.
 
 With -f, the server is the one of that config file, and its PostgreSQL databases are checked too: version, schema,
 durability, whether the role is too powerful for a plugin, and whether the connections of the running hosts fit

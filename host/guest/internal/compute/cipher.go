@@ -66,10 +66,11 @@ func encrypt(c *call) ([]byte, error) {
 		return nil, err
 	}
 	if gcm != nil {
-		return gcm.Seal(nil, c.params["iv"], c.input, c.params["additional_data"]), nil
+		return gcm.Seal(c.Grow(nil, len(c.input)+gcmTagSize), c.params["iv"], c.input, c.params["additional_data"]), nil
 	}
 	padding := aes.BlockSize - len(c.input)%aes.BlockSize
-	blocks := slices.Concat(c.input, bytes.Repeat([]byte{byte(padding)}, padding))
+	blocks := append(c.Grow(nil, len(c.input)+padding), c.input...)
+	blocks = append(blocks, bytes.Repeat([]byte{byte(padding)}, padding)...)
 	c.cryptInPlace(cipher.NewCBCEncrypter(block, c.params["iv"]), blocks)
 	return blocks, nil
 }
@@ -80,7 +81,7 @@ func decrypt(c *call) ([]byte, error) {
 		return nil, err
 	}
 	if gcm != nil {
-		plain, err := gcm.Open(nil, c.params["iv"], c.input, c.params["additional_data"])
+		plain, err := gcm.Open(c.Grow(nil, len(c.input)), c.params["iv"], c.input, c.params["additional_data"])
 		if err != nil {
 			return nil, errDecryption
 		}
@@ -89,7 +90,7 @@ func decrypt(c *call) ([]byte, error) {
 	if len(c.input) == 0 || len(c.input)%aes.BlockSize != 0 {
 		return nil, errDecryption
 	}
-	blocks := slices.Clone(c.input)
+	blocks := append(c.Grow(nil, len(c.input)), c.input...)
 	c.cryptInPlace(cipher.NewCBCDecrypter(block, c.params["iv"]), blocks)
 	return withoutPadding(blocks)
 }

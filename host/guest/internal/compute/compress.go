@@ -1,23 +1,23 @@
 package compute
 
 import (
-	"bytes"
 	"compress/flate"
 	"compress/gzip"
 	"compress/zlib"
 	"errors"
 	"io"
 	"math"
-	"slices"
 
 	"parley/sdk/abi"
 )
 
 const (
-	compressorPrice   = 600_000 // it allocates a megabyte
+	compressorPrice   = 600_000
 	decompressorPrice = 40_000
 	compressPrice     = 100 // of a byte
 	decompressPrice   = 20  // of a byte, read or written
+
+	compressorBytes = 1 << 20
 
 	unixOS = 3 // in a gzip header
 )
@@ -34,7 +34,8 @@ func compress(c *call) ([]byte, error) {
 		return nil, err
 	}
 	c.Pay(compressorPrice)
-	var out bytes.Buffer
+	c.Hold(compressorBytes)
+	out := boundedOutput{grow: c.Grow, room: math.MaxInt64}
 	var w interface {
 		io.WriteCloser
 		Flush() error
@@ -57,7 +58,7 @@ func compress(c *call) ([]byte, error) {
 		finish = w.Flush
 	}
 	err = errors.Join(err, finish())
-	return out.Bytes(), err
+	return out.result, err
 }
 
 // paidInput charges fuel as it is read, because a long input may have no output at all. As an io.ByteReader it keeps decompressors from
@@ -87,9 +88,10 @@ func (r *paidInput) ReadByte() (byte, error) {
 	return b[0], err
 }
 
-// boundedOutput collects pieces, so that output beyond the limit costs no more memory than the limit.
+// boundedOutput collects a result up to a limit.
 type boundedOutput struct {
-	pieces   [][]byte
+	result   []byte
+	grow     func([]byte, int) []byte
 	room     int64
 	tooLarge error
 }
@@ -98,7 +100,7 @@ func (o *boundedOutput) Write(b []byte) (int, error) {
 	if o.room -= int64(len(b)); o.room < 0 {
 		return 0, o.tooLarge
 	}
-	o.pieces = append(o.pieces, slices.Clone(b))
+	o.result = append(o.grow(o.result, len(b)), b...)
 	return len(b), nil
 }
 
@@ -108,7 +110,7 @@ func decompress(c *call) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	out := &boundedOutput{room: int64(c.MaxResult), tooLarge: c.errTooLarge()}
+	out := &boundedOutput{grow: c.Grow, room: int64(c.MaxResult), tooLarge: c.errTooLarge()}
 	if limit < out.room {
 		out.room, out.tooLarge = limit, failf(abi.ErrTooLarge, "the result is larger than the requested maximum of %d bytes", limit)
 	}
@@ -128,7 +130,7 @@ func decompress(c *call) ([]byte, error) {
 			return nil, failf(abi.ErrFormat, "the data is not valid %s: %v", format, err)
 		}
 	}
-	return slices.Concat(out.pieces...), nil
+	return out.result, nil
 }
 
 func newDecompressor(format string, in io.Reader) (io.Reader, error) {

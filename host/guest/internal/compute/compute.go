@@ -17,6 +17,10 @@ type Caller struct {
 	Pay       func(units int) // panics when the guest must stop
 	Random    io.Reader       // may panic too
 	MaxResult int             // in bytes
+
+	// These wait for memory, and may panic.
+	Grow func(result []byte, n int) []byte // like slices.Grow, for the one result of an operation
+	Hold func(total int)                   // for what a library is about to allocate
 }
 
 // Error says why an operation has no result. Its text never quotes a key or the input.

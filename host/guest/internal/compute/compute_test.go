@@ -25,7 +25,7 @@ func listOf(params ...string) (list []byte) {
 }
 
 func newCaller(pay func(int)) Caller {
-	return Caller{Pay: pay, Random: rand.NewChaCha8([32]byte{}), MaxResult: 4 << 20}
+	return Caller{Pay: pay, Random: rand.NewChaCha8([32]byte{}), MaxResult: 4 << 20, Grow: slices.Grow[[]byte], Hold: func(int) {}}
 }
 
 func mustRun(t testing.TB, operation, input string, params ...string) string {

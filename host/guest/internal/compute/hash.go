@@ -22,6 +22,8 @@ import (
 const (
 	hashPrice = 8   // of a byte
 	sumPrice  = 800 // of the last block
+
+	stringCopies = 2 // of bytes that a library takes as a string, and converts back
 )
 
 var hashes = []crypto.Hash{crypto.MD5, crypto.SHA1, crypto.SHA224, crypto.SHA256, crypto.SHA384, crypto.SHA512}
@@ -88,6 +90,7 @@ func deriveHKDF(c *call) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+	c.Hold(stringCopies * len(c.params["info"]))
 	return hkdf.Key(newHash, c.input, c.params["salt"], string(c.params["info"]), int(length))
 }
 
@@ -108,6 +111,7 @@ func derivePBKDF2(c *call) ([]byte, error) {
 		return nil, c.errTooLarge()
 	}
 	c.Pay(int(length))
+	c.Hold(stringCopies*len(c.input) + int(length))
 	return pbkdf2.Key(newHash, string(c.input), c.params["salt"], int(iterations), int(length))
 }
 

@@ -68,6 +68,7 @@ func decodeText(c *call) ([]byte, error) {
 		if err != nil && !errors.Is(err, transform.ErrShortSrc) {
 			return nil, failf(abi.ErrFormat, "the text cannot be decoded")
 		}
+		result = c.Grow(result, written)
 		if singleByte {
 			result = appendWithControls(result, text[:written], step)
 		} else {

@@ -38,6 +38,12 @@ func handle(u *sdk.Unit) error {
 		for {
 			_, _ = u.HTTP(req)
 		}
+	case "impatient":
+		began := time.Now()
+		if ballast = make([]byte, 16<<20); time.Since(began) > 500*time.Millisecond {
+			return errors.New("timed out")
+		}
+		return nil
 	case "ballast":
 		if ballast == nil {
 			ballast = make([]byte, 16<<20)

@@ -114,6 +114,7 @@ func TestATimeoutDuringAWaitForMemoryIsUncountedAndLogged(t *testing.T) {
 	var log strings.Builder
 	b := budgetFor(100 << 20)
 	p := load(t, goGuest(t, "testdata/caller"), Options{Budget: b, Log: slog.New(slog.NewTextHandler(&log, nil))})
+	p.MakeSpare(t.Context()) // only the first plugin of a module keeps an instance from its load
 	in := p.take(nil)
 	defer in.close()
 	blocker := holding(t, b, "blocker", 0)

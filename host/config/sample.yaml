@@ -245,7 +245,7 @@ plugins:
       http_open: 16                # HTTP calls open at once. Default: 16.
       http_request: 1MiB           # Size of a request. Default: no limit.
       http_response: 4MiB          # Size of a response body after decompression. If unset, a stream may have any length. Default: 64MiB.
-      http_time: 10s               # Timeout of a call; at most limits.time. If unset, a handler's call goes on while it makes progress. Default: 10s.
+      http_time: 10s               # Timeout of a call; at most limits.time. If unset, it grows with each try, and a handler's call goes on while it makes progress. Default: 10s.
       tmp_bytes: 64MiB             # Size of the files that an attempt writes, which are in memory. If unset, a host.memory_budget below 1GiB lowers it. Default: 256MiB.
       tmp_files: 10000             # Files and folders that an attempt creates. Default: 10000.
     service_name: inventory        # The service.name of its spans and log records. Default: the host's.

@@ -49,6 +49,9 @@ func Check(wasm []byte, opts Options) (*Plugin, error) {
 	}
 	p.httpRules = outbound.PluginRules(httpGrants(opts.Capabilities), opts.Limits.HTTP)
 	p.footprint.budget, p.memory.budget = opts.Budget, opts.Budget
+	if opts.Limits.HTTP.Time == 0 {
+		p.httpRules.MaxTime = p.opts.Limits.Time
+	}
 	if opts.MaxInstances > 0 {
 		p.slots = make(chan struct{}, opts.MaxInstances)
 	}

@@ -98,8 +98,9 @@ func (in *instance) settleError(res *host.Result, err error) {
 		res.Settlement.Verdict = broker.VerdictRelease
 	case errors.Is(err, errNoAnswer):
 		res.Settlement.Verdict, res.Fault = broker.VerdictRelease, in.noAnswer()
-	case errors.Is(err, meter.ErrDeadlineExceeded) && in.stepTimeout > 0: // a step timeout counts as an attempt, even during an HTTP call
+	case errors.Is(err, meter.ErrDeadlineExceeded) && in.stepTimeout > 0:
 		in.rollback(res, broker.ReasonDeadlineExceeded, fmt.Sprintf("timed out after %v", in.stepTimeout))
+		in.postponeTimedOut(res)
 	case errors.Is(err, meter.ErrDeadlineExceeded):
 		text := fmt.Sprintf("stopped after its time limit of %v", limits.Time)
 		if in.inStatement {

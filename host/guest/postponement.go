@@ -24,10 +24,12 @@ func (in *instance) postponeReturned(res *host.Result) bool {
 }
 
 // postponeTimedOut postpones an attempt that spent most of its time waiting, for a call that hangs or between retries of an unavailable destination.
-// One that spent it computing, or on many calls that were answered, counts as a failure.
+// One that spent it computing, or on many calls that were answered, counts as a failure. So does a step's timeout, unless a first try would
+// have been postponed by then.
 func (in *instance) postponeTimedOut(res *host.Result) {
 	limit := in.plugin.opts.Limits.Time
-	if in.http == nil || in.waited < int64(limit/2) {
+	mostlyWaited := in.stepTimeout == 0 && in.waited >= int64(limit/2)
+	if in.http == nil || !mostlyWaited && !in.http.Stalled() {
 		return
 	}
 	in.http.TimedOut(min(limit, in.plugin.httpRules.Limits.Time) / 2)

@@ -47,6 +47,9 @@ type breaker struct {
 	nextSuspectProbe time.Time
 	retryAt          time.Time // the latest that a Retry-After has asked for
 
+	longestWait time.Duration // of the calls that failed
+	hungUntil   time.Time     // the longest timeout did not help, so probes are short until then
+
 	recovered atomic.Bool // it was open and has closed
 }
 
@@ -60,9 +63,16 @@ type openError struct {
 func (e *openError) Error() string { return ErrCircuitOpen.Error() + " after: " + e.reason }
 func (*openError) Unwrap() error   { return ErrCircuitOpen }
 
-// admit returns an openError unless a call may be sent. An open breaker lets one probe through in each pause; admit returns the breakers
-// that this call probes. timeout is the longest that the call can take.
-func (bs *breakers) admit(r *route, timeout time.Duration) (probed []*breaker, err error) {
+// probe is a call that open breakers have let through. It is zero for any other call.
+type probe struct {
+	breakers    []*breaker
+	timeout     time.Duration
+	isExclusive bool // the next one waits for its end
+	isLongest   bool // its timeout has grown to Rules.MaxTime
+}
+
+// admit returns an openError unless a call may be sent. An open breaker lets one probe through in each pause.
+func (bs *breakers) admit(r *route, rules *Rules) (p probe, err error) {
 	bs.mu.Lock()
 	defer bs.mu.Unlock()
 	now := time.Now()
@@ -72,19 +82,21 @@ func (bs *breakers) admit(r *route, timeout time.Duration) (probed []*breaker, e
 			continue
 		}
 		if stop := b.stops(r.resource, now); stop != nil {
-			return nil, stop
+			return probe{}, stop
 		}
-		probed = append(probed, b)
+		p.breakers, p.timeout = append(p.breakers, b), max(p.timeout, b.probeTimeout(rules, now))
 	}
-	for _, b := range probed {
+	hasGrown := p.timeout > rules.Limits.Time
+	p.isExclusive, p.isLongest = hasGrown || r.partial && p.breakers != nil, hasGrown && p.timeout == rules.MaxTime
+	for _, b := range p.breakers {
 		b.pause = min(2*b.pause, slowestProbe)
 		next := now.Add(b.pause)
-		if r.partial { // one probe at a time
-			next = next.Add(timeout)
+		if p.isExclusive {
+			next = next.Add(p.timeout)
 		}
 		b.probeAt(r.resource, next)
 	}
-	return probed, nil
+	return p, nil
 }
 
 func (b *breaker) stops(resource breakerID, now time.Time) *openError {
@@ -105,14 +117,23 @@ func (b *breaker) probeAt(resource breakerID, next time.Time) {
 }
 
 // probeEnded schedules the next probe after one that began at start.
-func (bs *breakers) probeEnded(r *route, probed []*breaker, start time.Time) {
-	if !r.partial || len(probed) == 0 {
+func (bs *breakers) probeEnded(r *route, p probe, start time.Time) {
+	if len(p.breakers) == 0 {
 		return
 	}
 	bs.mu.Lock()
 	defer bs.mu.Unlock()
-	for _, b := range probed {
-		b.probeAt(r.resource, time.Now().Add(max(b.pause, min(restPerProbeTime*time.Since(start), longestRest))))
+	now, took := time.Now(), time.Since(start)
+	for _, b := range p.breakers {
+		b.longestWait = max(b.longestWait, took)
+		if p.isLongest {
+			b.hungUntil = now.Add(restPerProbeTime * took)
+		}
+		if r.partial {
+			b.probeAt(r.resource, now.Add(max(b.pause, min(restPerProbeTime*took, longestRest))))
+		} else if p.isExclusive {
+			b.probeAt(r.resource, now.Add(b.pause))
+		}
 	}
 }
 
@@ -160,6 +181,7 @@ func (bs *breakers) postponed(o *outage, uid, reason string) *breaker {
 		b = bs.add(id)
 	}
 	b.note(r.resource, o.retryAfter, now)
+	b.longestWait = max(b.longestWait, o.waited)
 	b.reason = fmt.Sprintf("%.200s", reason) // a certificate error can list thousands of names
 	message := maphash.String(breakerSeed, uid)
 	if b.pause > 0 || slices.Contains(b.messages, message) {

@@ -33,7 +33,7 @@ func (bs *breakers) probeTimes(span, took time.Duration, routes ...*route) (seco
 	for began := time.Now(); time.Since(began) < span; time.Sleep(100 * time.Millisecond) {
 		for i, r := range routes {
 			start := time.Now()
-			if probed, err := bs.admit(r, took); err == nil {
+			if probed, err := bs.admit(r, &Rules{Limits: Limits{Time: took}}); err == nil {
 				time.Sleep(took)
 				bs.probeEnded(r, probed, start)
 				if i == len(routes)-1 {
@@ -77,7 +77,7 @@ func TestAnEarlierCallsSuccessDoesNotCancelARetryAfter(t *testing.T) {
 		time.Sleep(time.Millisecond)
 		bs.postponed(&outage{route: r, rateLimited: true, retryAfter: time.Minute}, "1", "")
 		bs.succeeded(r, r.tenant, start)
-		_, err := bs.admit(r, 0)
+		_, err := bs.admit(r, &Rules{})
 		if open, ok := errors.AsType[*openError](err); !ok || open.retryAfter != time.Minute {
 			t.Errorf("got %#v", err)
 		}

@@ -2,6 +2,7 @@ package outbound
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -29,9 +30,10 @@ type Options struct {
 
 // Client has the connections and circuit breakers of one plugin. It is safe for concurrent use.
 type Client struct {
-	pool     *pool
-	options  Options
-	breakers breakers
+	pool      *pool
+	options   Options
+	breakers  breakers
+	latencies latencies
 }
 
 // NewClient returns a Client without connections.
@@ -69,7 +71,7 @@ func (c *Client) send(ctx context.Context, call *Call, req *host.HTTPRequest, ru
 		return nil, fmt.Errorf("%w: this runner has no HTTP client", ErrDenied)
 	}
 	via := &call.route
-	probed, err := c.breakers.admit(via, rules.Limits.Time)
+	probed, err := c.breakers.admit(via, rules)
 	if err != nil {
 		return nil, err
 	}
@@ -78,6 +80,8 @@ func (c *Client) send(ctx context.Context, call *Call, req *host.HTTPRequest, ru
 	defer c.breakers.probeEnded(via, probed, start)
 	timed, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
+	limit := max(cmp.Or(probed.timeout, call.timer.limit), c.latencies.timeout(via, rules))
+	call.timer.adjust(func() { call.timer.limit = limit })
 	call.timer.start(func() { cancel(context.DeadlineExceeded) })
 	var connected atomic.Bool
 	traced := httptrace.WithClientTrace(timed, &httptrace.ClientTrace{GotConn: func(httptrace.GotConnInfo) { connected.Store(true) }})
@@ -91,11 +95,14 @@ func (c *Client) send(ctx context.Context, call *Call, req *host.HTTPRequest, ru
 	case ctx.Err() != nil:
 		return resp, errCancelled
 	default:
-		err = failure(err, connected.Load(), resp != nil, timed.Err() != nil, rules)
+		err = failure(err, connected.Load(), resp != nil, timed.Err() != nil, call.timer.currentLimit(), rules)
 	}
 	available := !c.unavailable(resp, err) && !errors.Is(err, ErrDenied)
 	if unwanted {
 		available = !c.unavailable(resp, nil)
+	}
+	if available && call.span.Timed > rules.Limits.Time {
+		c.latencies.record(via, call.span.Timed)
 	}
 	if available {
 		c.breakers.succeeded(via, via.tenant, start)
@@ -114,10 +121,12 @@ type timeoutError struct{ error }
 func (e timeoutError) Unwrap() error { return ErrNoResponse }
 
 // failure says how far a call got before err ended it.
-func failure(err error, connected, responding, timedOut bool, rules *Rules) error {
-	limit := fmt.Sprintf("%v (limits.http_time)", rules.Limits.Time)
+func failure(err error, connected, responding, timedOut bool, allowed time.Duration, rules *Rules) error {
+	limit := fmt.Sprintf("%v (limits.http_time)", allowed.Round(time.Millisecond))
 	timeout := func(what string) error {
-		if rules.isHandler {
+		if allowed < rules.MaxTime {
+			limit += "; later tries wait up to " + rules.MaxTime.String()
+		} else if rules.isHandler {
 			limit += "; if the server needs longer, " + limittext.Raise("http_time", 3*rules.Limits.Time)
 		}
 		return limitError{timeoutError{errors.New(what + " " + limit)}, "http_time"}

@@ -26,11 +26,12 @@ type outage struct {
 	stoppedBy   *breaker      // nil: the call was made
 	unreachable bool
 	rateLimited bool
-	conflict    bool   // see Rules.PostponeConflict
-	unanswered  bool   // the request was sent
-	limit       string // config key of the timeout that ended it
-	abandoned   bool   // the handler stopped waiting, as its own timeout makes it do
-	callsBefore int    // calls started before this was known: the success of one of them does not end the outage
+	conflict    bool          // see Rules.PostponeConflict
+	unanswered  bool          // the request was sent
+	limit       string        // config key of the timeout that ended it
+	waited      time.Duration // until that timeout
+	abandoned   bool          // the handler stopped waiting, as its own timeout makes it do
+	callsBefore int           // calls started before this was known: the success of one of them does not end the outage
 }
 
 // outages follows the destinations of one attempt.
@@ -51,7 +52,7 @@ func (known *outages) observe(c *Call, resp *host.HTTPResponse, err error, unava
 		o.stoppedBy, o.retryAfter = open.breaker, open.retryAfter
 	}
 	if errors.As(err, &timeoutError{}) {
-		o.limit = "limits.http_time"
+		o.limit, o.waited = "limits.http_time", c.span.Timed
 	}
 	if err != nil {
 		o.reason, o.unreachable, o.unanswered = err.Error(), errors.Is(err, ErrUnreachable), errors.Is(err, ErrNoResponse)
@@ -117,7 +118,7 @@ func (s *Session) TimedOut(long time.Duration) {
 		if waited := time.Since(c.span.Start); c.awaited(0) && !c.closed && waited >= long {
 			c.timedOut = true
 			reason := fmt.Sprintf("no response after %v, when the attempt reached its time limit", waited.Round(time.Millisecond))
-			s.outages.list = append(s.outages.list, outage{route: &c.route, reason: reason, unanswered: true, limit: "limits.time"})
+			s.outages.list = append(s.outages.list, outage{route: &c.route, reason: reason, unanswered: true, limit: "limits.time", waited: waited})
 		}
 	}
 }

@@ -152,7 +152,7 @@ func TestAnOpenBreakerLetsOneProbeThroughInEachPause(t *testing.T) {
 		}
 		var probes []int
 		for tick := time.Tick(100 * time.Millisecond); time.Since(began) < 40*time.Second; <-tick {
-			if _, err := bs.admit(to, time.Second); err == nil {
+			if _, err := bs.admit(to, &Rules{Limits: Limits{Time: time.Second}}); err == nil {
 				probes = append(probes, int(time.Since(began)/time.Second))
 			}
 		}

@@ -30,6 +30,8 @@ type Rules struct {
 	PostponeConflict bool
 	// LimitUnread applies Limits.Response to the unread bytes of a streamed body, and not to its length.
 	LimitUnread bool
+	// MaxTime, if it is longer, makes Limits.Time the timeout of a first try only. Later tries, uploads and slow destinations get up to MaxTime.
+	MaxTime time.Duration
 
 	isHandler     bool // its limits are set under the key limits
 	wholeResponse int  // replaces a lower Limits.Response for a body that is not streamed
@@ -61,13 +63,14 @@ type Session struct {
 	ctx    context.Context
 	redact func(string) string
 
-	calls    []*Call
-	open     int
-	usage    host.Usage    // the fields about HTTP
-	finished chan struct{} // capacity 1: a call has finished, or a streaming one has received more
-	outages  outages
-	sent     atomic.Bool // some call was not intercepted, so the attempt says something about the real destination
-	called   atomic.Bool // some call was not stopped by a breaker either
+	calls      []*Call
+	open       int
+	usage      host.Usage    // the fields about HTTP
+	finished   chan struct{} // capacity 1: a call has finished, or a streaming one has received more
+	outages    outages
+	hadTimeout bool        // the next call may be the handler's own retry
+	sent       atomic.Bool // some call was not intercepted, so the attempt says something about the real destination
+	called     atomic.Bool // some call was not stopped by a breaker either
 }
 
 // Call is one request with its outcome.
@@ -123,7 +126,11 @@ func (s *Session) newCall(req *host.HTTPRequest, bodyToCome int) (*Call, error) 
 	}
 	c := &Call{number: len(s.calls) + 1, route: via, done: make(chan struct{})}
 	c.span = host.HTTPCall{Method: s.redact(req.Method), Scheme: c.to.Scheme, Host: s.redact(c.to.Host), Port: c.to.Port, Start: time.Now()}
-	c.timer.limit, c.timer.perWait = s.rules.Limits.Time, s.rules.limitStalls
+	try := max(s.inv.Attempt, 1)
+	if s.hadTimeout {
+		try++
+	}
+	c.timer.limit, c.timer.maxLimit, c.timer.perWait = s.rules.timeoutOfTry(try), s.rules.MaxTime, s.rules.limitStalls
 	c.arrival.timer, c.arrival.memory = &c.timer, s.Memory
 	if s.rules.LimitUnread {
 		c.arrival.progress = make(chan struct{}, 1)
@@ -252,6 +259,7 @@ func (s *Session) Poll(c *Call) (*host.HTTPResponse, error) {
 func (s *Session) observe(c *Call, resp *host.HTTPResponse, err error) {
 	unavailable := s.client.unavailable(resp, err)
 	conflict := !unavailable && s.rules.PostponeConflict && err == nil && resp.Status == http.StatusConflict
+	s.hadTimeout = s.hadTimeout || errors.As(err, &timeoutError{})
 	s.outages.observe(c, resp, err, unavailable, conflict, len(s.calls))
 }
 

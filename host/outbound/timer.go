@@ -7,15 +7,17 @@ import (
 
 // callTimer enforces limits.http_time, on the whole call or on each wait for the server.
 type callTimer struct {
-	limit   time.Duration
-	perWait bool // see Rules.limitStalls
+	limit    time.Duration
+	perWait  bool          // see Rules.limitStalls
+	maxLimit time.Duration // see Rules.MaxTime
 
-	mu      sync.Mutex
-	timer   *time.Timer   // nil unless the call is in flight
-	since   time.Time     // when used was last updated
-	used    time.Duration // of limit
-	longest time.Duration
-	pauses  int
+	mu         sync.Mutex
+	timer      *time.Timer   // nil unless the call is in flight
+	since      time.Time     // when used was last updated
+	used       time.Duration // of limit
+	longest    time.Duration
+	pauses     int
+	uploadTime time.Duration // what the server may need to read the request so far
 }
 
 // adjust counts the time up to now, applies change, and sets the timer to what is left.
@@ -30,8 +32,29 @@ func (t *callTimer) adjust(change func()) {
 	t.since, t.longest = now, max(t.longest, t.used)
 	change()
 	if t.timer != nil && t.pauses == 0 {
-		t.timer.Reset(t.limit - t.used)
+		t.timer.Reset(t.extendedLimit() - t.used)
 	}
+}
+
+func (t *callTimer) extendedLimit() time.Duration {
+	return max(t.limit, min(t.limit+t.uploadTime, t.maxLimit))
+}
+
+// currentLimit returns the limit with the time for the upload.
+func (t *callTimer) currentLimit() (limit time.Duration) {
+	t.adjust(func() { limit = t.extendedLimit() })
+	return limit
+}
+
+// waited returns how much of its limit the call has used.
+func (t *callTimer) waited() (used time.Duration) {
+	t.adjust(func() { used = t.used })
+	return used
+}
+
+// sent notes that the transport has taken n more bytes of the request.
+func (t *callTimer) sent(n int) {
+	t.adjust(func() { t.uploadTime += time.Duration(n) * time.Second / slowestUpload })
 }
 
 func (t *callTimer) start(expired func()) {

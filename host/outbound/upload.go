@@ -127,5 +127,7 @@ type progressReader struct {
 
 func (r progressReader) Read(p []byte) (int, error) {
 	r.timer.progressed()
-	return r.Reader.Read(p)
+	n, err := r.Reader.Read(p)
+	r.timer.sent(n)
+	return n, err
 }

@@ -35,7 +35,7 @@ type Options struct {
 	// SigningSecrets name the secrets that sign each request as Standard Webhooks specifies. Use two while the receiver changes its key.
 	SigningSecrets []string
 	Secrets        Secrets          // nil: none
-	Timeout        time.Duration    // of one request; 0: that of outbound.DefaultLimits
+	Timeout        time.Duration    // of one request; 0: that of outbound.DefaultLimits at first, and 5 minutes from the third try
 	Client         *outbound.Client // sends the requests
 
 	// URLProperty names the property that has each message's URL, in the place of URL. Each URL is signed with keys of its own; see SigningKeys.
@@ -62,6 +62,9 @@ const keptResponse = 16 << 10
 // shownResponse is how much of a response the error of an attempt keeps.
 const shownResponse = 1 << 10
 
+// longestTimeout is what a default timeout grows to. It equals the default time limit of a handler.
+const longestTimeout = 5 * time.Minute
+
 // New checks the options and returns a Pusher. Its errors repeat no secret, and nothing of the URL.
 func New(o Options) (*Pusher, error) {
 	if o.Secrets == nil {
@@ -69,6 +72,9 @@ func New(o Options) (*Pusher, error) {
 	}
 	limits := outbound.Limits{Request: 2 * broker.GreatestMessageSize, Response: keptResponse, Time: o.Timeout}
 	p := &Pusher{options: o, rules: outbound.Rules{Limits: limits.WithDefaults(), Truncate: true, PostponeConflict: true}}
+	if o.Timeout == 0 {
+		p.rules.MaxTime = longestTimeout
+	}
 	if o.URLProperty != "" {
 		p.rules.Grants, p.rules.BreakerPerURL = o.Grants, true
 		return p, p.checkMessageURLs()

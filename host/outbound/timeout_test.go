@@ -1,0 +1,139 @@
+package outbound
+
+import (
+	"context"
+	"io"
+	"net"
+	"net/http"
+	"net/netip"
+	"slices"
+	"strconv"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"parley/broker"
+	"parley/host"
+)
+
+// slowAPI is a server in memory, for a fake clock. Like a socket's buffer, it takes a whole request at once.
+type slowAPI struct {
+	*tester
+	conns chan net.Conn
+
+	mu    sync.Mutex
+	waits map[string][]time.Duration // of each message's requests
+}
+
+func (a *slowAPI) Addr() net.Addr { return &net.TCPAddr{} }
+func (a *slowAPI) Close() error   { close(a.conns); return nil }
+
+func (a *slowAPI) Accept() (net.Conn, error) {
+	if conn, ok := <-a.conns; ok {
+		return conn, nil
+	}
+	return nil, net.ErrClosed
+}
+
+func newSlowAPI(t *testing.T, latency, stated time.Duration) *slowAPI {
+	a := &slowAPI{conns: make(chan net.Conn), waits: map[string][]time.Duration{}}
+	dial := func(context.Context, netip.AddrPort) (net.Conn, error) {
+		near, far := net.Pipe()
+		a.conns <- far
+		return near, nil
+	}
+	a.tester = newTester(t, Options{Network: &Network{Dial: dial}}, "http://127.0.0.1")
+	if a.rules = PluginRules(a.rules.Grants, Limits{Time: stated}); stated == 0 {
+		a.rules.MaxTime = 5 * time.Minute
+	}
+	server := &http.Server{Handler: http.HandlerFunc(func(_ writer, r request) {
+		start, uid := time.Now(), r.Header.Get("Uid")
+		_, _ = io.Copy(io.Discard, r.Body)
+		select {
+		case <-time.After(latency):
+		case <-r.Context().Done():
+		}
+		a.mu.Lock()
+		defer a.mu.Unlock()
+		a.waits[uid] = append(a.waits[uid], time.Since(start)/time.Second)
+	})}
+	go func() { _ = server.Serve(a) }()
+	t.Cleanup(func() { _ = server.Close() })
+	return a
+}
+
+// deliver makes up to so many attempts at a message, and returns the seconds that each of its requests took.
+func (a *slowAPI) deliver(message, attempts, size int) (waits []time.Duration, succeeded bool) {
+	uid := strconv.Itoa(message)
+	for attempt := 1; attempt <= attempts && !succeeded; attempt++ {
+		inv := &host.Invocation{Attempt: attempt, Unit: &broker.Unit{Messages: []broker.Message{{StoredUID: uid}}}}
+		s := NewSession(a.t.Context(), a.client, &a.rules, inv, func(text string) string { return text })
+		req, _ := NewRequest("PUT", "http://127.0.0.1", make([]byte, size))
+		req.Header.Set("Uid", uid)
+		c, err := s.Start(req)
+		if err == nil {
+			_, err = s.Wait(c)
+		}
+		if succeeded = err == nil; !succeeded {
+			rolledBack(s)
+		}
+		s.End()
+		<-time.After(11 * time.Second)
+	}
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return a.waits[uid], succeeded
+}
+
+func TestADefaultTimeoutGrows(t *testing.T) {
+	type seconds = []time.Duration
+	for name, c := range map[string]struct {
+		latency, stated time.Duration
+		size            int
+		first, next     seconds
+	}{
+		"slow":                   {15, 0, 0, seconds{10, 15}, seconds{15}},
+		"very slow":              {290, 0, 0, seconds{10, 30, 290}, seconds{290}},
+		"upload":                 {25, 0, 5e6, seconds{25}, seconds{25}},
+		"stated":                 {15, 10, 0, seconds{10, 10, 10}, seconds{10, 10, 10}},
+		"stated, with an upload": {25, 10, 5e6, seconds{10, 10, 10}, seconds{10, 10, 10}},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			a := newSlowAPI(t, c.latency*time.Second, c.stated*time.Second)
+			for message, want := range []seconds{c.first, c.next} {
+				if got, ok := a.deliver(message, 3, c.size); !slices.Equal(got, want) || ok != (c.stated == 0) {
+					t.Errorf("%s, message %d: waited %d s, want %d; succeeded: %t", name, message, got, want, ok)
+				}
+			}
+		})
+	}
+}
+
+func TestManySlowCallsSucceedByTheirThirdTry(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		a := newSlowAPI(t, 100*time.Second, 0)
+		var messages sync.WaitGroup
+		for message := range 200 {
+			messages.Go(func() {
+				if waits, ok := a.deliver(message, 30, 0); !ok || len(waits) > 3 {
+					t.Errorf("message %d waited %d s; succeeded: %t", message, waits, ok)
+				}
+			})
+			<-time.After(time.Second)
+		}
+		messages.Wait()
+	})
+}
+
+func TestAHungDestinationGetsFewLongProbes(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		a := newSlowAPI(t, 24*time.Hour, 0)
+		for message := range messagesToOpen {
+			a.deliver(message, 1, 0)
+		}
+		if got, _ := a.deliver(messagesToOpen, 5, 0); !slices.Equal(got, []time.Duration{30, 300, 10, 10, 10}) {
+			t.Errorf("the probes waited %d s", got)
+		}
+	})
+}

@@ -3,6 +3,7 @@
 package sdk
 
 import (
+	"context"
 	"errors"
 	"reflect"
 	"sync"
@@ -61,6 +62,9 @@ func tryAll(t *testing.T, v reflect.Value) {
 		args := make([]reflect.Value, method.Type().NumIn())
 		for k := range args {
 			args[k] = reflect.Zero(method.Type().In(k))
+			if args[k].Type() == reflect.TypeFor[context.Context]() {
+				args[k] = reflect.ValueOf(t.Context())
+			}
 		}
 		if method.Type().IsVariadic() {
 			args = args[:len(args)-1]

@@ -17,6 +17,7 @@ func (f fakeSQL) sqlRead(buf []byte) int32     { return fill(buf, string(f.sqlOu
 
 func (f fakeSQL) sqlRun(text string, params []byte) int32 {
 	s := SQLStatement{Text: text}
+	_, params = abi.CutWait(params)
 	abi.ParseParams(params, func(value []byte, isBytes bool) {
 		s.Params = append(s.Params, SQLParam{Data: value, IsBytes: isBytes})
 	}, func(oid uint32, text []byte) {

@@ -1,7 +1,9 @@
 package sdk
 
 import (
+	"context"
 	"encoding/binary"
+	"runtime"
 	"strconv"
 
 	"parley/sdk/abi"
@@ -55,7 +57,7 @@ func (u *Unit) Database() string {
 	return name
 }
 
-func paramList(params []SQLParam, withVariants bool) (list []byte) {
+func appendParams(list []byte, params []SQLParam, withVariants bool) []byte {
 	for _, p := range params {
 		if p.IsBytes {
 			list = abi.AppendBytes(list, p.Data)
@@ -76,7 +78,7 @@ func paramList(params []SQLParam, withVariants bool) (list []byte) {
 //
 // After an *SQLError the transaction cannot commit, unless the handler rolls back to a savepoint.
 func (u *Unit) SQL(text string, params ...SQLParam) (*SQLResult, error) {
-	result, rows, err := u.sql(text, params)
+	result, rows, err := u.sql(context.Background(), text, params)
 	if err != nil {
 		return nil, err
 	}
@@ -91,7 +93,13 @@ func (u *Unit) SQL(text string, params ...SQLParam) (*SQLResult, error) {
 // SQLRows is like SQL, but leaves Rows empty, which saves most of the memory of a large result. Each call of next returns a row, in the same
 // slice, and nil after the last.
 func (u *Unit) SQLRows(text string, params ...SQLParam) (result *SQLResult, next func() [][]byte, err error) {
-	result, rows, err := u.sql(text, params)
+	return u.SQLRowsContext(context.Background(), text, params...)
+}
+
+// SQLRowsContext is like SQLRows, but cancels the statement when ctx ends, and returns the error of ctx. As in pgx, that ends the transaction, so
+// the attempt cannot commit. Hosts up to release 0.7 run the statement to its end.
+func (u *Unit) SQLRowsContext(ctx context.Context, text string, params ...SQLParam) (result *SQLResult, next func() [][]byte, err error) {
+	result, rows, err := u.sql(ctx, text, params)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -120,20 +128,11 @@ func (l *valueList) take() (value []byte) {
 }
 
 // sql runs a statement, and returns its rows apart from its result.
-func (u *Unit) sql(text string, params []SQLParam) (*SQLResult, valueList, error) {
-	var outcome valueList
-	u.activateSpan()
-	count := u.call(func(h host) int32 {
-		count := h.sqlRun(text, paramList(params, true))
-		// Hosts of release 0.3 do not support variants, and variants can push a large list over the size limit.
-		if no := abi.Errno(count); no == abi.ErrInvalid || no == abi.ErrTooLarge {
-			count = h.sqlRun(text, paramList(params, false))
-		}
-		outcome = make([]byte, max(h.sqlRead(nil), 0))
-		h.sqlRead(outcome)
-		return count
-	})
+func (u *Unit) sql(ctx context.Context, text string, params []SQLParam) (*SQLResult, valueList, error) {
+	count, outcome := u.runStatement(ctx, text, params)
 	switch {
+	case count < 0 && ctx.Err() != nil:
+		return nil, nil, ctx.Err()
 	case abi.Errno(count) == abi.ErrSQL:
 		return nil, nil, &SQLError{Code: string(outcome.take()), Message: string(outcome.take())}
 	case count < 0:
@@ -145,4 +144,54 @@ func (u *Unit) sql(text string, params []SQLParam) (*SQLResult, valueList, error
 		result.Columns = append(result.Columns, SQLColumn{Name: string(name), Type: uint32(oid)})
 	}
 	return result, outcome, nil
+}
+
+// stillRunning is the result of sql_run when its wait has ended before the statement.
+const stillRunning = int32(abi.ErrNoAnswer)
+
+// runStatement returns the results of sql_run and sql_read. If ctx can end, it waits in slices, between which timers and other goroutines run.
+func (u *Unit) runStatement(ctx context.Context, text string, params []SQLParam) (count int32, outcome valueList) {
+	for started := false; ; runtime.Gosched() {
+		wait := uint32(max(pollMS/runtime.NumGoroutine(), 1))
+		if ctx.Err() != nil {
+			if !started {
+				return int32(abi.ErrNoAnswer), nil
+			}
+			wait = 0
+		}
+		u.activateSpan()
+		count = u.call(func(h host) (count int32) {
+			switch {
+			case started:
+				count = h.sqlRun("", abi.AppendWait(nil, wait))
+			case u.buf.inStatement: // another goroutine's, whose waits pace this loop
+				return stillRunning
+			case ctx.Done() == nil:
+				count = startStatement(h, text, nil, params)
+			default:
+				count = startStatement(h, text, abi.AppendWait(nil, wait), params)
+			}
+			started, u.buf.inStatement = true, count == stillRunning
+			if count != stillRunning {
+				outcome = make([]byte, max(h.sqlRead(nil), 0))
+				h.sqlRead(outcome)
+			}
+			return count
+		})
+		if count != stillRunning {
+			return count, outcome
+		}
+	}
+}
+
+func startStatement(h host, text string, wait []byte, params []SQLParam) int32 {
+	count := h.sqlRun(text, appendParams(wait, params, true))
+	if abi.Errno(count) == abi.ErrInvalid && wait != nil { // hosts up to release 0.7 do not support a wait
+		return startStatement(h, text, nil, params)
+	}
+	// Hosts of release 0.3 do not support variants, and variants can push a large list over the size limit.
+	if no := abi.Errno(count); no == abi.ErrInvalid || no == abi.ErrTooLarge {
+		count = h.sqlRun(text, appendParams(wait, params, false))
+	}
+	return count
 }

@@ -26,6 +26,8 @@ type buffers struct {
 	scratch []byte // temporary buffer for values that become strings
 	arena   []byte // bodies and values returned to the handler in this attempt
 
+	inStatement bool // a goroutine is waiting for an SQL statement
+
 	// spans is an *attempt.Spans once this attempt needs them. A field of that type would link 90 KB into every plugin.
 	spans interface{ Activate() }
 }
@@ -35,7 +37,7 @@ func (b *buffers) reset() {
 	if b.scratch == nil {
 		b.scratch = make([]byte, 256)
 	}
-	b.arena, b.spans = b.arena[:0], nil
+	b.arena, b.spans, b.inStatement = b.arena[:0], nil, false
 }
 
 // call calls the host, unless the unit is over.

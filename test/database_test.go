@@ -110,6 +110,9 @@ func TestSQLXWorksInAPlugin(t *testing.T) {
 			if failure := s.outcome("other database", ""); !strings.Contains(failure, "has the capability database:shop") {
 				t.Errorf("another database: %q", failure)
 			}
+			if failure := s.outcome("deadline", ""); !strings.Contains(failure, "context deadline exceeded") {
+				t.Errorf("a statement with a deadline: %q", failure)
+			}
 			s.want("kept plain", 2)
 			redistest.Eventually(t, "the endless query to end", func() bool {
 				return pgtest.Exec(t, pg.OwnerURL, "SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'PgSleep'") == "0"

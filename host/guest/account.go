@@ -114,6 +114,7 @@ func (a backgroundAccount) Release(n int) { a.in.memory.countBuffers(-int64(n)) 
 
 // freeBuffers frees the attempt's blocks and settles its account. Its calls have ended, and nothing reads its files any more.
 func (in *instance) freeBuffers() {
+	in.endStatement()
 	in.dropComputed()
 	in.cuts.reset()
 	in.sqlOutcome, in.held, in.seen = sqlOutcome{}, heldBytes{}, nil

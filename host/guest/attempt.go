@@ -44,8 +44,8 @@ type attempt struct {
 	deniedAddress string            // why the address guard denied a call; "": it did not
 	postponed     bool              // the handler called postpone
 
-	sqlOutcome  sqlOutcome // of the last statement
-	inStatement bool       // the guest waits for the database
+	sqlOutcome sqlOutcome        // of the last statement
+	statement  *runningStatement // nil: none
 
 	stepTimeout time.Duration // of the workflow's step, or 0
 	instruction []byte        // of workflow_next, until the guest has read it
@@ -59,7 +59,7 @@ func (t *attempt) reset(inv *host.Invocation) {
 	t.pause, t.denied, t.seen, t.next, t.refusal.call = -1, "", nil, nil, ""
 	t.failCause, t.exceededLimit, t.requestMemory = "", nil, nil
 	t.startError, t.deniedAddress, t.postponed = nil, "", false
-	t.inStatement, t.instruction, t.stepTimeout = false, nil, 0
+	t.instruction, t.stepTimeout = nil, 0
 	if !t.logs.empty() {
 		t.logs.reset()
 	}
@@ -74,7 +74,8 @@ type refusal struct {
 
 // refused records a rejected call. A value that is merely absent does not count.
 func (t *attempt) refused(call string, no abi.Errno) {
-	if no != abi.ErrNotFound {
+	stillRunning := no == abi.ErrNoAnswer && call == "sql_run"
+	if no != abi.ErrNotFound && !stillRunning {
 		t.refusal = refusal{call, no, t.said}
 	}
 	t.said = ""

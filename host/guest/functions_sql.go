@@ -47,6 +47,15 @@ func sqlDatabase(in *instance, mem api.Memory, stack []uint64) int64 {
 func sqlRun(in *instance, mem api.Memory, stack []uint64) int64 {
 	a := args{in: in, mem: mem, rest: stack}
 	text, params := a.view(), a.view()
+	waitMS, params := abi.CutWait(params)
+	if in.statement != nil {
+		if a.err != 0 || len(text)+len(params) > 0 {
+			in.said = "another statement is still running"
+			return int64(abi.ErrInvalid)
+		}
+		in.hostCalls-- // a guest that waits does not spin
+		return in.finishStatement(waitMS)
+	}
 	in.dropSQLOutcome()
 	if a.err != 0 {
 		return int64(a.err)
@@ -57,14 +66,28 @@ func sqlRun(in *instance, mem api.Memory, stack []uint64) int64 {
 	}
 	if size := len(text) + len(params); size > smallBuffer && size <= host.MaxSQLRow {
 		in.hold(statementCopies * size)
-		defer in.memory.countBuffers(-int64(statementCopies * size))
+		defer in.releaseAfterStatement(statementCopies * size)
 	}
 	statement, no := in.newStatement(text, params)
 	if no != 0 {
 		return int64(no)
 	}
 	in.charge(callPrice)
-	result, err := in.query(statement)
+	in.startStatement(statement)
+	return in.finishStatement(waitMS)
+}
+
+// finishStatement waits for the running statement, and returns the result of sql_run.
+func (in *instance) finishStatement(waitMS int64) int64 {
+	if !in.awaitStatement(waitMS) {
+		return int64(abi.ErrNoAnswer)
+	}
+	result, err := in.statement.result, in.statement.err
+	in.endStatement()
+	if waitMS == 0 && err != nil {
+		const queryCanceled = "57014"
+		err = &host.SQLError{State: queryCanceled, Text: "the handler cancelled the statement"}
+	}
 	if failure, ok := errors.AsType[*host.SQLError](err); ok {
 		in.said = in.redact(failure.Error())
 		in.dropSQLOutcome()
@@ -113,29 +136,6 @@ func (in *instance) newStatement(text, params []byte) (*host.SQLStatement, abi.E
 		return nil, abi.ErrTooLarge
 	}
 	return s, 0
-}
-
-// query runs a statement. The wait counts as the guest's time, but releases its processor. If the guest is stopped, so is the statement.
-func (in *instance) query(s *host.SQLStatement) (result *host.SQLResult, err error) {
-	ctx, cancel := context.WithCancel(context.WithoutCancel(in.parent))
-	done, sql := make(chan struct{}), in.inv.SQL
-	go func() {
-		defer close(done)
-		result, err = sql.Query(ctx, s)
-	}()
-	defer func() {
-		cancel()
-		<-done
-	}()
-	for in.inStatement = true; in.inStatement; {
-		in.ticks += int64(in.block(in.plugin.opts.Limits.Time, done))
-		select {
-		case <-done:
-			in.inStatement = false
-		default:
-		}
-	}
-	return result, err
 }
 
 // encodeResult returns a value list: the name and type of each column, a NULL, and then the rows.

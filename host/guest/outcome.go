@@ -103,7 +103,7 @@ func (in *instance) settleError(res *host.Result, err error) {
 		in.postponeTimedOut(res)
 	case errors.Is(err, meter.ErrDeadlineExceeded):
 		text := fmt.Sprintf("stopped after its time limit of %v", limits.Time)
-		if in.inStatement {
+		if in.statement != nil {
 			text += ", during an SQL statement"
 		}
 		in.rollback(res, broker.ReasonDeadlineExceeded, text+"; "+limittext.Raise("time", 2*limits.Time))
@@ -207,6 +207,7 @@ func firstLine(s string) string {
 
 // collect adds what the guest printed and logged to res.
 func (in *instance) collect(res *host.Result) {
+	in.endStatement()
 	in.nameExceededLimit(&res.Settlement)
 	in.explainFileError(&res.Settlement)
 	in.collectTelemetry(res)

@@ -28,6 +28,8 @@ var (
 	ErrResultTooLarge = fmt.Errorf("the result of a statement exceeds %d MiB: add a LIMIT, or select fewer columns", host.MaxSQLResult>>20)
 )
 
+var errStatementCancelled = errors.New("a running statement was cancelled, which ends the transaction: allow it more time, and wait for it before the handler returns")
+
 // overflowError is the ErrResultTooLarge of a statement with Overflow.
 type overflowError struct{ cause error }
 
@@ -79,6 +81,8 @@ func (tx *transaction) release(ctx context.Context, text string, span int, start
 		}
 		if errors.Is(err, ErrResultTooLarge) {
 			tx.fatal = err
+		} else if ctx.Err() != nil && !fromServer && tx.outage == nil { // later statements find the connection closed, which is no outage
+			tx.fatal = cmp.Or(tx.fatal, errStatementCancelled)
 		} else if transient(err) && ctx.Err() == nil {
 			tx.outage = err
 		}

@@ -2,6 +2,7 @@ package postgres
 
 import (
 	"context"
+	"errors"
 	"strings"
 	"testing"
 	"time"
@@ -210,6 +211,22 @@ func TestAStoppedStatementIsTracedAsCancelled(t *testing.T) {
 	if d.end(broker.Settlement{Verdict: broker.VerdictRollback}); err == nil || d.result.Statements[0].State != "57014" || d.result.Statements[0].Span != 3 {
 		t.Errorf("got %v and %+v", err, d.result.Statements)
 	}
+}
+
+func TestACancelledStatementIsNoOutage(t *testing.T) {
+	tier.Slow(t)
+	r := newRig(t)
+	r.send("", "a")
+	d := r.receive(1).claim()
+	ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
+	defer cancel()
+	if _, err := TxOf(d.tx).Exec(ctx, "SELECT pg_sleep(50)"); !errors.Is(err, context.DeadlineExceeded) {
+		t.Errorf("got %v", err)
+	}
+	if _, err := d.query("SELECT 1"); err == nil {
+		t.Error("the transaction is still open")
+	}
+	d.end(broker.Settlement{Verdict: broker.VerdictCommit}).wantVerdict(broker.VerdictRollback, "statement was cancelled")
 }
 
 func TestTheMessagesOwnErrorsCount(t *testing.T) {

@@ -7,7 +7,21 @@ const (
 	nullLength    = 0xffffffff // -1: NULL, with no bytes
 	bytesMarker   = 0xfffffffe // -2: the value that follows is bytes and not text
 	variantMarker = 0xfffffffd // -3: a type's OID and a value follow, which replaces the parameter before if that has the type
+	waitMarker    = 0xfffffffc // -4: only at the start of parameters; milliseconds follow
 )
+
+// AppendWait begins the parameters of a sql_run that returns ErrNoAnswer if its statement is still running after ms. With 0 it cancels the statement.
+func AppendWait(list []byte, ms uint32) []byte {
+	return binary.LittleEndian.AppendUint32(binary.LittleEndian.AppendUint32(list, waitMarker), ms)
+}
+
+// CutWait splits what AppendWait has written from the parameters. ms is -1 if there is no such prefix.
+func CutWait(list []byte) (ms int64, params []byte) {
+	if len(list) < 8 || binary.LittleEndian.Uint32(list) != waitMarker {
+		return -1, list
+	}
+	return int64(binary.LittleEndian.Uint32(list[4:])), list[8:]
+}
 
 // AppendValue appends a value to a value list. A nil value is NULL.
 func AppendValue(list, value []byte) []byte {

@@ -14,6 +14,8 @@
 // Write parameters as $1, $2. A statement that has arguments and no $1 may use ? instead. Arguments are converted as pgx does: a slice
 // is an array or JSON, a map or struct is JSON, and a time.Duration is an interval or nanoseconds, by the type of the parameter.
 //
+// A context that ends cancels its running statement. As in pgx, that ends the transaction, so the attempt cannot commit.
+//
 // A statement belongs to the attempt whose handler started the calling goroutine, as a call of package parley/sdk/http does.
 package sql
 
@@ -25,6 +27,7 @@ import (
 	"fmt"
 	"strconv"
 	"sync/atomic"
+	"time"
 
 	"parley/sdk"
 	"parley/sdk/abi"
@@ -59,8 +62,16 @@ func (c *conn) unit() (*sdk.Unit, error) {
 	return u, nil
 }
 
+// contextError is ctx.Err, but does not depend on the timer of ctx, which cannot fire while the plugin's only thread is busy.
+func contextError(ctx context.Context) error {
+	if deadline, ok := ctx.Deadline(); ok && ctx.Err() == nil && time.Until(deadline) <= 0 {
+		return context.DeadlineExceeded
+	}
+	return ctx.Err()
+}
+
 func (c *conn) run(ctx context.Context, text string, args []driver.NamedValue) (*rows, error) {
-	if err := ctx.Err(); err != nil {
+	if err := contextError(ctx); err != nil {
 		return nil, err
 	}
 	u, err := c.unit()
@@ -72,7 +83,7 @@ func (c *conn) run(ctx context.Context, text string, args []driver.NamedValue) (
 		params[i] = arg.Value.(sdk.SQLParam) // from CheckNamedValue
 	}
 	defer attempt.Follow(ctx)()
-	result, next, err := u.SQLRows(numberPlaceholders(text, len(args)), params...)
+	result, next, err := u.SQLRowsContext(ctx, numberPlaceholders(text, len(args)), params...)
 	return &rows{result, next}, err
 }
 
@@ -111,25 +122,43 @@ func (*conn) Close() error { return nil }
 
 var savepoints atomic.Int64
 
-// Begin implements driver.Conn. database/sql rejects isolation levels and read-only transactions, because conn has no BeginTx.
-func (c *conn) Begin() (driver.Tx, error) {
+// Begin implements driver.Conn.
+func (c *conn) Begin() (driver.Tx, error) { return c.BeginTx(context.Background(), driver.TxOptions{}) }
+
+// BeginTx implements driver.ConnBeginTx.
+func (c *conn) BeginTx(ctx context.Context, options driver.TxOptions) (driver.Tx, error) {
+	switch {
+	case options.Isolation != driver.IsolationLevel(sql.LevelDefault):
+		return nil, errors.New("sql: driver does not support non-default isolation level")
+	case options.ReadOnly:
+		return nil, errors.New("sql: driver does not support read-only transactions")
+	}
 	u, err := c.unit()
 	if err != nil {
 		return nil, err
 	}
 	// The names repeat, so that the host's prepared statements do. A repeated name hides the earlier savepoint only until it is released.
-	s := savepoint{u, "SAVEPOINT parley_" + strconv.FormatInt(savepoints.Add(1)%8, 10)}
+	s := savepoint{ctx, u, "SAVEPOINT parley_" + strconv.FormatInt(savepoints.Add(1)%8, 10)}
 	_, err = u.SQL(s.name)
 	return s, err
 }
 
 type savepoint struct {
+	ctx  context.Context
 	unit *sdk.Unit
 	name string
 }
 
 // Commit implements driver.Tx.
 func (s savepoint) Commit() error {
+	if err := contextError(s.ctx); err != nil {
+		_ = s.Rollback() // if this fails, the attempt cannot commit
+		return err
+	}
+	return s.release()
+}
+
+func (s savepoint) release() error {
 	_, err := s.unit.SQL("RELEASE " + s.name)
 	return err
 }
@@ -139,7 +168,7 @@ func (s savepoint) Rollback() error {
 	if _, err := s.unit.SQL("ROLLBACK TO " + s.name); err != nil {
 		return err
 	}
-	return s.Commit()
+	return s.release()
 }
 
 type statement struct {

@@ -241,6 +241,8 @@ declare module "parley" {
     rowMode?: "array";
     /** Replaces the conversion of all columns, as in node-postgres. The parser of a type OID gets each value that is not NULL as text. */
     types?: { getTypeParser(oid: number, format: "text"): (text: string) => unknown };
+    /** Cancels the statement, and rejects with the signal's reason. If the statement was running, the unit can no longer commit. */
+    signal?: AbortSignal;
   }
 
   export type Sql = <Row = Record<string, unknown>>(text: TemplateStringsArray, ...values: SqlValue[]) => Promise<Rows<Row>>;

@@ -4,10 +4,12 @@ import { milliseconds } from "../../../clients/node/src/shared/arguments";
 export const ERR_INDEX = -2;
 export const ERR_FIELD = -3;
 export const ERR_NOT_FOUND = -4;
+export const ERR_INVALID = -5;
 export const ERR_CONVERSATION_STATE = -9;
 export const ERR_TOO_LARGE = -14;
 export const ERR_NO_UNIT = -17;
 export const ERR_FORMAT = -18;
+export const ERR_NO_ANSWER = -21;
 export const ERR_SQL = -22;
 
 /** The name and meaning of each error code, from -1 down. */

@@ -3,8 +3,10 @@ import type { QueryOptions, Rows, SqlValue } from "parley";
 import { hostFor } from "./attempt";
 import { parseBytes } from "./bytea";
 import { BYTES_MARKER, decode, ListReader, NULL_LENGTH, viewOf } from "./bytes";
-import { checked, ERR_SQL, required, SqlError } from "./errors";
+import { bound } from "./context";
+import { checked, ERR_INVALID, ERR_NO_ANSWER, ERR_SQL, required, SqlError } from "./errors";
 import { stringify } from "./json";
+import { setTimeout } from "./loop";
 import { activate, activeSpan } from "./spans";
 
 /** Joins the literal parts of a tagged template with $1, $2 and so on. */
@@ -56,18 +58,67 @@ const PARSERS: Record<string, ((text: string) => unknown) | undefined> = {
   3802: JSON.parse,
 };
 
-function checkArguments(text: unknown, values: unknown, { rowMode, types, ...others }: QueryOptions): void {
+function checkArguments(text: unknown, values: unknown, { rowMode, types, signal, ...others }: QueryOptions): void {
   if (typeof text !== "string" || !Array.isArray(values)) throw new TypeError("query takes a string, an array of values, and options");
   if (rowMode !== undefined && rowMode !== "array") throw new TypeError('rowMode must be "array" or omitted');
   if (types !== undefined && typeof types.getTypeParser !== "function") throw new TypeError("types needs a method getTypeParser");
+  if (signal != null && typeof signal.aborted !== "boolean") throw new TypeError("the option signal must be an AbortSignal");
   for (const name in others) throw new TypeError(`query has no option ${name}`);
 }
 
-export function runStatement<Row>(attempt: number, text: string, values: readonly SqlValue[], options?: QueryOptions): Rows<Row> {
+const WAIT_MARKER = -4;
+/** How long a statement with a signal blocks before timers and calls get their turn. */
+const POLL_MS = 10;
+const CANCEL = 0;
+
+/** The statement that has outlasted its first wait. The transaction runs one at a time. */
+let running: { attempt: number; rows: Promise<unknown> } | undefined;
+
+export function runStatement<Row>(attempt: number, text: string, values: readonly SqlValue[], options?: QueryOptions): Rows<Row> | Promise<Rows<Row>> {
   if (options) checkArguments(text, values, options);
   const host = hostFor(attempt);
+  const signal = options?.signal;
+  if (signal?.aborted) throw signal.reason;
+  if (running?.attempt === attempt) return settledOrAborted(running.rows, signal).then(bound(() => runStatement<Row>(attempt, text, values, options)));
   activate(activeSpan());
-  const count = host.sql_run(text, host.packList(Array.from(values, parameterItems).flat()));
+  const params = Array.from(values, parameterItems).flat();
+  if (signal) {
+    const count = host.sql_run(text, host.packList([WAIT_MARKER, POLL_MS, ...params]));
+    if (count === ERR_NO_ANSWER) {
+      const rows = awaitRows<Row>(attempt, signal, options);
+      running = { attempt, rows };
+      return rows;
+    }
+    if (count !== ERR_INVALID) return readRows(attempt, count, options); // hosts up to release 0.7 do not support a wait
+  }
+  return readRows(attempt, host.sql_run(text, host.packList(params)), options);
+}
+
+function settledOrAborted(promise: Promise<unknown>, signal?: AbortSignal): Promise<void> {
+  return new Promise((resolve) => {
+    const end = () => {
+      signal?.removeEventListener("abort", end);
+      resolve();
+    };
+    signal?.addEventListener("abort", end);
+    promise.then(end, end);
+  });
+}
+
+async function awaitRows<Row>(attempt: number, signal: AbortSignal, options?: QueryOptions): Promise<Rows<Row>> {
+  let count = ERR_NO_ANSWER;
+  while (count === ERR_NO_ANSWER) {
+    await new Promise((resolve) => setTimeout(resolve));
+    const host = hostFor(attempt);
+    count = host.sql_run("", host.packList([WAIT_MARKER, signal.aborted ? CANCEL : POLL_MS]));
+  }
+  running = undefined;
+  if (count < 0 && signal.aborted) throw signal.reason;
+  return readRows(attempt, count, options);
+}
+
+function readRows<Row>(attempt: number, count: number, options?: QueryOptions): Rows<Row> {
+  const host = hostFor(attempt);
   if (count !== ERR_SQL) checked(count, "run the statement");
   const items = new ListReader(required(host.sql_read(true), "read the result"));
   if (count === ERR_SQL) throw new SqlError(items.text(), items.text());

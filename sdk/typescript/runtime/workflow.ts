@@ -3,7 +3,7 @@ import type * as api from "parley";
 import { isDetached } from "./attempt";
 import { decode, decodeStrictly } from "./bytes";
 import { type Command, checkNoOptions, childCommand, decodeInput, misencodedJson, NO_TIMEOUT, signalCommand, sleepCommand, sleepUntilCommand, stepCommand } from "../../../clients/node/src/shared/calls";
-import { checked, DeadLetter, Fatal, HostError, Postpone, required } from "./errors";
+import { checked, DeadLetter, ERR_INVALID, Fatal, HostError, Postpone, required } from "./errors";
 import { collectGarbage } from "./garbage";
 import { host } from "./host";
 import type { Interest } from "../../../clients/node/src/shared/interest";
@@ -23,7 +23,6 @@ import { decodeFailure, decodeValue, encodeFailure, encodeResult, encodeValue, r
 const NEXT = { start: 1, resolve: 2, reject: 3, run: 4, drop: 5 };
 const DO = { step: 1, undo: 2, sleep: 3, signal: 4, child: 5, changed: 6, return: 7, throw: 8, restart: 9, stepResult: 10, stepFatal: 11, options: 12, lose: 13, invalid: 14 };
 const HEADER_BYTES = 24;
-const ERR_INVALID = -5;
 
 interface Instruction {
   kind: number;

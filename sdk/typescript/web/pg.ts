@@ -42,7 +42,13 @@ function parameterOf(value: unknown): SqlValue {
   return typeof toPostgres === "function" ? parameterOf(toPostgres.call(value, parameterOf)) : ((value ?? null) as SqlValue);
 }
 
-type Query = string | ({ text: string; values?: readonly unknown[] } & QueryOptions);
+type Query = string | ({ text: string; values?: readonly unknown[]; query_timeout?: number } & QueryOptions);
+
+function signalOf({ signal, query_timeout }: Exclude<Query, string>): AbortSignal | undefined {
+  if (!query_timeout) return signal;
+  const timeout = AbortSignal.timeout(query_timeout);
+  return signal ? AbortSignal.any([signal, timeout]) : timeout;
+}
 
 const done = (command: string) => ({ command, rowCount: null, rows: [], fields: [] });
 
@@ -65,7 +71,8 @@ class Client {
     if (/^\s*(?:begin|start\s+transaction)\b/i.test(text)) return this.#begin(text);
     if (/^\s*commit[\s;]*$/i.test(text)) return this.#end("COMMIT");
     if (/^\s*rollback[\s;]*$/i.test(text)) return this.#end("ROLLBACK");
-    const rows = await this.#unit.query<unknown>(text, Array.from(values ?? config.values ?? [], parameterOf), { rowMode, types: config.types ?? types });
+    const signal = signalOf(config);
+    const rows = await this.#unit.query<unknown>(text, Array.from(values ?? config.values ?? [], parameterOf), { rowMode, signal, types: config.types ?? types });
     return { command: commandOf(text), rowCount: rows.count, rows: [...rows], fields: rows.columns.map((name) => ({ name })) };
   }
 

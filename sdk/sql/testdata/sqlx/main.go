@@ -2,6 +2,7 @@
 package main
 
 import (
+	"context"
 	"database/sql"
 	"encoding/json"
 	"errors"
@@ -28,6 +29,11 @@ func handle(u *sdk.Unit) error {
 		return roundTrip(u)
 	case "savepoint":
 		return recoverFromDuplicate()
+	case "deadline":
+		ctx, cancel := context.WithTimeout(context.Background(), 500*time.Millisecond)
+		defer cancel()
+		_, err := db.ExecContext(ctx, "INSERT INTO log SELECT 'late' FROM pg_sleep(1000)")
+		return err
 	case "other database":
 		_, err := sqlx.MustOpen("parley", "other").Exec("SELECT 1")
 		return err

@@ -38,9 +38,9 @@ type turnReply struct {
 // held is a unit that was delivered, with what settling it needs.
 type held struct {
 	unit      *broker.Unit
-	atts      bool // its messages have stored counts, to be dropped at commit
-	alone     bool // uncertain: nothing else may go into its slot
-	isSuspect bool // of a crash
+	atts      bool          // its messages have stored counts, to be dropped at commit
+	alone     bool          // uncertain: nothing else may go into its slot
+	isSuspect bool          // of a crash
 	aside     bool          // its messages are malformed
 	follows   bool          // another unit of its run comes before it
 	size      int           // of its messages

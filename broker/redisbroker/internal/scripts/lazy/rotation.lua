@@ -3,13 +3,14 @@
 -- which lazy/lookahead.lua then files. Its score in ready is above the queue's last sequence number.
 local LEVEL = 1e14 -- of a score in ready
 local CLOSE_UP_EVERY = 32
+local last_given = {} -- the start of a level → the last place that this call has given there
 
 -- close_up renumbers the groups of a level that stand after the score newest, and returns the next free score. Without sends, each turn would move them
 -- further from it, and as many later arrivals would pass them.
 local function close_up(queue, newest, place)
   local key, after = queue.P .. 'ready', '(' .. int(newest)
   local count = call('ZCOUNT', key, after, int(place))
-  local is_worth_it = 2 * count < place - newest and count <= entries_left
+  local is_worth_it = 8 * count < place - newest and count <= entries_left
   if not is_worth_it then return place end
   charge(count, 0)
   for i, group in ipairs(call('ZRANGEBYSCORE', key, after, int(place))) do
@@ -22,9 +23,11 @@ end
 local function last_place(queue, group)
   local level_start = queue.lanes == '5' and 5 * LEVEL or floor(tonumber(score(queue, group)) / LEVEL) * LEVEL
   local newest = level_start + queue.seq
-  local last = call('ZRANGE', queue.P .. 'ready', '(' .. int(level_start + LEVEL), int(newest), 'BYSCORE', 'REV', 'LIMIT', '0', '1', 'WITHSCORES')[2]
-  local place = tonumber(last or newest) + 1
+  local last = last_given[level_start] or
+    call('ZRANGE', queue.P .. 'ready', '(' .. int(level_start + LEVEL), int(newest), 'BYSCORE', 'REV', 'LIMIT', '0', '1', 'WITHSCORES')[2]
+  local place = math.max(tonumber(last or 0), newest) + 1
   if (place - newest) % CLOSE_UP_EVERY == 0 then place = close_up(queue, newest, place) end
+  last_given[level_start] = place
   return int(place)
 end
 

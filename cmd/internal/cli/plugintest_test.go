@@ -87,8 +87,9 @@ func TestAnUnlistedStatementIsADifference(t *testing.T) {
 	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	r := newCLI(t).run("plugin", "test", "../../../plugins/examples/stock", "--cases", file, "-o", "table")
-	if r.code != 1 || !strings.Contains(r.out, "step 1, sql: want only the statements that the step lists under sql, got UPDATE parts") {
-		t.Errorf("exit %d, %s%s", r.code, r.out, r.err)
+	var out strings.Builder
+	code := run(t.Context(), []string{"plugin", "test", "../../../plugins/examples/stock", "--cases", file, "-o", "table"}, &out, &out, strings.NewReader(""))
+	if code != 1 || !strings.Contains(out.String(), "step 1, sql: want only the statements that the step lists under sql, got UPDATE parts") {
+		t.Errorf("exit %d, %s", code, &out)
 	}
 }

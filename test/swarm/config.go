@@ -72,8 +72,12 @@ func (p *plan) config(at site) []byte {
 			sections["databases"] = append(sections["databases"], map[string]any{"name": "idle", "url": "file:idle-database-url"})
 		}
 	}
+	budget := ""
+	if p.has["small-budget"] {
+		budget = ", memory_budget: " + pick(newDice(p.seed, "small-budget"), "192MiB", "256MiB", "384MiB")
+	}
 	var text bytes.Buffer
-	fmt.Fprintf(&text, "name: swarm\nnamespace: %q\nhost: {lease: %s, drain: 10s, cache: %q}\n", p.namespace, lease, at.cache)
+	fmt.Fprintf(&text, "name: swarm\nnamespace: %q\nhost: {lease: %s, drain: 10s, cache: %q%s}\n", p.namespace, lease, at.cache, budget)
 	line := json.NewEncoder(&text)
 	line.SetEscapeHTML(false)
 	for _, section := range []string{"databases", "queues", "topics", "services", "plugins"} {

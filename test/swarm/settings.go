@@ -50,6 +50,19 @@ func runsModule(p *plan, e *entity) bool     { return p.has["plugin"] && e.consu
 func usesFiles(p *plan, e *entity) bool      { return runsModule(p, e) && e.packsFiles }
 func pushes(_ *plan, e *entity) bool         { return e.consumer == push }
 
+// drawInstances leaves out warm beside a host of the last release, which would reject the config file.
+func drawInstances(p *plan, d dice, e *entity) any {
+	switch {
+	case !runsModule(p, e):
+		return nil
+	case d.chance(15):
+		return "per_attempt"
+	case p.has["release"]:
+		return "pooled"
+	}
+	return "warm"
+}
+
 // quick is false where a limit on concurrency would make the run take minutes.
 func quick(p *plan, _ *entity) bool { return !p.has["slow"] }
 
@@ -104,7 +117,7 @@ var settings = []setting{
 
 	{key: "max_queue_readers", of: worker, plugin: true, percent: 35, draw: when(quick, 1, 2, 32)},
 	{key: "top", of: messageQueue, plugin: true, percent: 80, draw: when(runsModule, 2, 8, 32, 100)},
-	{key: "instances", of: worker, plugin: true, percent: 10, draw: when(runsModule, "per_attempt")},
+	{key: "instances", of: worker, plugin: true, percent: 60, draw: drawInstances},
 	{key: "max_invocations", of: worker, plugin: true, percent: 20, draw: when(runsModule, 5, 100000)},
 	{key: "limits.time", of: worker, plugin: true, percent: 30, draw: when(func(p *plan, e *entity) bool { return quick(p, e) && runsModule(p, e) }, "5s", "15s")},
 	{key: "limits.memory", of: worker, plugin: true, draw: when(runsModule, "48MiB", "256MiB")},

@@ -27,6 +27,7 @@ var setupFeatures = []feature{
 	{name: "archive", percent: 50},
 	{name: archiveKey, percent: 75, needs: needs("database", "archive")},
 	{name: "handler-ends", percent: 60, needs: needs("archive")},
+	{name: "small-budget", percent: 40, needs: needs("plugin"), excludes: []string{"release"}}, // plugins wait for memory, and close each other's instances
 }
 
 // fitSetup changes the drawn queues and programs as the set-up requires.

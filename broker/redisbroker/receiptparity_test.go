@@ -18,11 +18,13 @@ import (
 
 // unitKinds fill a queue, so that its next unit is of that kind.
 var unitKinds = map[string]func(*parity){
-	"plain":    func(p *parity) { p.send("q", 2, broker.Outgoing{}) },
-	"session":  func(p *parity) { p.send("q", 3, broker.Outgoing{SessionID: "s"}) },
-	"job":      func(p *parity) { p.send("q", 1, broker.Outgoing{Body: []byte("input")}) },
-	"workflow": func(p *parity) { p.send("q", 1, broker.Outgoing{Body: []byte("input")}) },
-	"dialog":   func(p *parity) { p.dialog(1 + p.IntN(4)) },
+	"plain":              func(p *parity) { p.send("q", 2, broker.Outgoing{}) },
+	"plain with a TTL":   func(p *parity) { p.sendExpiring("") },
+	"session with a TTL": func(p *parity) { p.sendExpiring("s|1") },
+	"session":            func(p *parity) { p.send("q", 3, broker.Outgoing{SessionID: "s"}) },
+	"job":                func(p *parity) { p.send("q", 1, broker.Outgoing{Body: []byte("input")}) },
+	"workflow":           func(p *parity) { p.send("q", 1, broker.Outgoing{Body: []byte("input")}) },
+	"dialog":             func(p *parity) { p.dialog(1 + p.IntN(4)) },
 	"dialog end": func(p *parity) {
 		p.commitEffects([]broker.Effect{{Kind: broker.EffectEnd, Conversation: p.dialog(1).Handle}})
 	},
@@ -55,13 +57,18 @@ func TestAReceiptLeavesWhatItsCommitWouldHaveLeft(t *testing.T) {
 					broker.AutoEnd(s)
 					handled, receipt = *s, p.seal(p.queue, s, 1)
 				})
+				p.after(p.ttl)
 				committed := p.stored()
 
 				rewind()
+				p.clock.Add(-p.ttl.Milliseconds())
 				if wasDelivered := p.oneIn(2); wasDelivered {
 					p.attempt(func(s *broker.Settlement) { s.Verdict = broker.VerdictRelease })
 				}
 				p.sweep(p.queue, receipt)
+				if p.ttl > 0 {
+					p.after(p.ttl)
+				}
 				p.redeliver(&handled)
 				swept := p.stored()
 				for _, line := range slices.Concat(missing("only after the commit:", committed, swept), missing("only after the sweep: ", swept, committed)) {
@@ -125,6 +132,20 @@ func TestAReceiptEndsTheBackoffOfItsCrash(t *testing.T) {
 	p.audit()
 }
 
+func TestACommittedMessageThatWasLockedAtTheSweepLeavesNoDeadLetter(t *testing.T) {
+	t.Parallel()
+	p := &parity{rig: newRig(t, nil), queue: "q", top: 1}
+	p.configure("q", func(q *broker.QueueSettings) { q.DeadLetterTTL = true })
+	p.send("q", 3, broker.Outgoing{TTL: time.Minute})
+	p.attempt(func(s *broker.Settlement) {
+		p.sweep("q", p.seal("q", s, 1))
+		s.Verdict = broker.VerdictRelease
+	})
+	p.after(time.Minute)
+	p.wantCounts("q", broker.Counts{DeadLetter: 2})
+	p.audit()
+}
+
 // parity plays a host with a database.
 type parity struct {
 	*rig
@@ -132,6 +153,20 @@ type parity struct {
 	kind, queue string
 	top         int
 	parks       bool
+	ttl         time.Duration // it passes before any redelivery
+}
+
+func (p *parity) sendExpiring(session string) {
+	p.ttl = time.Minute
+	message := broker.Outgoing{SessionID: session, TTL: p.ttl}
+	p.configure("q", func(q *broker.QueueSettings) {
+		q.DeadLetterTTL, q.ExpireSessions = true, session != "" && p.oneIn(2)
+		if p.oneIn(3) {
+			q.DefaultTTL, message.TTL = p.ttl, 0
+		}
+	})
+	p.send("q", p.top, message)
+	p.send("q", 1, broker.Outgoing{SessionID: session})
 }
 
 func (p *parity) oneIn(n int) bool { return p.IntN(n) == 0 }

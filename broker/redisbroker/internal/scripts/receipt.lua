@@ -50,7 +50,7 @@ local function apply_receipt(prefix, at)
   apply_all(c, X, effects, n, bad)
   if commit then catch_up_workflow(c, commit) end
   if handled then dead_letter_handled(c, handled) end
-  if group ~= '' and c.pcount > 0 then call('HSET', c.P .. 'meta', 'pcount', '0') end -- no redelivery may be left to reset the poison count
+  if (group ~= '' or handled) and c.pcount > 0 then call('HSET', c.P .. 'meta', 'pcount', '0') end -- no redelivery may be left to reset the poison count
   flush()
   charge(SINGLY * n, 0)
   return 'OK', job_at

@@ -154,6 +154,8 @@ end
 function expire(c, now, ref, h, b, d, p, last, g)
   if c.gate and sessions_expire(c) and byte(g, 1) == 115 and not with_session(c, h, g) then end_session(c, now, h, g) end
   if c.dttl then
+    local committed = g == '' and call('GET', c.P .. 'handled:' .. ref) -- see mark_handled
+    if committed and committed == fields(h)[5] then return end
     bury(c, now, ref, h, b, 'TTLExpiredException', 'the message expired and was dead-lettered', d, p, last, g)
   end
 end

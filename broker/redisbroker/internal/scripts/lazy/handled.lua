@@ -1,16 +1,19 @@
 -- link: lazy
--- handled: the dialog messages of a receipt that no turn applies. They cannot wait for a redelivery, as other messages do: an END would discard
--- them, and their retained rows must precede those of the replies. So the receipt consumes them, as its turn would have.
--- lib: lists retain attempt dead
+-- handled: the messages of a receipt that no turn applies, if they cannot wait for a redelivery: a TTL or an END would remove
+-- them, and a dialog's retained rows must precede those of the replies. So the receipt consumes them, as its turn would have.
+-- lib: lists retain attempt dead giveback
+local MARK_LIFETIME = '3600000' -- ms. Most marks are for live readers, whose turns do not delete them.
 
 -- parse_handled reads the effect H, which listHandled in internal/effect writes. Only a message that the handler dead-lettered has a reason.
+-- A plain or session message has no handle.
 function parse_handled(lines)
   local messages = {}
   for text in string.gmatch(lines, '[^\n]+') do
     local ref, handle, place, uid, enqueued, resubmitted, reason, description, host = unpack((fields(text)))
+    local is_deferred = reason == 'deferred' and not description
     messages[#messages + 1] = {
       ref = ref, handle = handle, place = tonumber(place), uid = uid, enqueued = enqueued, resubmitted = resubmitted,
-      reason = reason, description = description, host = host,
+      reason = not is_deferred and reason, description = description, host = host, is_deferred = is_deferred,
     }
   end
   return messages
@@ -19,8 +22,11 @@ end
 -- is_header_of ignores the ref, since sequence numbers repeat after Redis has lost writes.
 local function is_header_of(message, header)
   local handle, _, place, _, enqueued, kind, id = unpack((fields(header or '')))
+  if not header then return false end
+  if sub(handle, 1, 2) == 's:' then handle = '' end
   if handle ~= message.handle or (string.match(id or '', ',(%d+)') or '0') ~= message.resubmitted then return false end
   if message.uid ~= '' then return string.match(header, '[|&]parley%.uid=([^&|]*)') == message.uid end
+  if handle == '' then return enqueued == message.enqueued end
   if kind == 'E' then return list_of(message.ref) == 'e' end -- each side gets one Error at most
   return (tonumber(place) or -1) == message.place and (kind == 'D' or enqueued == message.enqueued)
 end
@@ -56,11 +62,30 @@ local function load_from(c, message, ref)
   return true
 end
 
+local function holder_of_message(c, message)
+  local stream, id = lane_of(c, message.ref)
+  return (holder_of(c, stream, id, true))
+end
+
+-- find_expiring is find_handled for a plain or session message. Only a filed message can be deferred.
+local function find_expiring(c, message)
+  while load_from(c, message, message.ref) and message.is_deferred and not holder_of_message(c, message) do
+    message.header = nil -- filing may remove it
+    if not file_all(c, the_time, PAGE_ENTRIES) then
+      load_from(c, message, message.ref)
+      break
+    end
+    if exhausted() then return false end
+  end
+  return true
+end
+
 -- find_handled loads those of the messages that Redis has. One that was lost and sent again has another ref, which only its conversation's
 -- backlog can tell. It reports false if the budget ran out while it filed unread messages for that.
 function find_handled(c, messages)
   for _, message in ipairs(messages) do
-    local conv = conv_get(c, message.handle)
+    if message.handle == '' and not find_expiring(c, message) then return false end
+    local conv = message.handle ~= '' and conv_get(c, message.handle)
     if conv and not load_from(c, message, message.ref) then
       local list = backlog_of(c, conv, message)
       while awaits_commit(c, conv, message) and place_at(c, list, -1) < message.place and file_all(c, the_time, PAGE_ENTRIES) do
@@ -76,8 +101,7 @@ end
 
 local function consume_message(c, conv, message)
   local ref, handle = message.ref, message.handle
-  local stream, id = lane_of(c, ref)
-  local holder = holder_of(c, stream, id, true)
+  local holder = holder_of_message(c, message)
   if message.reason then
     message.counts, message.errors = unpack(call('HMGET', c.P .. 'att', ref, 'e' .. ref))
   elseif c.retention then
@@ -91,25 +115,47 @@ local function consume_message(c, conv, message)
   message.consumed_from = conv.g
 end
 
+-- mark_handled tells expire that a message has committed. Its reader may be dead, and the TTL may end before the lock does.
+local function mark_handled(c, message)
+  if not c.dttl or message.reason or message.is_deferred then return end
+  call('SET', c.P .. 'handled:' .. message.ref, message.enqueued, 'PX', MARK_LIFETIME)
+end
+
+local function consume_expiring(c, message)
+  local ref, group, holder = message.ref, owner_of(message.header), holder_of_message(c, message)
+  if holder == 'deferred' or message.is_deferred and not holder then return end
+  local is_locked = holder and holder ~= 'backlog' and holder ~= 'retry'
+  if is_locked then return mark_handled(c, message) end
+  if group ~= '' and lock_parse(lock_get(c, group)) ~= '' then return end
+  message.counts, message.errors = unpack(call('HMGET', c.P .. 'att', ref, 'e' .. ref))
+  if holder then unfile(c, group, group, ref) end
+  if message.is_deferred then defer(c, {ref}) else drop(c, ref, message.header, message.body) end
+  if holder == 'retry' then c.retrying = c.retrying - 1 else c.ready = c.ready - 1 end
+  if group ~= '' then resume_group(c, group, holder == 'retry') end
+  message.consumed_from = group
+end
+
 -- consume_handled precedes the receipt's effects. If a conversation has moved to a locked group, its messages are left to the inbox.
 function consume_handled(c, messages)
   for _, message in ipairs(messages) do
-    local conv = message.header and conv_get(c, message.handle)
+    if message.header and message.handle == '' then consume_expiring(c, message) end
+    local conv = message.header and message.handle ~= '' and conv_get(c, message.handle)
     if conv and lock_parse(lock_get(c, conv.g)) == '' then consume_message(c, conv, message) end
   end
 end
 
 local function dead_letter_message(c, message)
-  local conv = conv_get(c, message.handle)
-  local parks = conv and c.odl == 'park'
-  local group = parks and conv.g or message.consumed_from
+  local conv = message.handle ~= '' and conv_get(c, message.handle)
+  local is_of_session = message.handle == '' and message.consumed_from ~= ''
+  local parks = (conv or is_of_session) and c.odl == 'park'
+  local group = parks and conv and conv.g or message.consumed_from
   local deliveries, rollbacks, _, changes = att_parse(message.counts, c.epoch)
   local header = with_changes(message.header, changes)
   local attempts = buried(message.errors or '', the_time, '|' .. message.host, message.reason)
   bury(c, the_time, message.ref, header, message.body, message.reason, message.description, deliveries, rollbacks, attempts, group)
-  after_bury(c, the_time, message.handle, header)
+  if conv then after_bury(c, the_time, message.handle, header) end
   if parks then
-    park().hold(c, the_time, group, message.handle, message.ref)
+    park().hold(c, the_time, group, owner_of(header), message.ref)
     resume_group(c, group, false)
   end
 end

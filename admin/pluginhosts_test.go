@@ -1,11 +1,14 @@
 package admin
 
 import (
+	"encoding/json"
+	"strings"
 	"testing"
 	"time"
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/bottleneck"
 	"parley/internal/testkit/redistest"
 )
 
@@ -31,6 +34,29 @@ func TestOnlyTheDefaultWaitOutlastsACompilation(t *testing.T) {
 		})
 		if err != nil || (result.Incomplete == "") != c.completes {
 			t.Errorf("%+v: got %q, %v", c, result.Incomplete, err)
+		}
+	}
+}
+
+func TestOnlyAnUnscopedTokenSeesWhoHoldsTheMemory(t *testing.T) {
+	t.Parallel()
+	a := connect(t, redistest.Shared(t).URL(), redistest.Namespace(t))
+	must(t, a.CreateQueue(t.Context(), "q"))
+	_, err := a.client.Send(t.Context(), "q", api.Outgoing{})
+	must(t, err)
+	monitor := broker.MonitorReport{Queue: "q", Plugin: "p", WaitsFor: bottleneck.Memory, MemoryHolders: "plugin payroll holds 1 GiB"}
+	must(t, a.broker.PublishHost(t.Context(), broker.HostReport{Name: "h", Monitors: []broker.MonitorReport{monitor}}, time.Hour))
+	for _, scopes := range [][]string{nil, {"q"}} {
+		var q api.Queue
+		redistest.Eventually(t, "the wait for memory", func() bool {
+			q, err = a.Queue(WithPrincipal(t.Context(), api.Principal{Role: api.RoleManage, Scopes: scopes}), "q")
+			must(t, err)
+			return q.HeldBack != nil
+		})
+		shown, err := json.Marshal(q)
+		must(t, err)
+		if strings.Contains(string(shown), "payroll") != (scopes == nil) {
+			t.Errorf("the scopes %v see %s", scopes, shown)
 		}
 	}
 }

@@ -159,3 +159,21 @@ func TestADefaultBudgetLowersNoLimit(t *testing.T) {
 		t.Errorf("got %+v", got)
 	}
 }
+
+func TestOnlyTheFirstWaitForADefaultBudgetAsksForALimit(t *testing.T) {
+	t.Parallel()
+	for isDefault, want := range map[bool]int{true: 1, false: 0} {
+		var log strings.Builder
+		b := budgetFor(180 << 20)
+		b.IsDefault, b.Log = isDefault, slog.New(slog.NewTextHandler(&log, nil))
+		hungry := holding(t, b, "hungry", 0)
+		for range 2 {
+			w := &memoryWaiter{plugin: hungry.plugin, memory: &hungry.memory}
+			b.beginWait(w)
+			b.endWait(w)
+			if got := strings.Count(log.String(), "set host.memory_budget or a container limit"); got != want {
+				t.Errorf("default %v: %d warnings, want %d: %s", isDefault, got, want, &log)
+			}
+		}
+	}
+}

@@ -47,6 +47,15 @@ test("workers share a queue, each for its own types", async (t) => {
   );
 });
 
+test("JobCancelled has the job's warnings", async () => {
+  const resultWith = (warnings?: string[]) => {
+    const client = new Client({ fetch: async () => Response.json({ id: "a", uid: "1-a", status: "cancelled", warnings }) });
+    return client.job("edge-jobs", "a").result();
+  };
+  await assert.rejects(resultWith(["before its start"]), { code: "JobCancelled", message: /was cancelled: before its start$/ });
+  await assert.rejects(resultWith(), { code: "JobCancelled", message: /was cancelled$/ });
+});
+
 test("a table has entries for no type and for the rest", async () => {
   const jobs = [await parley.startJob("one-try", null), await parley.startJob("one-try", null, { type: "other" })];
   const worker = parley.work("one-try", { DEFAULT: () => "none", "*": ({ type }) => type });

@@ -12,12 +12,13 @@ from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from datetime import datetime
 from decimal import Decimal
-from typing import TypedDict
+from typing import Any, TypedDict
 from uuid import UUID
 
 from exceptiongroup import ExceptionGroup
 
 from parley_client import AsyncClient, Client, Message, Postpone, errors
+from parley_client._calls import result_of
 
 parley = Client()
 
@@ -55,6 +56,14 @@ class Edges(unittest.TestCase):
         self.assertEqual((state["result"], state["progress"]), ([written, str(key), written], written))
         with self.assertRaisesRegex(TypeError, "set .* json_default"):
             parley.send("edges", invoice)
+
+    def test_job_cancelled_has_the_warnings_of_the_job(self) -> None:
+        state: Any = {"id": "a", "status": "cancelled"}
+        with self.assertRaisesRegex(errors.JobCancelled, "was cancelled$"):
+            result_of(state)
+        state["warnings"] = ["before its start"]
+        with self.assertRaisesRegex(errors.JobCancelled, "was cancelled: before its start$"):
+            result_of(state)
 
     def test_workers_share_a_queue_each_for_its_own_types(self) -> None:
         jobs = [parley.start_job("one-try", i, type="double" if i % 2 else "negate") for i in range(40)]

@@ -75,7 +75,7 @@ func (a *Admin) addHistories(ctx context.Context, search *redisbroker.HistorySea
 		default:
 			search.History[queue] = store
 			if lost, until, _ := a.broker.JobHistory().HistoryGap(ctx, &q); lost > 0 && !until.Before(search.Since) {
-				gaps = append(gaps, fmt.Sprintf("the history of queue %q lacks %s that Redis evicted before the copy or the database rejected, last at %s",
+				gaps = append(gaps, fmt.Sprintf("the history of queue %q lacks %s that Redis evicted before the copy or the database rejected or lost, last at %s",
 					queue, english.Plural(lost, "job"), until.UTC().Format(time.RFC3339)))
 			}
 		}

@@ -19,7 +19,8 @@ func TestJobHistory(t *testing.T) { eachOf(t, since(sixth), jobHistory) }
 func jobHistory(t *testing.T, release *build) {
 	old, now := pair(t, release)
 	pg := pgtest.Shared(t).NewDatabase(t, "")
-	config := fmt.Sprintf(`databases: [{name: shop, url: "file:%s"}]
+	config := fmt.Sprintf(`host: {lease: 2s}
+databases: [{name: shop, url: "file:%s", horizon: 4s}]
 queues:
   - {name: orders, jobs: {retention: 1s, history: {database: shop}}}
   - {name: reports, lock_duration: 5m, jobs: {retention: 1s, history: {database: shop}}}

@@ -108,7 +108,7 @@ func (c *historyCopier) copyAll(ctx context.Context) (hasMore bool, failure erro
 			return c.save(ctx, q.Name, readAt, jobs)
 		}
 		sources = append(sources, func() (bool, error) {
-			_, isBehind, err := c.broker.JobHistory().CopyPage(ctx, &q, c.name, serverRun, save)
+			_, isBehind, err := c.broker.JobHistory().CopyPage(ctx, &q, jobhistory.Copier{Name: c.name, Store: c.store, ServerRun: serverRun, Horizon: c.horizon}, save)
 			return isBehind, err
 		})
 	}

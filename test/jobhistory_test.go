@@ -32,6 +32,8 @@ type historyDesk struct {
 	pg     pgtest.Database
 	store  jobhistory.Store
 	config string
+
+	horizon time.Duration // of copyPage
 }
 
 func newHistoryDesk(t testing.TB, server *pgtest.Server, jobs string, options ...redistest.Option) historyDesk {
@@ -47,7 +49,8 @@ func newHistoryDesk(t testing.TB, server *pgtest.Server, jobs string, options ..
 }
 
 func (d *historyDesk) configure(jobs string) {
-	d.config = fmt.Sprintf("databases: [{name: shop, url: 'file:%s'}]\nqueues: [{name: in, compression: zstd, jobs: {%s}}]", writeURL(d, d.pg.URL), jobs)
+	d.config = fmt.Sprintf("host: {lease: 1s}\ndatabases: [{name: shop, url: 'file:%s', horizon: 2s}]\nqueues: [{name: in, compression: zstd, jobs: {%s}}]",
+		writeURL(d, d.pg.URL), jobs)
 	d.apply(d.config)
 }
 
@@ -79,7 +82,8 @@ func (d historyDesk) serve(handlers ...parley.Handler) {
 // copyPage does what a host does, and calls meanwhile between its read and its write.
 func (d historyDesk) copyPage(meanwhile func()) int {
 	q := must(d.client.Broker().QueueSettings(d.ctx, "in"))
-	copied, _, err := d.client.Broker().JobHistory().CopyPage(d.ctx, &q, "test", must(d.store.ServerRun(d.ctx)), func(readAt time.Time, jobs []*redisbroker.ArchivedJob) error {
+	by := jobhistory.Copier{Name: "test", Store: d.store, ServerRun: must(d.store.ServerRun(d.ctx)), Horizon: d.horizon}
+	copied, _, err := d.client.Broker().JobHistory().CopyPage(d.ctx, &q, by, func(readAt time.Time, jobs []*redisbroker.ArchivedJob) error {
 		var rows []jobhistory.Row
 		for _, job := range jobs {
 			rows = append(rows, job.Row())

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"parley"
 	"parley/api"
 	"parley/host/postgres"
 	"parley/internal/testkit/pgtest"
@@ -69,4 +70,55 @@ func TestTheJobHistoryIsCopiedAgainAfterAFailover(t *testing.T) {
 	proxy.Disconnect()
 	d.pg.OwnerURL = strings.Replace(d.pg.OwnerURL, primary.Addr(), standby.Addr(), 1)
 	redistest.Eventually(t, "the second copy", func() bool { return d.rows() == "lost completed" })
+}
+
+func TestOnlyJobsThatBothStoresHaveLostAreAGap(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
+	primary := pgtest.Start(t)
+	d := newHistoryDesk(t, primary, briefly)
+	finish := func(id string) api.JobRef {
+		ref := d.start(api.Outgoing{MessageID: id})
+		d.complete()
+		d.copyPage(func() {})
+		return ref
+	}
+	gapOn := func(server *pgtest.Server) int64 {
+		db := must(postgres.Open(d.client.Broker(), postgres.Options{Name: "shop", URL: d.pg.Via(server.Addr()), Namespace: d.client.Namespace()}))
+		t.Cleanup(db.Close)
+		_, d.store = db.JobHistory()
+		d.copyPage(func() {})
+		gap, _, err := d.client.Broker().JobHistory().HistoryGap(d.ctx, new(must(d.client.Broker().QueueSettings(d.ctx, "in"))))
+		check(err)
+		return gap
+	}
+	maintainer := parley.NewServer(d.client, parley.ServerOptions{Logger: quiet, Config: "queues: [{name: other}]"}) // it evicts, but cannot copy
+	check(maintainer.Start(d.ctx))
+	defer func() { check(maintainer.Shutdown(d.ctx)) }()
+
+	finish("replicated")
+	standby := primary.Standby(t)
+	d.awaitEviction(finish("lost"), finish("forgotten"))
+	must(d.store.Forget(d.ctx, "in", "forgotten", nil, true))
+	primary.Kill(t)
+	primary.Restart(t)
+	d.equal("the gap after a restart", gapOn(primary), 0)
+
+	d.horizon = time.Hour
+	held := finish("held")
+	for range 30 { // enough for copies to be merged
+		finish("")
+	}
+	pastRetention := time.Now().Add(3 * time.Second)
+	redistest.Eventually(t, "the end of the retention", func() bool { return !d.isInRedis(held) || time.Now().After(pastRetention) })
+	standby.Promote(t)
+	d.equal("the gap after a failover", gapOn(standby), 2)
+	d.pg.OwnerURL = strings.Replace(d.pg.OwnerURL, primary.Addr(), standby.Addr(), 1)
+	d.equal("rows in the standby", strings.Count(d.rows(), "completed"), 32)
+
+	standby.Kill(t)
+	standby.Restart(t)
+	d.horizon = 0
+	d.equal("the gap after another restart", gapOn(standby), 2)
+	d.awaitEviction(held)
 }

@@ -278,7 +278,7 @@ databases:
     outbox: on                     # Send the rows that applications insert into parley.outbox. Default: off.
     outbox_queues: [hooks, "mail*"]  # The queues and topics that those rows may go to; * ends a prefix. Default: all.
     max_connections: 20            # Of one host, 4 to 10000. Its plugins share all but three. Default: 20.
-    horizon: 1m                    # How many of its last writes Redis may lose, and PostgreSQL of the dialog archive; at least twice host.lease. Default: the longer of 1m and twice host.lease.
+    horizon: 1m                    # How many of its last writes Redis may lose, and PostgreSQL of the job history and dialog archive; at least twice host.lease. Default: the longer of 1m and twice host.lease.
     inbox_retention: 7d            # How long a handled message is recognized; at least twice the horizon. Default: 7d.
 
 # An incoming webhook is served at POST /hooks/NAME on host.api.listen. A delivery with a valid signature becomes a message.

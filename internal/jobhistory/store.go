@@ -52,6 +52,14 @@ type Query struct {
 	Limit        int
 }
 
+// Copier is a host that copies jobs to Store.
+type Copier struct {
+	Name      string // unique to the host
+	Store     Store
+	ServerRun string        // as Store has just returned it
+	Horizon   time.Duration // how long Redis keeps a job after its copy
+}
+
 // Store is the history in one database. It identifies a job by its id and the random part of its uid, because a job that is restored
 // after a failover may get another number.
 type Store interface {

@@ -114,7 +114,8 @@ func TestJobWaitReadsTheHistory(t *testing.T) {
 	s := newCLI(t)
 	pg := pgtest.Start(t).NewDatabase(t, "SELECT 1")
 	file := s.written("shop.yaml", fmt.Sprintf(`
-databases: [{name: shop, url: "file:%s"}]
+host: {lease: 1s}
+databases: [{name: shop, url: "file:%s", horizon: 2s}]
 queues: [{name: in, jobs: {retention: 1s, history: {database: shop}}}]
 `, s.written("url", pg.URL)))
 	s.must("database", "migrate", "-f", file, "--owner-url", pg.OwnerURL)

@@ -119,8 +119,8 @@ export class Stack {
     writeFileSync(join(this.#dir, "database-url"), await this.#startPostgres());
     const config = {
       name: "history",
-      host: { api: { listen: "127.0.0.1:0" } },
-      databases: [{ name: "shop", url: "file:database-url" }],
+      host: { api: { listen: "127.0.0.1:0" }, lease: "2s" },
+      databases: [{ name: "shop", url: "file:database-url", horizon: "4s" }],
       queues: [
         { name: "purchases", jobs: { retention: "1s", history: { database: "shop" } } },
         { name: "claims", retention: true, archive: true, archive_database: "shop", on_dead_letter: "end" },

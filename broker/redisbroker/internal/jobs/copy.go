@@ -26,12 +26,22 @@ func randomOf(uid string) string {
 	return random
 }
 
-// CopyPage gives the oldest finished jobs that the history lacks to save, and then lets them be evicted. It returns how many it has
-// passed, and whether more were waiting. host is any name that is unique to the caller. The jobs of a *jobhistory.RejectedRows from save
-// count as a gap. When serverRun changes, all jobs are copied again; see jobhistory.Store.
-func (js *Jobs) CopyPage(ctx context.Context, q *broker.QueueSettings, host, serverRun string, save func(readAt time.Time, jobs []*Archived) error) (copied int, hasMore bool, err error) {
+// CopyPage gives the oldest finished jobs that the history lacks to save, and lets them be evicted a horizon later. It returns how many it has
+// passed, and whether more were waiting. The jobs of a *jobhistory.RejectedRows from save
+// count as a gap. When the server's run changes, all jobs are copied again, and those that both stores lack are a gap too.
+func (js *Jobs) CopyPage(ctx context.Context, q *broker.QueueSettings, by jobhistory.Copier, save func(readAt time.Time, jobs []*Archived) error) (copied int, hasMore bool, err error) {
 	prefix, database := js.conn.Keys().Prefix(q.Name), q.Jobs.History.Database
-	reply, err := js.conn.RepeatStrings(ctx, "job_copy", prefix+"meta", js.conn.Now(), database, host, 0, "", 0, serverRun)
+	list := func(checked string, missing int64) ([]string, error) {
+		return js.conn.RepeatStrings(ctx, "job_copy", prefix+"meta", js.conn.Now(), database, by.Name, 0, "", 0,
+			by.ServerRun, by.Horizon.Milliseconds(), "", checked, missing)
+	}
+	reply, err := list("", 0)
+	for err == nil && len(reply) > 0 && reply[0] == "CHECK" {
+		var missing int64
+		if missing, err = js.countMissing(ctx, q, by.Store, reply[1]); err == nil {
+			reply, err = list(reply[1], missing)
+		}
+	}
 	if err != nil || len(reply) == 0 {
 		return 0, false, err
 	}
@@ -61,14 +71,18 @@ func (js *Jobs) CopyPage(ctx context.Context, q *broker.QueueSettings, host, ser
 			jobs = append(jobs, a)
 		}
 	}
-	lost := 0
+	var lost []string
 	err = save(record.Time(reply[0]), jobs)
 	if rejected, ok := errors.AsType[*jobhistory.RejectedRows](err); ok {
-		lost = len(rejected.IDs)
+		lost = rejected.IDs
 	} else if err != nil {
 		return 0, false, err
 	}
-	_, err = js.conn.RepeatStrings(ctx, "job_copy", prefix+"meta", js.conn.Now(), database, host, len(entries), entries[len(entries)-1], lost, serverRun)
+	if run, err := by.Store.ServerRun(ctx); err != nil || run != by.ServerRun { // a row on the new server must not vouch for those on the old one
+		return 0, false, err
+	}
+	_, err = js.conn.RepeatStrings(ctx, "job_copy", prefix+"meta", js.conn.Now(), database, by.Name, len(entries), entries[len(entries)-1], len(lost),
+		by.ServerRun, by.Horizon.Milliseconds(), witnessOf(jobs, lost))
 	return len(entries), reply[1] != "0", err
 }
 

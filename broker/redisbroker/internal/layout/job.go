@@ -153,6 +153,8 @@ const (
 	MetaListed         = "joblisted"       // the length of KeyFinished and the time and number in its last entry, which reveal evictions by an older release
 	MetaCopyDatabase   = "jobdatabase"     // the database that the mark is for
 	MetaCopyServer     = "jobserver"       // the run of that database's server
+	MetaCopies         = "jobcopies"       // the recent copies; see job/jobcopies.lua
+	MetaHeld           = "jobheld"         // how many of the last copied jobs stay until their copy has lasted a horizon
 	MetaCopier         = "jobcopier"       // until when, and to which host, the copy is left
 	MetaGap            = "jobgap"          // how many jobs were evicted before their copy
 	MetaGapUntil       = "jobgapuntil"     // when the last of them was

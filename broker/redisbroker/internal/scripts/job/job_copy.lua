@@ -1,9 +1,10 @@
 -- job_copy: confirm that a page of finished jobs is in the history, and list the next page. A repeated confirmation changes nothing.
--- lib: names base entry lock stored scheduled foreign waits notify park giveback dialog transmit reach gate fairindex jobrecord
+-- lib: names base entry lock stored scheduled foreign waits notify park giveback dialog transmit reach gate fairindex jobrecord jobcopies
 -- KEYS 1: meta of the queue.
 -- ARGV 1: now in ms, '' for the server's  2: the database  3: the host that copies  4: how many jobs it has copied, 0 to list the next page
---   5: the last of their entries in jobs:finished  6: how many of them the database has rejected  7: the run of the database's server.
--- RETURNS the time, how many jobs follow the page, and then its entries. Or an empty list.
+--   5: the last of their entries in jobs:finished  6: how many of them the database has rejected  7: the run of the database's server
+--   8: the horizon in ms  9: the page's witness  10: the copies that the host has checked  11: how many of their jobs the database lacks.
+-- RETURNS the time, how many jobs follow the page, and then its entries. Or an empty list. Or CHECK and the recent copies, after a change of 7.
 local PAGE_JOBS = 500
 local LEASE = 2000 -- ms for which other hosts leave the copy to this one. It only avoids duplicate work.
 clock(ARGV[1])
@@ -39,19 +40,35 @@ if is_gap_suspected then
   if last_balance then report_gap(c, balance() - last_balance) end
   call('HDEL', KEYS[1], JOB_META.suspect_gap)
 end
-flush()
 local copied = settings.copied
 local server_run = ARGV[7]
 local may_have_lost_commits = marked_run and marked_run ~= server_run
+local horizon, stored_copies = tonumber(ARGV[8] or 0), call('HGET', KEYS[1], JOB_META.copies) or ''
+local copies = marked_for == database and parse_copies(stored_copies) or {}
+local missing = 0
+if may_have_lost_commits and copies[1] then
+  if ARGV[10] ~= stored_copies then
+    store_balance()
+    flush()
+    return {'CHECK', stored_copies}
+  end
+  missing = tonumber(ARGV[11])
+  report_gap(c, missing - copied) -- Redis still has the others
+end
+flush()
 if server_run and server_run ~= marked_run then call('HSET', KEYS[1], JOB_META.copy_server, server_run) end
 if copied > 0 and (may_have_lost_commits or marked_for ~= database or not is_mark_in_place(c, copied)) then
   copied = 0
   set_mark(c, 0)
 end
 store_balance()
+retract_copies(copies, math.max(missing, settings.copied - copied))
+local is_page_in_place = confirmed > 0 and call('LINDEX', finished, int(copied + confirmed - 1)) == last_confirmed
+if is_page_in_place then add_copy(copies, confirmed, ARGV[9] or '') end
+store_copies(c, copies, horizon, stored_copies, settings.held)
 
 if confirmed > 0 then
-  if call('LINDEX', finished, int(copied + confirmed - 1)) ~= last_confirmed then return {} end -- the list has changed, so the page is copied again
+  if not is_page_in_place then return {} end -- the list has changed, so the page is copied again
   call('HSET', KEYS[1], JOB_META.copy_database, database)
   set_mark(c, copied + confirmed)
   report_gap(c, tonumber(ARGV[6] or 0))

@@ -3,7 +3,8 @@
 -- record. meta.jobbytes is the sum of the sizes, and meta.jobs has retention in ms, max_finished and max_wait in ms.
 -- evict deletes from the head. A list has no bounded way to lose an entry in the middle, so unlist_finished leaves a placeholder there, with the
 -- state gone and a number that names no record. Older releases evict that like any other entry.
--- On a queue with a history (gate letter h), the mark meta.jobcopied counts the oldest entries that job_copy has confirmed. The others wait.
+-- On a queue with a history (gate letter h), the mark meta.jobcopied counts the oldest entries that job_copy has confirmed. The others wait,
+-- and so do the last meta.jobheld before the mark, which the database may yet lose.
 -- lib: jobinput
 local DEFAULT_BYTE_LIMIT = 268435456 -- MaxFinishedJobBytes in package broker
 local SLACK = 1000 -- ms that a job outlives its retention, so that many go at once
@@ -21,17 +22,19 @@ local function finished_at(c, index) return parse_finished(call('LINDEX', c.P ..
 
 -- job_settings are all 0 on a queue that no longer has jobs, so its finished ones go at once.
 function job_settings(c)
-  local stated, bytes, input_bytes, max_bytes, copied, listed = unpack(call('HMGET', c.P .. 'meta',
-    JOB_META.settings, JOB_META.finished_bytes, JOB_META.input_bytes, JOB_META.byte_limit, JOB_META.copied, JOB_META.listed))
+  local stated, bytes, input_bytes, max_bytes, copied, listed, held = unpack(call('HMGET', c.P .. 'meta',
+    JOB_META.settings, JOB_META.finished_bytes, JOB_META.input_bytes, JOB_META.byte_limit, JOB_META.copied, JOB_META.listed, JOB_META.held))
   local retention, max_finished, max_wait = string.match(stated or '', '^(%d+) (%d+) (%d+)$')
   return {
     retention = tonumber(retention or 0), max_finished = tonumber(max_finished or 0), max_wait = tonumber(max_wait or 0),
     bytes = tonumber(bytes or 0), input_bytes = tonumber(input_bytes or 0), max_bytes = tonumber(max_bytes or '') or DEFAULT_BYTE_LIMIT,
-    copied = tonumber(copied or 0), listed = listed, has_bytes = bytes and true,
+    copied = tonumber(copied or 0), held = tonumber(held or 0), listed = listed, has_bytes = bytes and true,
   }
 end
 
 local function has_history(c) return find(c.gate or '', 'h', 1, true) end
+
+local function safely_copied(settings) return math.max(settings.copied - settings.held, 0) end
 
 local function time_and_number_at(c, index)
   local time, number = finished_at(c, index)
@@ -153,7 +156,7 @@ end
 local function trim_inputs(c, settings, most)
   if settings.input_bytes <= 0 then return false end
   local waits_for_copy = has_history(c) and settings.input_bytes <= hard_limit(settings)
-  local spared_from = waits_for_copy and finished_at(c, settings.copied)
+  local spared_from = waits_for_copy and finished_at(c, safely_copied(settings))
   return lazy.drop_inputs(c, settings.input_bytes, byte_limit(c, settings) - settings.bytes, most, spared_from)
 end
 
@@ -199,7 +202,8 @@ local function evict(c, settings, count, most, expired, yield_until)
       break
     end
     local is_uncopied = #jobs >= settings.copied and has_history(c)
-    if is_uncopied and time > (yield_until or 0) and settings.bytes <= hard_limit(settings) then
+    local waits_for_copy = #jobs >= safely_copied(settings) and has_history(c)
+    if waits_for_copy and time > (yield_until or 0) and settings.bytes <= hard_limit(settings) then
       again = the_time - the_time % COPY_CHECK + COPY_CHECK
       break
     end

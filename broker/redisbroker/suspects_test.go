@@ -203,7 +203,8 @@ func TestACrashTakesEveryProcessBackToOneSuspect(t *testing.T) {
 
 func TestOnlyASecondAttemptThatIsTheLastRunsBesideOtherSuspects(t *testing.T) {
 	t.Parallel()
-	x := twiceCrashed(t, 3, func(q *broker.QueueSettings) { q.MaxDelivery = 3 })
+	x := twiceCrashed(t, 3, func(*broker.QueueSettings) {})
+	x.configure("q", func(q *broker.QueueSettings) { q.MaxDelivery = 3 })
 	x.configure("other", func(q *broker.QueueSettings) { q.MaxDelivery = 2 })
 	x.send("other", 3, broker.Outgoing{})
 	x.crashWith(3, "other")
@@ -269,4 +270,48 @@ func TestNoMessageOvertakesTheWaitingSuspectOfItsSession(t *testing.T) {
 		t.Errorf("got %d messages, want only the plain one", len(got))
 	}
 	x.audit()
+}
+
+func TestTwoKillsUnderALimitOfThreeLeaveOneLastAttempt(t *testing.T) {
+	t.Parallel()
+	x := newRig(t, nil)
+	x.configure("q", func(q *broker.QueueSettings) { q.MaxDelivery = 3 })
+	x.send("q", 100, broker.Outgoing{})
+	x.crashWith(100, "q")
+	x.crashWith(1, "q")
+	x.completeRounds("a", 1, 2, 4, 8, 16, 32, 37)
+	x.wantCounts("q", broker.Counts{})
+}
+
+func TestALongSuspectBlocksNoOthers(t *testing.T) {
+	t.Parallel()
+	x := twiceCrashed(t, 7, func(*broker.QueueSettings) {})
+	for _, admitted := range []int{1, 0, 2, 0, 4} {
+		x.receiveAs("a", "q", admitted)
+		x.after(6 * time.Second)
+	}
+	x.after(2 * time.Minute) // one of them was slow to crash, so the next attempts must last longer
+	for _, admitted := range []int{1, 0, 0, 2} {
+		x.receiveAs("b", "q", admitted)
+		x.after(15 * time.Second)
+	}
+}
+
+func TestASlowHostDeliversASuspectBeforeItsLockExpires(t *testing.T) {
+	t.Parallel()
+	x := twiceCrashed(t, 5, func(*broker.QueueSettings) {})
+	otherHost, receives := x.open(t), 0
+	x.b.conn.Redis().AddHook(&wire{client: x.b, choose: func(script string) Fault {
+		if script == "receive" && receives < 20 { // each call takes longer than the suspects pause
+			receives++
+			x.clock.Add(time.Second.Milliseconds() / 2)
+			_, err := otherHost.Queue(t.Context(), "q")
+			x.ok(err)
+		}
+		return NoFault
+	}})
+	x.receiveAs("a", "q", 1)
+	if receives > 3 {
+		t.Errorf("the suspect was locked during %d calls", receives)
+	}
 }

@@ -3,8 +3,8 @@
 -- KEYS 1: meta of the queue.
 -- ARGV 1: now in ms, '' for the server's  2: '' to check only; else the attempts begin, and the process has room for so many more
 --   then for each message: how the holder's name begins, its ref and its group.
--- RETURNS when a crash last hit a suspect of the queue, in ms or 0; then for each message ended, held, or alone if it is held and must run
---   beside no other suspect. The call is idempotent.
+-- RETURNS when a crash last hit a suspect of the queue, in ms or 0; then for each message ended, or if it is held,
+--   what probation_end returns. The call is idempotent.
 local now, room = clock(ARGV[1]), tonumber(ARGV[2])
 local queue = open(sub(KEYS[1], 1, -5))
 local reply = {queue and call('HGET', KEYS[1], 'crashed') or '0'}
@@ -23,7 +23,7 @@ if begins then call('HDEL', KEYS[1], '_') end -- a full Redis allows it, because
 for i = 3, #ARGV, 3 do
   local ref, group = ARGV[i + 1], ARGV[i + 2]
   if queue and is_held(ARGV[i], ref) then
-    reply[#reply + 1] = must_run_alone(queue, group, ref) and 'alone' or 'held'
+    reply[#reply + 1] = probation_end(queue, now, group, ref)
     if begins then begin_admission(queue, group, ref) end
   else
     reply[#reply + 1] = 'ended'

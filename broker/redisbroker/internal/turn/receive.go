@@ -184,7 +184,9 @@ func (rc *Receiver) receiveMany(ctx context.Context, prefix, path, group string,
 		out = append(out, d...)
 		messages -= len(d)
 		groups -= countGroups(d)
-		if err != nil || !reply.Again && len(d) < n {
+		// Waiting suspects can come back as fast as they are set aside, and the locks of out would expire meanwhile.
+		keepsWorkerWaiting := len(d) == 0 && len(out) > 0 && workernote.Process(ctx) != ""
+		if err != nil || keepsWorkerWaiting || !reply.Again && len(d) < n {
 			break
 		}
 	}

@@ -118,7 +118,7 @@ func (r *Reader) claimProcess(ctx context.Context, wanted []claim) (granted []cl
 	if err != nil {
 		return nil, "", err
 	}
-	args := []any{record.Escape(r.process), max(crashed, crashedElsewhere), claimLifetime.Milliseconds(), maxRunningSuspects, len(ended)}
+	args := []any{r.readers.conn.Now(), record.Escape(r.process), max(crashed, crashedElsewhere), claimLifetime.Milliseconds(), maxRunningSuspects, len(ended)}
 	for _, c := range ended {
 		args = append(args, c.String())
 	}

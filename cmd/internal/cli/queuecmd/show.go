@@ -198,7 +198,9 @@ func queueDetail(q *broker.QueueInfo, state *api.QueueState) []any {
 	pairs := append([]any{"name", q.Name, "status", StatusText(q)}, BlockedPairs(q)...)
 	if !q.Oldest.IsZero() {
 		pairs = append(pairs, "oldest message", RoundDuration(q.At.Sub(q.Oldest))+" old, enqueued "+term.Cell(q.Oldest))
-		pairs = append(pairs, "longest wait", cmp.Or(longestWait(q), "no message waits for a worker"))
+		if wait := longestWait(q); wait != "" || q.WaitingSuspects == 0 { // else "held back by" has the wait
+			pairs = append(pairs, "longest wait", cmp.Or(wait, "no message waits for a worker"))
+		}
 	}
 	if len(state.Hosts) > 0 || len(state.Workers) == 0 {
 		pairs = append(pairs, "readers", ReadersText(q, state.Hosts))

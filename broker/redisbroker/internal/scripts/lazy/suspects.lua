@@ -42,20 +42,26 @@ local function reaches_limit(queue, group, deliveries, rollbacks)
   return step_limit and deliveries >= step_limit
 end
 
--- becomes_suspect decides for a message whose process has just died. One crash is ordinary, unless another would end the message. The counts
--- are those that the next crash would give it.
+-- becomes_suspect decides for a message whose process has just died. One crash is ordinary, unless two more would end the message: it needs
+-- one attempt among few others, or all messages of the next crash would have to make their last alone. The counts are those that the next crash would give it.
 function becomes_suspect(queue, group, previous_error, next_deliveries, next_rollbacks)
   local previous_reason = string.match(previous_error or '', '^%a*')
   if previous_reason == 'HostCrash' or previous_reason == 'LeaseLost' then return true end
-  return reaches_limit(queue, group, next_deliveries, next_rollbacks)
+  return reaches_limit(queue, group, next_deliveries + 1, next_rollbacks + 1)
 end
 
--- must_run_alone is true of a suspect's last attempt, so that no other suspect can end it. A second attempt is exempt: with a limit of two,
--- every ordinary kill would otherwise make a process run its messages one by one.
-function must_run_alone(queue, group, ref)
+local FIRST_PROBATION_MS, PROBATION_FACTOR, MOST_PROBATION_STEPS = 10000, 4, 4
+
+-- probation_end returns when an attempt that begins now will have run long enough to count as a success, so that a long one blocks no others.
+-- That takes longer with each attempt, in case the culprit is slow to crash.
+--
+-- It returns alone for a last attempt, which no other suspect may end. A second attempt is exempt: with a limit of two, every ordinary kill
+-- would otherwise make a process run its messages one by one.
+function probation_end(queue, now, group, ref)
   local deliveries, rollbacks, uncertain = att_parse(call('HGET', queue.P .. 'att', ref), queue.epoch)
   local attempt = deliveries + uncertain + 1
-  return attempt > 2 and reaches_limit(queue, group, attempt, rollbacks + uncertain + 1)
+  if attempt > 2 and reaches_limit(queue, group, attempt, rollbacks + uncertain + 1) then return 'alone' end
+  return int(now + FIRST_PROBATION_MS * PROBATION_FACTOR ^ math.min(math.max(attempt - 3, 0), MOST_PROBATION_STEPS))
 end
 
 -- died_apart is the text of a crash during an attempt that had been admitted.

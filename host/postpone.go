@@ -42,7 +42,7 @@ func (p *outagePolicy) applyOutage(res *Result) (recovered func() bool) {
 	}
 	if o.Limit != "" && p.warnedOfLimit.Swap(o.Limit) != o.Limit {
 		p.log.writeLimited(slog.LevelWarn, "timeout",
-			"a call timed out and will be repeated; if the service is slow and not down, raise the limit; max_unanswered bounds the repeats",
+			"a call timed out and will be repeated; a default http_time grows by itself; if you have set the limit and the service is only slow, raise it; max_unanswered bounds the repeats",
 			slog.String("raise", o.Limit))
 	}
 	if s.Pause > 0 { // the handler or the server requested this delay

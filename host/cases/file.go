@@ -30,6 +30,7 @@ type Setup struct {
 	Secrets      map[string]string `yaml:"secrets,omitempty"`      // test values of the plugin's secrets, by name
 	Limits       config.Limits     `yaml:"limits,omitempty"`       // of the plugin, as in the configuration file
 	Jobs         config.Switch     `yaml:"jobs,omitempty"`         // the queue is a job queue
+	Instances    string            `yaml:"instances,omitempty"`    // of the plugin
 	Args         []string          `yaml:"args,omitempty"`         // of the plugin
 	Env          map[string]string `yaml:"env,omitempty"`          // of the plugin; a case adds to what its file has
 }
@@ -156,6 +157,7 @@ func (f *File) setup(c *Case) Setup {
 	s.Queue = first(s.Queue, f.Queue, DefaultQueue)
 	s.Clock = first(s.Clock, f.Clock, DefaultClock)
 	s.Seed = first(s.Seed, f.Seed)
+	s.Instances = first(s.Instances, f.Instances)
 	s.Jobs = s.Jobs || f.Jobs
 	s.Limits = first(s.Limits, f.Limits)
 	if s.Capabilities == nil {

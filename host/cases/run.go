@@ -75,7 +75,7 @@ func (r *Runner) run(ctx context.Context, f *File, i int) (*Result, error) {
 	w := newWorld(c, &setup)
 	entry := &config.Plugin{
 		Name: c.Name, Config: setup.Config, Capabilities: setup.Capabilities, Limits: setup.Limits,
-		Args: setup.Args, Env: setup.Env, Secrets: map[string]config.Secret{},
+		Instances: setup.Instances, Args: setup.Args, Env: setup.Env, Secrets: map[string]config.Secret{},
 	}
 	for name := range setup.Secrets {
 		entry.Secrets[name] = config.Secret{Variable: name}
@@ -124,6 +124,7 @@ type stepRunner struct {
 }
 
 func (r stepRunner) run(ctx context.Context, inv *host.Invocation, scripted *scriptedSQL) (host.Result, error) {
+	inv.IsLastAttempt = func(context.Context, *broker.Unit) bool { return false }
 	if r.database != nil {
 		inv.SQL, scripted.statements = r.database, nil
 		res := r.plugin.Run(ctx, inv)

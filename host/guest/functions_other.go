@@ -80,6 +80,9 @@ func retryAfter(in *instance, _ api.Memory, stack []uint64) int64 {
 // loading on older hosts.
 const discardInstance = "\x00discard"
 
+// unfinishedWork is like discardInstance, but spares the instance of a postponed attempt.
+const unfinishedWork = "\x00unfinished"
+
 // fail keeps the text of the failure that the handler is about to return.
 func fail(in *instance, mem api.Memory, stack []uint64) int64 {
 	a := args{in: in, mem: mem, rest: stack}
@@ -89,6 +92,10 @@ func fail(in *instance, mem api.Memory, stack []uint64) int64 {
 	}
 	if text == discardInstance {
 		in.discard = true
+		return 0
+	}
+	if text == unfinishedWork {
+		in.hasUnfinishedWork = true
 		return 0
 	}
 	if text == strayWrite {

@@ -50,11 +50,12 @@ type instance struct {
 	environ          []string          // nil until the guest asks for it
 	messageVariables map[string]string // what a WASI command is told about its message
 
-	lastStart      time.Time // see catchUpTicks
-	lastStartTicks int64
-	discard        bool // the guest asked not to be reused
-	hasFailed      bool // its handler has returned an error; see warm.go
-	failuresInRow  int
+	lastStart         time.Time // see catchUpTicks
+	lastStartTicks    int64
+	discard           bool // the guest asked not to be reused
+	hasFailed         bool // its handler has returned an error; see warm.go
+	hasUnfinishedWork bool // a failed attempt has left tasks that would go on or stay blocked
+	failuresInRow     int
 
 	workflows    *workflow.Functions // the guest's suspended workflows; nil: none yet
 	shedAtMemory int64               // the size of memory beyond which it drops some; 0: not set yet
@@ -294,10 +295,12 @@ func (in *instance) run(ctx context.Context, inv *host.Invocation, res *host.Res
 	mayBeSpoiled := hadFailed && refusesRetry(inv, &res.Settlement)
 	if mayBeCrowded {
 		in.logRelease("it reached limits.memory on an instance that earlier attempts have grown")
+		in.plugin.secondChances.add(inv)
+	} else if mayBeSpoiled {
+		in.plugin.askSecondOpinion(inv)
 	}
 	if mayBeCrowded || mayBeSpoiled {
 		keep = false
-		in.plugin.secondChances.add(inv)
 		res.Settlement, res.Trap, err = released(inv.Unit).Settlement, "", errReleased
 	}
 	in.excuseFailure(res)

@@ -22,11 +22,13 @@ type Plugin struct {
 	logs    *logSink
 	argv    []string
 
-	httpRules     outbound.Rules
-	footprint     footprint
-	secondChances secondChances
-	startCost     startCost
-	writesStray   atomic.Bool // see isolateFiles
+	httpRules      outbound.Rules
+	footprint      footprint
+	secondChances  secondChances
+	secondOpinions secondChances
+	failureStreaks failureStreaks
+	startCost      startCost
+	writesStray    atomic.Bool // see isolateFiles
 
 	dropWarnings dropWarnings
 

@@ -38,17 +38,17 @@ func (p *Plugin) startWarning() string {
 	if percent < leastStartPercent {
 		return ""
 	}
-	remedy := "each failed attempt discards its instance; set instances: warm to keep it after an error"
+	remedy := `Each failed attempt discards its instance. Set "instances: warm" to keep it, with its module variables`
 	switch {
 	case p.opts.Instances == PerAttempt:
-		remedy = "instances: per_attempt starts one for every attempt; pooled and warm reuse them"
+		remedy = `"instances: per_attempt" starts one for every attempt; pooled and warm reuse them`
 	case p.writesStray.Load():
-		remedy = "a task wrote a file after its attempt had ended, so no instance is reused; wait for that task in the handler"
+		remedy = "A task wrote a file after its attempt had ended, so no instance is reused; wait for that task in the handler"
 	case p.opts.Instances == Warm:
-		remedy = "even instances: warm needs a new one after a trap, panic or limit, after repeated failures, and for a last attempt; see the recent failures"
+		remedy = `Even "instances: warm" needs a new one after a trap, a limit, an unfinished timer or repeated failures, and for a last attempt. See the recent failures`
 	}
 	if p.opts.MaxInvocations > 0 && p.opts.Instances != PerAttempt {
 		remedy += ", or raise max_invocations"
 	}
-	return fmt.Sprintf("starting instances takes %d %% of its time: %s", percent, remedy)
+	return fmt.Sprintf("Starting instances takes %d %% of this plugin's time. %s.", percent, remedy)
 }

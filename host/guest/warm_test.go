@@ -41,15 +41,17 @@ func TestAWarmInstanceSurvivesOnlyAnError(t *testing.T) {
 
 func TestAWarmInstanceThatKeepsFailingIsReplaced(t *testing.T) {
 	_, run := leftoverPlugin(t, Warm)
-	for i := range 2 * maxFailuresInRow {
-		wantFailureNumber(t, run("fail", 1), i%maxFailuresInRow+1)
+	for _, inRow := range []int{3, 6} {
+		for i := range inRow {
+			wantFailureNumber(t, run("fail", 1), i+1)
+		}
 	}
-	for i := range 2 * maxFailuresInRow {
+	for i := range 20 {
 		wantFailureNumber(t, run("fail", 1), 2*i+1)
 		wantCommit(t, run("", 1))
 	}
-	run("fail", suspiciousAttempt)
-	wantFailureNumber(t, run("fail", suspiciousAttempt+1), 1)
+	run("fail", repeatedFailures)
+	wantFailureNumber(t, run("fail", repeatedFailures+1), 1)
 }
 
 func TestALastAttemptRunsOnAnInstanceThatHasNeverFailed(t *testing.T) {
@@ -87,7 +89,7 @@ func TestTheDefaultDiscardsAFailedInstanceAndSaysWhatThatCosts(t *testing.T) {
 	}
 	starting := p.startCost.starting.Load()
 	p.startCost.running.Store(starting)
-	if warning := p.Inspect().Warning; !strings.Contains(warning, "50 %") || !strings.Contains(warning, "set instances: warm") {
+	if warning := p.Inspect().Warning; !strings.Contains(warning, "50 %") || !strings.Contains(warning, `"instances: warm"`) {
 		t.Errorf("the warning is %q", warning)
 	}
 	p.startCost.running.Store(9 * starting)

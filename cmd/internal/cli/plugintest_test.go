@@ -93,3 +93,16 @@ func TestAnUnlistedStatementIsADifference(t *testing.T) {
 		t.Errorf("exit %d, %s", code, &out)
 	}
 }
+
+func TestACaseCanRunOnAWarmInstance(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
+	file := filepath.Join(t.TempDir(), "a.yaml")
+	const text = `cases: [{name: a, instances: warm, steps: [
+  {messages: [{body: fail}], want: {outcome: rolled_back}},
+  {messages: [{body: fail}], want: {outcome: rolled_back, last_error: "HandlerError: attempt 2."}}]}]`
+	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	newCLI(t).must("plugin", "test", "../../../host/guest/testdata/leftover", "--cases", file)
+}

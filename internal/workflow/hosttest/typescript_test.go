@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"parley/broker"
 	"parley/internal/testkit/compiled"
 )
 
@@ -115,4 +116,12 @@ func TestWarmTypeScriptInstances(t *testing.T) {
 		t.Fatal(err)
 	}
 	checkWarmInstances(t, source)
+	t.Run("unfinished work", func(t *testing.T) {
+		x := spoiledHost(t, source, "queues: [{name: in, jobs: {}, retry: {initial: 1ms}}]", "instances: warm, max_queue_readers: 1")
+		for left, isKept := range map[string]bool{"timer": false, "promise": false, "timeout": true, "interval": true} {
+			_, err := x.Send(x.ctx, "in", broker.Outgoing{MessageID: left, Type: "leave", Body: []byte(left)})
+			x.check(err)
+			x.equal("kept with a "+left, string(x.await(left, "completed").Result), fmt.Sprint(isKept))
+		}
+	})
 }

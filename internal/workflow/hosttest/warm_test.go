@@ -74,6 +74,6 @@ func TestAPluginSaysWhenStartsTakeItsTime(t *testing.T) {
 	x.eventually("the warning", func() bool {
 		detail, err := admin.New(x.client).Plugin(x.ctx, api.PluginRequest{Plugin: "p"})
 		x.check(err)
-		return strings.Contains(fmt.Sprint(detail.Warnings), "set instances: warm")
+		return strings.Contains(fmt.Sprint(detail.Warnings), `Set "instances: warm"`)
 	})
 }

@@ -13,6 +13,8 @@ export interface Timer {
   readonly run: () => void;
   /** Where it was set, if it is a sleep. */
   readonly origin: Error | undefined;
+  /** It is neither an interval nor the timeout of a signal, so it may continue the work of its attempt. */
+  readonly mayResume: boolean;
 }
 
 /** A timer keeps all that its callback refers to, often a whole message. Past these limits the instance is replaced. */

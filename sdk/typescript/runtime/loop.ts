@@ -61,6 +61,7 @@ function addTimer(repeats: boolean, callback: unknown, delay: unknown, args: unk
     interval: repeats ? Math.max(ms, 1) : undefined,
     run: bound(() => callback(...args)),
     origin: args.length === 0 && isResolver(callback) ? new Error() : undefined,
+    mayResume: !repeats && !("abortsSignal" in callback),
   };
   hasHadEvents = true;
   if (isDetached()) addLeftover(timer);

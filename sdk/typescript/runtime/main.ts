@@ -19,7 +19,7 @@ import { type Ending, settle } from "./settle";
 import { closeSpan, openSpan } from "./spans";
 import { framesOf } from "./stack";
 import { tellStack } from "./stopped";
-import { discardIfUnfit, endWork } from "./unfinished";
+import { discardIfUnfit, endWork, hasTimerThatMayResume, reportUnfinished } from "./unfinished";
 import { storeResult, Unit } from "./unit";
 
 interface Plugin {
@@ -114,6 +114,8 @@ function handle(): number {
   collectGarbage();
   if (leftovers.length > 0) runOverdue();
   const ending = settle(dispatch(new Unit()));
+  const fails = ending.state === "rejected" || unhandled.size > 0;
+  if (ending.state === "stuck" || (fails && hasTimerThatMayResume())) reportUnfinished();
   if (hasHadEvents) {
     endWork(ending.state === "fulfilled");
     discardIfUnfit();

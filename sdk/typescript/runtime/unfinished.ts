@@ -5,6 +5,7 @@ import { afterNextWait, type Call, calls, held, paused, timers, waiting } from "
 import { placeOf } from "./stack";
 
 const DISCARD_INSTANCE = "\0discard";
+const UNFINISHED_WORK = "\0unfinished";
 const AWAIT_IT = "await it (forEach does not wait; use for...of or Promise.all)";
 
 /** Code waits for a call that was cancelled. A module-level variable may hold its promise, which would block every later attempt. */
@@ -45,6 +46,14 @@ export function endWork(succeeded: boolean): void {
   if (paused.size > 0) paused.clear();
   if (calls.size > 0 || waiting.length > 0 || held.length > 0) dropCalls(succeeded);
 }
+
+/** Keeps a warm instance from surviving the failure that follows, because work of the attempt would go on or stay blocked. */
+export function reportUnfinished(): void {
+  host.fail(UNFINISHED_WORK);
+  host.fail(""); // an older host takes that for the error's text
+}
+
+export const hasTimerThatMayResume = (): boolean => Array.from(timers.values()).some((timer) => timer.mayResume);
 
 /** Has the host replace the instance if what is left would harm later attempts. It must precede the attempt's own call of fail. */
 export function discardIfUnfit(): void {

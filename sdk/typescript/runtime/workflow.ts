@@ -16,7 +16,7 @@ import { unhandled } from "./rejections";
 import { onTimeline, type Timeline } from "./replayable";
 import { settle } from "./settle";
 import { placeOf } from "./stack";
-import { endWork } from "./unfinished";
+import { endWork, reportUnfinished } from "./unfinished";
 import { Unit } from "./unit";
 import { decodeFailure, decodeValue, encodeFailure, encodeResult, encodeValue, requestTypes, watchRows, withOptionalResult } from "./values";
 
@@ -244,7 +244,10 @@ class Run implements Timeline {
   runStep({ command, text: key }: Instruction): void {
     collectGarbage();
     const ending = settle(resultOf(this.bodies.get(command), key, this.pending.get(command)?.name));
-    if (ending.state === "stuck") throw new Error("the step's promise never settles: no timer or fetch is left that could resolve it");
+    if (ending.state === "stuck") {
+      reportUnfinished();
+      throw new Error("the step's promise never settles: no timer or fetch is left that could resolve it");
+    }
     if (ending.state === "rejected" || unhandled.size > 0) {
       const thrown = ending.state === "rejected" ? ending.reason : unhandled.values().next().value;
       if (chainOf(thrown).some((error) => error instanceof Fatal)) host.workflow_do(DO.stepFatal, undefined, undefined, undefined, 0);

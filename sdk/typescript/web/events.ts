@@ -44,7 +44,8 @@ export class AbortSignal extends EventTarget {
     if (delay !== delay >>> 0) throw new RangeError(`the delay must be an integer from 0 to 4294967295, but is ${delay}`);
     const signal = new AbortSignal();
     const reason = new DOMException("The operation was aborted due to timeout", "TimeoutError"); // made here, for the caller's line
-    setTimeout(() => abortSignal(signal, reason), delay);
+    const abort = Object.assign(() => abortSignal(signal, reason), { abortsSignal: true }); // for mayResume in runtime/loop.ts
+    setTimeout(abort, delay);
     return signal;
   }
 

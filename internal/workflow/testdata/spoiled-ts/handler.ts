@@ -3,6 +3,7 @@ import { byType, Fatal, workflow } from "parley";
 
 let isSpoiled = false;
 let started = 0;
+let left = "";
 
 function work(spoils: boolean): string {
   isSpoiled ||= spoils;
@@ -12,6 +13,15 @@ function work(spoils: boolean): string {
 
 export default byType({
   "*": (message) => void work(message.text() === "spoil" && message.attempt === 1),
+  leave: async (message) => {
+    if (message.attempt > 1) return left === message.text();
+    left = message.text();
+    if (left === "timer") setTimeout(() => work(true), 60_000);
+    if (left === "interval") setInterval(() => {}, 60_000);
+    if (left === "timeout") AbortSignal.timeout(60_000);
+    if (left === "promise") await new Promise(() => {});
+    throw new Error("once");
+  },
   waiter: workflow(async (w) => {
     started++;
     await w.signal("go");

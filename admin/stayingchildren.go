@@ -48,7 +48,7 @@ func (a *Admin) stayingChildWarnings(ctx context.Context, d *broker.Deployment, 
 			_ = count.plugin.Close(context.WithoutCancel(ctx)) // nothing runs in it
 		}
 		if count.staying > 0 {
-			warnings = append(warnings, fmt.Sprintf("%d of %s will stay with their parents on version %s, because version %s would not start them with the same type and input",
+			warnings = append(warnings, fmt.Sprintf("%d of %s will stay with their parents on version %s, because version %s would not continue those parents, or start each of their children with the same type and input",
 				count.staying, english.Plural(count.started, "started child job"), broker.ShortDigest(v.Digest), broker.ShortDigest(d.Digest)))
 		}
 		if err != nil {

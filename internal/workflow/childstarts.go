@@ -16,7 +16,7 @@ import (
 )
 
 // A child's input was written for the version that started it. So a child changes version only if a replay of its parent on the other
-// version starts it too, with the same type and input.
+// version starts it too, with the same type and input. Its result is read by the version of its parent, so it also stays where its parent must.
 
 // isSameStart compares the start of the open child of command n with the one that a replay has made in its place.
 func isSameStart(j *journal.Journal, n int, messageType string, input []byte) bool {
@@ -102,20 +102,22 @@ func (t *Target) CountChildren(ctx context.Context, parent *broker.Job, history 
 	case !startsParent:
 		return started, started, nil
 	}
-	changed, err := t.changedChildren(ctx, parent, history)
-	if err != nil {
+	switch stays, err := t.keepsChildren(ctx, parent, history); {
+	case err != nil:
 		return 0, 0, err
+	case stays:
+		return started, started, nil
 	}
-	return started, len(changed), nil
+	return started, 0, nil
 }
 
-// changedChildren fails only if the replay was interrupted. One that diverges has still started the children before that point.
-func (t *Target) changedChildren(ctx context.Context, parent *broker.Job, history *journal.Journal) ([]int, error) {
-	changed, err := t.replay(ctx, parent, history)
+// keepsChildren reports whether a parent cannot move, because its replay diverges or starts a child differently. It fails only if the replay was interrupted.
+func (t *Target) keepsChildren(ctx context.Context, parent *broker.Job, history *journal.Journal) (bool, error) {
+	err := t.Replay(ctx, parent, history)
 	if errors.Is(err, errNotRun) {
-		return nil, err
+		return false, err
 	}
-	return changed, ctx.Err()
+	return err != nil, ctx.Err()
 }
 
 // unlessUnreadable drops the error of a parent that is gone or damaged. Its children cannot be checked, so they stay.
@@ -130,7 +132,7 @@ func unlessUnreadable(err error) error {
 type startComparison int
 
 const (
-	otherStart  startComparison = iota // also if it does not start the child, or that is unknown
+	otherStart  startComparison = iota // also if that holds for a sibling, if the replay diverges, or if it is unknown
 	sameStart                          // with the same type and input
 	untiedStart                        // the child does not share its parent's version
 )
@@ -159,12 +161,12 @@ func (t *Target) compareStart(ctx context.Context, parent *broker.Job, child str
 	case !SharesVersion(p.history, n):
 		return untiedStart, nil
 	case !p.isReplayed:
-		if p.changed, err = t.changedChildren(ctx, parent, p.history); err != nil {
+		if p.keepsChildren, err = t.keepsChildren(ctx, parent, p.history); err != nil {
 			return otherStart, err
 		}
 		p.isReplayed = true
 	}
-	if _, isChanged := slices.BinarySearch(p.changed, n); isChanged {
+	if p.keepsChildren {
 		return otherStart, nil
 	}
 	return sameStart, nil
@@ -181,10 +183,10 @@ const cachedParentBytes = 16 << 20
 type replayedParent struct {
 	weight int
 
-	mu         sync.Mutex // guards the fields below, and is held during a replay so that siblings wait for it
-	history    *journal.Journal
-	isReplayed bool
-	changed    []int // as from replayStarts
+	mu            sync.Mutex // guards the fields below, and is held during a replay so that siblings wait for it
+	history       *journal.Journal
+	isReplayed    bool
+	keepsChildren bool
 }
 
 func (c *ParentCache) get(key, id string) *replayedParent {

@@ -28,7 +28,7 @@ func (*oneParent) Job(_ context.Context, _, id, _ string) (broker.Job, error) {
 
 func TestSiblingsShareOneReplayOfTheirParent(t *testing.T) {
 	t.Parallel()
-	const children, reached = 2000, 1500
+	const children = 2000
 	history := journal.New("parent")
 	history.Add(journal.Entry{Kind: journal.KindStart})
 	for i := range children {
@@ -45,10 +45,10 @@ func TestSiblingsShareOneReplayOfTheirParent(t *testing.T) {
 			return broker.Settlement{Verdict: broker.VerdictRelease}
 		}
 		_, _ = call.Next(NewFunctions(0, 0))
-		for range reached {
-			_, _ = call.Do(abi.Command{Kind: abi.DoChild, Name: "part", Queue: "in", Data: []byte("0")}, nil)
+		for i := range children {
+			_, _ = call.Do(abi.Command{Kind: abi.DoChild, Name: "part", Queue: "in", Data: []byte(strconv.Itoa(i % 2))}, nil)
 		}
-		return broker.Settlement{Verdict: broker.VerdictRollback}
+		return broker.Settlement{Verdict: broker.VerdictRollback} // it diverges after the starts, so the parent stays
 	}
 	wouldStart := func(parent string, i int) (bool, error) {
 		return target.WouldStart(t.Context(), &broker.Job{ID: history.ChildID(i + 1), ParentQueue: "in", ParentID: parent})
@@ -62,7 +62,7 @@ func TestSiblingsShareOneReplayOfTheirParent(t *testing.T) {
 	var siblings sync.WaitGroup
 	for i := range children {
 		siblings.Go(func() {
-			if got, err := wouldStart("parent", i); err != nil || got != (i%2 == 0 && i < reached) {
+			if got, err := wouldStart("parent", i); err != nil || got {
 				t.Errorf("child %d: %v, %v", i, got, err)
 			}
 		})

@@ -34,7 +34,10 @@ func releaseChildren(x *rig) {
 			x.retry(job.ID)
 		} else if job.Status == broker.JobWaiting && strings.HasPrefix(job.ParentID, "reserve") {
 			x.signal(job.ID, "go", "")
+		} else {
+			continue
 		}
+		x.await(job.ID, "completed") // or a parent might move before its last child runs
 	}
 }
 
@@ -43,10 +46,10 @@ func TestARollbackMovesOnlyTheChildrenThatBothVersionsStartAlike(t *testing.T) {
 	x := newRig(t)
 	pluginHost(x, 'A')
 	deploy(x, 'D')
-	startPayments(x, 7, 11, "charge 25 0", "charge 0 25", "renamed 0", "relay 25 0", "reserve 25 0", "reserve 7")
+	startPayments(x, 9, 12, "charge 0 0", "charge 25 0", "charge 0 25", "renamed 0", "relay 25 0", "reserve 25 0", "reserve 7")
 	rolledBack, err := admin.New(x.client).RollBackPlugin(x.ctx, api.RollbackRequest{Plugin: "p", Wait: 2 * time.Minute}, nil)
 	x.check(err)
-	x.mentions(fmt.Sprint(rolledBack.Warnings), "7 of 12 started child jobs will stay")
+	x.mentions(fmt.Sprint(rolledBack.Warnings), "12 of 14 started child jobs will stay")
 
 	_, err = x.client.ForceCancelJob(x.ctx, api.JobRef{Queue: "in", ID: "reserve 7"})
 	x.check(err)
@@ -55,11 +58,12 @@ func TestARollbackMovesOnlyTheChildrenThatBothVersionsStartAlike(t *testing.T) {
 
 	finish(x, "charge 0 25", "waiting: 2 children") // this parent runs before its children
 	releaseChildren(x)
-	x.await("charge 0 25", `completed: "A0 D2500"`)
-	finish(x, "charge 25 0", `completed: "D2500 A0"`)
+	x.await("charge 0 25", `completed: "D0 D2500"`)
+	finish(x, "charge 25 0", `completed: "D2500 D0"`)
+	finish(x, "charge 0 0", `completed: "A0 A0"`)
 	finish(x, "renamed 0", `completed: "D0"`)
-	finish(x, "relay 25 0", `completed: "D2500 A0"`)
-	finish(x, "reserve 25 0", `completed: "D2500 A0"`)
+	finish(x, "relay 25 0", `completed: "D2500 D0"`)
+	finish(x, "reserve 25 0", `completed: "D2500 D0"`)
 }
 
 func TestTheChildrenOfAnEndedCanaryKeepTheirAmounts(t *testing.T) {
@@ -68,7 +72,7 @@ func TestTheChildrenOfAnEndedCanaryKeepTheirAmounts(t *testing.T) {
 	pluginHost(x, 'A')
 	v := store(x, module(x, 'D'))
 	change(x, "started a canary", func(d broker.Deployment) broker.Deployment { return d.Try(v, 1) })
-	startPayments(x, 2, 1, "charge 25 0")
+	startPayments(x, 3, 2, "charge 25 0", "charge 0")
 	change(x, "", func(d broker.Deployment) broker.Deployment {
 		d, _ = d.RollBack("")
 		return d
@@ -78,7 +82,8 @@ func TestTheChildrenOfAnEndedCanaryKeepTheirAmounts(t *testing.T) {
 		return err == nil && !strings.Contains(fmt.Sprint(hosts), v.Digest)
 	})
 	releaseChildren(x)
-	finish(x, "charge 25 0", `completed: "D2500 A0"`)
+	finish(x, "charge 0", `completed: "A0"`)
+	finish(x, "charge 25 0", `completed: "D2500 D0"`)
 }
 
 func TestAnUpgradeLeavesATreeWhoseChildWouldStartDifferently(t *testing.T) {

@@ -94,7 +94,9 @@ func TestADeferredMessageThatExpired(t *testing.T) {
 	if got := s.must("peek", "hooks").lines(t); len(got) != 3 || got[0]["status"] != "deferred" {
 		t.Errorf("an hour later it shows %v", got)
 	}
-	s.must("queue", "purge", "hooks", "--yes")
+	if r := s.run("queue", "purge", "hooks", "--yes"); r.code != 0 || !strings.Contains(r.err, "3 deferred messages left") {
+		t.Errorf("purge: exit %d, %s", r.code, r.err)
+	}
 	s.wantCount("hooks", "deferred", 3)
 	s.wantCount("hooks", "dead_letter", 0)
 	s.must("message", "dead-letter", "hooks", "1", "--reason", "Mine")

@@ -82,7 +82,7 @@ func (js *Jobs) CopyPage(ctx context.Context, q *broker.QueueSettings, by jobhis
 		return 0, false, err
 	}
 	_, err = js.conn.RepeatStrings(ctx, "job_copy", prefix+"meta", js.conn.Now(), database, by.Name, len(entries), entries[len(entries)-1], len(lost),
-		by.ServerRun, by.Horizon.Milliseconds(), witnessOf(jobs, lost))
+		by.ServerRun, by.Horizon.Milliseconds(), witnessOf(jobs, lost), "", 0)
 	return len(entries), reply[1] != "0", err
 }
 

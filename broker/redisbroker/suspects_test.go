@@ -272,14 +272,12 @@ func TestNoMessageOvertakesTheWaitingSuspectOfItsSession(t *testing.T) {
 	x.audit()
 }
 
-func TestTwoKillsUnderALimitOfThreeLeaveOneLastAttempt(t *testing.T) {
+func TestRaisingALimitOfThreeLetsLastAttemptsRunTogether(t *testing.T) {
 	t.Parallel()
-	x := newRig(t, nil)
-	x.configure("q", func(q *broker.QueueSettings) { q.MaxDelivery = 3 })
-	x.send("q", 100, broker.Outgoing{})
-	x.crashWith(100, "q")
-	x.crashWith(1, "q")
-	x.completeRounds("a", 1, 2, 4, 8, 16, 32, 37)
+	x := twiceCrashed(t, 100, func(q *broker.QueueSettings) { q.MaxDelivery = 3 })
+	x.completeRounds("a", 1, 1, 1)
+	x.configure("q", func(q *broker.QueueSettings) { q.MaxDelivery = 4 })
+	x.completeRounds("a", 4, 8, 16, 32, 37)
 	x.wantCounts("q", broker.Counts{})
 }
 

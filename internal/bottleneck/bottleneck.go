@@ -60,7 +60,7 @@ func waitingSuspects(q *broker.QueueInfo) *Bottleneck {
 		return nil
 	}
 	return &Bottleneck{Limit: Suspects, Detail: english.Plural(q.WaitingSuspects, "suspect") + " of a crash must wait; " +
-		"a process runs one at first and twice as many after each round without a crash, but a last attempt may run alone"}
+		"a process runs one at first and twice as many after each round without a crash; last attempts run one by one, until you raise max_delivery_count"}
 }
 
 func limitOfConsumers(q *broker.QueueInfo, monitors []broker.MonitorReport, isPolled bool) *Bottleneck {

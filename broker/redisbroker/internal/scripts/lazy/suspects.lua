@@ -42,12 +42,12 @@ local function reaches_limit(queue, group, deliveries, rollbacks)
   return step_limit and deliveries >= step_limit
 end
 
--- becomes_suspect decides for a message whose process has just died. One crash is ordinary, unless two more would end the message: it needs
--- one attempt among few others, or all messages of the next crash would have to make their last alone. The counts are those that the next crash would give it.
+-- becomes_suspect decides for a message whose process has just died. One crash is ordinary, unless another would end the message. The counts
+-- are those that the next crash would give it.
 function becomes_suspect(queue, group, previous_error, next_deliveries, next_rollbacks)
   local previous_reason = string.match(previous_error or '', '^%a*')
   if previous_reason == 'HostCrash' or previous_reason == 'LeaseLost' then return true end
-  return reaches_limit(queue, group, next_deliveries + 1, next_rollbacks + 1)
+  return reaches_limit(queue, group, next_deliveries, next_rollbacks)
 end
 
 local FIRST_PROBATION_MS, PROBATION_FACTOR, MOST_PROBATION_STEPS = 10000, 4, 4

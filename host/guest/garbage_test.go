@@ -9,7 +9,7 @@ import (
 func TestAnInstanceKeepsWhatAnAttemptHasLoaded(t *testing.T) {
 	t.Parallel()
 	for _, limit := range []int64{0, 128 << 20} {
-		p := load(t, goGuest(t, "testdata/leftover"), Options{Limits: Limits{Memory: limit}})
+		p := load(t, goGuest(t, "testdata/stateful"), Options{Limits: Limits{Memory: limit}})
 		wantCommit(t, attemptOf(t, p, "load"))
 		wantCommit(t, attemptOf(t, p, "load"))
 		wantRollback(t, attemptOf(t, p, "fail"), broker.ReasonHandlerError, "attempt 3.")

@@ -12,10 +12,10 @@ import (
 
 const lastAttempt = 10
 
-// leftoverPlugin returns a function that makes the attempt with that number at a message.
-func leftoverPlugin(t *testing.T, policy Instances) (*Plugin, func(body string, attempt int) host.Result) {
+// statefulPlugin returns a function that makes the attempt with that number at a message.
+func statefulPlugin(t *testing.T, policy Instances) (*Plugin, func(body string, attempt int) host.Result) {
 	t.Parallel()
-	p := load(t, goGuest(t, "testdata/leftover"), Options{Instances: policy})
+	p := load(t, goGuest(t, "testdata/stateful"), Options{Instances: policy})
 	return p, func(body string, attempt int) host.Result {
 		m := plain(body)
 		m.DeliveryCount, m.SequenceNumber = attempt-1, int64(len(body))
@@ -31,7 +31,7 @@ func wantFailureNumber(t *testing.T, r host.Result, ofInstance int) {
 }
 
 func TestAWarmInstanceSurvivesOnlyAnError(t *testing.T) {
-	_, run := leftoverPlugin(t, Warm)
+	_, run := statefulPlugin(t, Warm)
 	for _, ending := range []string{"panic", "exit", "panic"} {
 		wantFailureNumber(t, run("fail", 1), 1)
 		wantFailureNumber(t, run("fail", 2), 2)
@@ -40,7 +40,7 @@ func TestAWarmInstanceSurvivesOnlyAnError(t *testing.T) {
 }
 
 func TestAWarmInstanceThatKeepsFailingIsReplaced(t *testing.T) {
-	_, run := leftoverPlugin(t, Warm)
+	_, run := statefulPlugin(t, Warm)
 	for _, inRow := range []int{3, 6} {
 		for i := range inRow {
 			wantFailureNumber(t, run("fail", 1), i+1)
@@ -55,7 +55,7 @@ func TestAWarmInstanceThatKeepsFailingIsReplaced(t *testing.T) {
 }
 
 func TestALastAttemptRunsOnAnInstanceThatHasNeverFailed(t *testing.T) {
-	p, run := leftoverPlugin(t, Warm)
+	p, run := statefulPlugin(t, Warm)
 	run("fail", 1)
 	wantCommit(t, run("", lastAttempt))
 	wantFailureNumber(t, run("fail", lastAttempt), 2)
@@ -68,7 +68,7 @@ func TestALastAttemptRunsOnAnInstanceThatHasNeverFailed(t *testing.T) {
 }
 
 func TestAnInstanceThatHasFailedMakesNoDeadLetter(t *testing.T) {
-	_, run := leftoverPlugin(t, Warm)
+	_, run := statefulPlugin(t, Warm)
 	for body, want := range map[string]broker.Verdict{"reject if spoiled": broker.VerdictCommit, "reject": broker.VerdictDeadLetter} {
 		run("fail", 1)
 		run("fail", lastAttempt) // now two have failed
@@ -80,7 +80,7 @@ func TestAnInstanceThatHasFailedMakesNoDeadLetter(t *testing.T) {
 }
 
 func TestTheDefaultDiscardsAFailedInstanceAndSaysWhatThatCosts(t *testing.T) {
-	p, run := leftoverPlugin(t, "")
+	p, run := statefulPlugin(t, "")
 	for range fewestReplaced {
 		if warning := p.Inspect().Warning; warning != "" {
 			t.Fatalf("too early: %s", warning)

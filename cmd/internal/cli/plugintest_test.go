@@ -104,5 +104,5 @@ func TestACaseCanRunOnAWarmInstance(t *testing.T) {
 	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	newCLI(t).must("plugin", "test", "../../../host/guest/testdata/leftover", "--cases", file)
+	newCLI(t).must("plugin", "test", "../../../host/guest/testdata/stateful", "--cases", file)
 }

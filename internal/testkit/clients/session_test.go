@@ -11,6 +11,7 @@ import (
 	"net/http/httputil"
 	"net/url"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 
@@ -114,6 +115,10 @@ func (s *session) behindProxy(intercept func(w http.ResponseWriter, r *http.Requ
 // api sends a request that must succeed. … stands for the path of the queue.
 func (s *session) api(line, body string, result any) {
 	s.t.Helper()
+	if line == "POST /v1/apply" {
+		applying.Lock()
+		defer applying.Unlock()
+	}
 	response, err := http.DefaultClient.Do(s.host.Request(strings.Replace(line, "…", "/v1/queues/"+url.PathEscape(s.queue), 1), body))
 	must(s.t, err)
 	defer response.Body.Close()
@@ -125,6 +130,9 @@ func (s *session) api(line, body string, result any) {
 		must(s.t, json.Unmarshal(answer, result))
 	}
 }
+
+// applying makes parallel tests wait here. A host applies one document at a time, and answers 503 to a request that has waited for 10 s.
+var applying sync.Mutex
 
 func (s *session) define(settings string) {
 	s.t.Helper()

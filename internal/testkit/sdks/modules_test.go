@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"parley/host"
 	"parley/host/guest"
 	"parley/host/pluginbuild"
 )
@@ -179,8 +180,12 @@ func TestTypeScriptSaysWhatIsMissing(t *testing.T) {
 		`pbkdf2Sync("a", "b", 2e9, 64, "sha512")`: "stopped after its time limit",
 		`zlib.gunzipSync(Buffer.concat(Array(20).fill(zlib.gzipSync(new Uint8Array(1 << 20)))))`: "larger than limits.memory",
 	} {
-		if got := run(t, p, plain("", script)).Settlement.FailText; !strings.Contains(got, want) {
-			t.Errorf("%s failed with %q, want %q", script, got, want)
+		got := run(t, p, plain("", script))
+		for tries := 0; tries < 10 && errors.Is(got.Fault, host.ErrNotStarted); tries++ { // on a busy machine, the start can exceed so short a limit
+			got = run(t, p, plain("", script))
+		}
+		if !strings.Contains(got.Settlement.FailText, want) {
+			t.Errorf("%s ended as %+v, want a failure with %q", script, got, want)
 		}
 	}
 }

@@ -27,7 +27,7 @@ func statefulPlugin(t *testing.T, policy Instances) (*Plugin, func(body string, 
 
 func wantFailureNumber(t *testing.T, r host.Result, ofInstance int) {
 	t.Helper()
-	wantRollback(t, r, broker.ReasonHandlerError, fmt.Sprintf("attempt %d.", ofInstance))
+	wantRollback(t, r, broker.ReasonHandlerError, fmt.Sprintf("attempt %d failed", ofInstance))
 }
 
 func TestAWarmInstanceSurvivesOnlyAnError(t *testing.T) {

@@ -100,7 +100,7 @@ func TestACaseCanRunOnAWarmInstance(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "a.yaml")
 	const text = `cases: [{name: a, instances: warm, steps: [
   {messages: [{body: fail}], want: {outcome: rolled_back}},
-  {messages: [{body: fail}], want: {outcome: rolled_back, last_error: "HandlerError: attempt 2."}}]}]`
+  {messages: [{body: fail}], want: {outcome: rolled_back, last_error: "HandlerError: attempt 2 failed"}}]}]`
 	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}

@@ -24,7 +24,7 @@ func init() {
 			}
 		case "fail":
 			hasFailed = true
-			return fmt.Errorf("attempt %d.", attempts)
+			return fmt.Errorf("attempt %d failed", attempts)
 		case "panic":
 			panic("on purpose")
 		case "exit":

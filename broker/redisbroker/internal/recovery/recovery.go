@@ -29,26 +29,16 @@ func (r *recovery) ApplyReceipts(ctx context.Context, receipts []broker.QueueRec
 	return applied, locked, err
 }
 
-// AdmitCommits lets running attempts apply their own receipts again. Deliveries and timers still wait for End.
-func (r *recovery) AdmitCommits(ctx context.Context) error {
-	_, err := r.markApplied(ctx)
-	return err
-}
-
-func (r *recovery) markApplied(ctx context.Context) (map[string]mark, error) {
+// End implements broker.Recovery. The signals and cancels that wait in transmission must reach their jobs before any timer may fire.
+func (r *recovery) End(ctx context.Context) error {
 	// Scripts that cannot call INFO do not notice a change during the sweep.
 	servers, err := r.Fences.servers(ctx, slices.Collect(maps.Keys(r.servers)))
 	if err != nil {
-		return nil, err
+		return err
 	} else if !maps.Equal(servers, r.servers) {
-		return nil, receipts.ErrServerChanged
+		return receipts.ErrServerChanged
 	}
-	return r.advance(ctx, applied)
-}
-
-// End implements broker.Recovery. The signals and cancels that wait in transmission must reach their jobs before any timer may fire.
-func (r *recovery) End(ctx context.Context) error {
-	marks, err := r.markApplied(ctx)
+	marks, err := r.advance(ctx, applied)
 	if err != nil {
 		return err
 	}

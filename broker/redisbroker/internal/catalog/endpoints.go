@@ -19,8 +19,9 @@ type Endpoints struct {
 	conn *conn.Client
 	dir  *Directory
 
-	mu   sync.RWMutex // guards seen
-	seen map[string]*record.Endpoint
+	mu      sync.RWMutex // guards the maps
+	seen    map[string]*record.Endpoint
+	unbegun map[string]bool // handles from NewHandle whose BEGIN has not left this process
 }
 
 // NewEndpoints returns an empty cache that asks the server of conn for what it lacks.
@@ -108,5 +109,26 @@ func (es *Endpoints) NewHandle(path string) (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("make a conversation handle: %w", err)
 	}
-	return e.Number + u.String()[8:], nil
+	handle := e.Number + u.String()[8:]
+	es.mu.Lock()
+	defer es.mu.Unlock()
+	if es.unbegun == nil || len(es.unbegun) >= maxSeen { // attempts that roll back leave theirs
+		es.unbegun = map[string]bool{}
+	}
+	es.unbegun[handle] = true
+	return handle, nil
+}
+
+// IsUnbegun reports whether the server cannot have an endpoint yet, so that asking for it would waste a round trip.
+func (es *Endpoints) IsUnbegun(handle string) bool {
+	es.mu.RLock()
+	defer es.mu.RUnlock()
+	return es.unbegun[handle]
+}
+
+// NoteBegin records that the BEGIN of a handle is on its way to the server.
+func (es *Endpoints) NoteBegin(handle string) {
+	es.mu.Lock()
+	defer es.mu.Unlock()
+	delete(es.unbegun, handle)
 }

@@ -54,9 +54,13 @@ func (en *Encoder) EncodeEffects(ctx context.Context, c *List, u int, queue stri
 		effects = slices.DeleteFunc(slices.Clone(effects), func(e broker.Effect) bool { return !single(&e) })
 	}
 	var handles []string
+	var lastBegun string
 	for i := range effects {
-		if effects[i].Kind == broker.EffectSend {
-			handles = append(handles, effects[i].Conversation)
+		if e := &effects[i]; e.Kind == broker.EffectBegin {
+			lastBegun = e.Conversation
+			en.endpoints.NoteBegin(lastBegun)
+		} else if e.Kind == broker.EffectSend && e.Conversation != lastBegun {
+			handles = append(handles, e.Conversation)
 		}
 	}
 	var info map[string]*record.Endpoint

@@ -82,6 +82,9 @@ func (en *Encoder) checkSend(ctx context.Context, unit *broker.Unit, eff *broker
 	if typ := eff.Message.Type; broker.SystemType(typ) { // whatever the contract lists
 		return broker.ErrTypeNotInContract.With("type %q belongs to the system", typ)
 	}
+	if en.endpoints.IsUnbegun(eff.Conversation) { // EncodeEffects checks its contract
+		return nil
+	}
 	info, err := en.endpoints.EndpointInfo(ctx, en.conn.Keys().Prefix(queue), []string{eff.Conversation}, server.LookTimeout)
 	if err != nil {
 		return err

@@ -64,4 +64,8 @@ type Endpoint struct {
 	NextReceive    int64     // sequence number expected next from the far side
 	Waiting        int64     // messages of this conversation that wait or are in a unit of work here
 	InTransmission int64     // messages sent from here that wait in the transmission queue
+
+	Skipped         int64     // messages from the far side that were purged, lost, or dead-lettered and not resubmitted
+	UnansweredSince time.Time // when a conversing initiator sent its first message after the last one that it got; zero if it has sent none
+	TraceID         string    // of an open initiator's latest such message, or ""
 }

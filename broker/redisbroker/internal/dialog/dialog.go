@@ -233,7 +233,7 @@ func (ds *Dialogs) lookupMany(ctx context.Context, queue string, handles []strin
 		e := broker.Endpoint{
 			Handle: handle, ConversationID: record.ConversationID(handle), Queue: queue, Service: info.Service, FarService: info.FarService,
 			Contract: info.Contract, Initiator: info.Role == "I", Priority: info.Priority(), CreatedAt: record.Time(info.Created),
-			ExpiresAt: record.Time(info.Expires), FarHandle: info.FarHandle,
+			ExpiresAt: record.Time(info.Expires), FarHandle: info.FarHandle, Skipped: info.Skipped,
 		}
 		fillState(&e, field(cv), field(ed), dc.Val()[2*i:2*i+2])
 		if due := timers.Val()[i]; due > 0 {
@@ -266,7 +266,13 @@ func fillState(e *broker.Endpoint, cv, ed string, dc []any) {
 	}
 	_, e.Group = record.SplitGroup(c.Lock)
 	e.State, e.NextSend, e.NextReceive, e.InTransmission = c.State, c.NextSend, c.NextReceive, c.InTransmission
-	e.Waiting = c.Waiting(done)
+	e.Waiting, e.TraceID = c.Waiting(done), c.TraceID
+	if e.Initiator && c.State == broker.StateConversing {
+		e.UnansweredSince = record.Time(c.UnansweredSince)
+		if wasSentByOlderHost := c.UnansweredSince == "" && c.NextReceive == 0; wasSentByOlderHost {
+			e.UnansweredSince = e.CreatedAt
+		}
+	}
 }
 
 // Endpoints implements broker.Dialogs.

@@ -19,6 +19,10 @@ type Conversation struct {
 	Unsequenced    int64 // waiting timers, Errors and resubmitted messages
 	Timers         int64 // of these, timers
 	Lost           []Gap // sequence numbers lost in transmission
+
+	// Only an initiator has these, and an older host removes them.
+	UnansweredSince string // ms
+	TraceID         string // of its last request
 }
 
 // Gap is a half-open range of sequence numbers.
@@ -30,7 +34,10 @@ func ParseConversation(v string) (c Conversation, ok bool) {
 	if len(f) < 8 {
 		return c, false
 	}
-	c = Conversation{f[0], f[1], broker.State(f[2]), Int(f[3]), Int(f[4]), Int(f[5]), Int(f[6]), Int(f[7]), nil}
+	c = Conversation{f[0], f[1], broker.State(f[2]), Int(f[3]), Int(f[4]), Int(f[5]), Int(f[6]), Int(f[7]), nil, "", ""}
+	if len(f) > 10 {
+		c.UnansweredSince, c.TraceID = f[9], f[10]
+	}
 	if len(f) > 8 {
 		for gap := range strings.FieldsSeq(f[8]) {
 			from, to, _ := strings.Cut(gap, "-")
@@ -46,12 +53,16 @@ func (c Conversation) String() string {
 	for _, n := range []int64{c.NextSend, c.NextReceive, c.InTransmission, c.Unsequenced, c.Timers} {
 		f = append(f, strconv.FormatInt(n, 10))
 	}
-	if len(c.Lost) > 0 {
+	hasRequest := c.UnansweredSince != "" || c.TraceID != ""
+	if len(c.Lost) > 0 || hasRequest {
 		lost := ""
 		for _, g := range c.Lost {
 			lost += strconv.FormatInt(g.From, 10) + "-" + strconv.FormatInt(g.To, 10) + " "
 		}
 		f = append(f, lost)
+	}
+	if hasRequest {
+		f = append(f, c.UnansweredSince, c.TraceID)
 	}
 	return strings.Join(f, "|")
 }
@@ -90,6 +101,7 @@ type Endpoint struct {
 	FarHandle, Contract string
 	Created, Expires    string // ms
 	Lane                string
+	Skipped             int64 // messages that were dead-lettered, purged or lost; only this changes, so no cache may supply it
 }
 
 // ParseEndpoint parses a value of the hash ep, or returns nil if it is malformed.
@@ -98,12 +110,20 @@ func ParseEndpoint(v string) *Endpoint {
 	if len(f) < 8 {
 		return nil
 	}
-	return &Endpoint{f[0], Unescape(f[1]), Unescape(f[2]), f[3], Unescape(f[4]), f[5], f[6], f[7]}
+	e := &Endpoint{f[0], Unescape(f[1]), Unescape(f[2]), f[3], Unescape(f[4]), f[5], f[6], f[7], 0}
+	if len(f) > 8 {
+		e.Skipped = Int(f[8])
+	}
+	return e
 }
 
 // String writes an endpoint.
 func (e *Endpoint) String() string {
-	return strings.Join([]string{e.Role, Escape(e.Service), Escape(e.FarService), e.FarHandle, Escape(e.Contract), e.Created, e.Expires, e.Lane}, "|")
+	text := strings.Join([]string{e.Role, Escape(e.Service), Escape(e.FarService), e.FarHandle, Escape(e.Contract), e.Created, e.Expires, e.Lane}, "|")
+	if e.Skipped > 0 {
+		text += "|" + strconv.FormatInt(e.Skipped, 10)
+	}
+	return text
 }
 
 // Priority returns the priority of the endpoint's messages.

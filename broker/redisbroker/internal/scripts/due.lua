@@ -166,6 +166,7 @@ local more_runs, run_again = false, 0
 if has_runtime_schedules and can_send(c) then more_runs, run_again = runtime_schedules() end
 if not has_runtime_schedules then unblock(c, 'schedules') end
 if c.gate and c.fwd then more = filing().forward() or more end
+flush_endpoints(c)
 for h in each_due('cl') do
   call('ZREM', P .. 'cl', h)
   call('HDEL', P .. 'ep', h)
@@ -213,6 +214,7 @@ if jobs_go > 0 and call('EXISTS', P .. JOB_KEY.inputs) == 1 then jobs_go = math.
 more = more or jobs_go == now
 local dead = dead_readers()
 if c.ready <= 0 then unblock(c, 'fan-out') end -- what waited at a topic may have expired or been purged
+flush_endpoints(c)
 local blocked, next_due = blocked_tasks(c)
 for _, k in ipairs({'retry', 'sch', 'tm', 'sd', 'lt', 'cl', 'rd', JOB_KEY.early_due, JOB_KEY.unjoined, c.jobs and JOB_KEY.cancelling or nil, c.jobs and JOB_KEY.unheard or nil}) do
   if can_send(c) or k == 'retry' or sub(k, 1, 5) == JOB_KEY.index or k == 'cl' or k == 'rd' or k == JOB_KEY.early_due then

@@ -42,6 +42,7 @@ local function purge_entry(lane, id, h, b)
       return false
     end
     g = conv.g
+    if fields(h)[6] == 'S' then count_skipped(c, owner, 1) end
     if not skip_in_sequence(c, owner, conv, tonumber(fields(h)[3]), ref) then gone(c, owner, fields(h)[3], ref) end
   end
   if who then unfile(c, g, owner, ref) end

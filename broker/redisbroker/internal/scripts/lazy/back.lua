@@ -80,6 +80,7 @@ function bring_back(c, now, number, change, leaving, action)
   local ttl = not dialog and string.match(f[4], '^%+(%d+)$') or '' -- its own begins anew
   local new
   if dialog then c.cvd[owner] = true end
+  if dialog and f[6] == 'S' then count_skipped(c, owner, -1) end
   if dialog and (f[6] == 'T' or f[6] == 'E') then
     local at = c.seq + 1
     append_system(c, now, owner, conv, f[6], rest, b, cseq)

@@ -17,7 +17,7 @@ function run_schedule(c, now, name, planned)
     return send_to(c, now, namespace(P), c.direct, c.name, {owner = '', ttl = '', delay = '', rest = rest, body = body, forwarded = true})
   end
   local function handle(n) return fmt('00000000-%04x-4%03x-8000-%s', n % 65536, floor(n / 65536) % 4096, f[5]) end
-  if call('HEXISTS', P .. 'ed', far_handle(c, handle(serial))) == 1 then
+  if cached_field(c, 'ed', far_handle(c, handle(serial))) then
     serial = serial + 1
     call('HSET', P .. 'sdh', name, int(serial))
   end

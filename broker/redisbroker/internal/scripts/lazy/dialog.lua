@@ -1,34 +1,44 @@
 -- link: lazy
 -- dialog: conversation endpoints. cv: handle → group|lane|state|next send|next receive|in transmission|unsequenced waiting|
--- timer waiting|numbers that were lost on the way; it exists while this side has not ended. ep: handle → role|service|far service|far handle|contract|created|
--- expires|lane (never altered). ed: handle → DO or CD and when. dc: handle → how many sequenced messages are resolved.
+-- timer waiting|numbers that were lost on the way|unanswered since|trace id; it exists while this side has not ended. ep: handle → role|service|far service|far handle|contract|created|
+-- expires|lane (never altered)|skipped. ed: handle → DO or CD and when. dc: handle → how many sequenced messages are resolved.
 -- gr: group → service|conversations. A handle is <queue number>-xxxx-Rxxx-…: R is 4 at the initiator, 8 at the target; the
 -- rest is the conversation's, so each side computes the other's handle from its own.
+-- lib: endpoints
 local TARGET_LINGER = 30 * 60 * 1000
 local WEEK = 7 * 24 * 60 * 60 * 1000
 
-function ep_get(c, h)
-  local e = c.eps[h]
-  if e ~= nil then return e end
-  local s = call('HGET', c.P .. 'ep', h)
-  if s then
-    local f = fields(s)
-    e = {role = f[1], svc = f[2], far = f[3], farh = f[4], contract = f[5], created = f[6], expires = f[7], lane = f[8]}
-  else
-    e = false
-  end
-  c.eps[h] = e
-  return e
+local ENDPOINT = '^([^|]*)|([^|]*)|([^|]*)|([^|]*)|([^|]*)|[^|]*|([^|]*)'
+
+function ep_get(queue, handle)
+  local endpoint = queue.eps[handle]
+  if endpoint ~= nil then return endpoint end
+  local stored = cached_field(queue, 'ep', handle)
+  local role, service, far_service, far_side, contract, expires = string.match(stored or '', ENDPOINT)
+  endpoint = stored and {role = role, svc = service, far = far_service, farh = far_side, contract = contract, expires = expires}
+  queue.eps[handle] = endpoint
+  return endpoint
+end
+
+-- count_skipped adds to the number of messages that a side has passed over. It follows the released fields of ep, where older hosts keep it.
+function count_skipped(queue, handle, change)
+  local stored = cached_field(queue, 'ep', handle)
+  if not stored then return end
+  local values = fields(stored)
+  local skipped = (tonumber(values[9]) or 0) + change
+  values[9] = skipped > 0 and int(skipped) or nil
+  stage_field(queue, 'ep', handle, table.concat(values, '|'))
 end
 
 -- knows_conversation reports whether h is open here, or is remembered to have ended. Any other may have been lost, and may arrive again.
-function knows_conversation(c, h) return call('HEXISTS', c.P .. 'ep', h) == 1 or call('HEXISTS', c.P .. 'cw', h) == 1 end
+function knows_conversation(c, h) return cached_field(c, 'ep', h) or cached_field(c, 'cw', h) end
 
 function far_handle(t, h) return t.qn .. sub(h, 9, 14) .. '8' .. sub(h, 16) end
 
 -- lane_for rates an endpoint once, at its creation (PR-2, PR-3): the rules stand in pr as contract|local|remote → level.
 function lane_for(c, contract, loc, rem)
-  if call('EXISTS', c.P .. 'pr') == 0 then return '5' end
+  if rawget(c, 'has_priorities') == nil then c.has_priorities = call('EXISTS', c.P .. 'pr') == 1 end
+  if not c.has_priorities then return '5' end
   local keys = {}
   for _, m in ipairs({{1, 1, 1}, {1, 1, 0}, {1, 0, 1}, {1, 0, 0}, {0, 1, 1}, {0, 1, 0}, {0, 0, 1}, {0, 0, 0}}) do
     keys[#keys + 1] = (m[1] == 1 and contract or '') .. '|' .. (m[2] == 1 and loc or '') .. '|' .. (m[3] == 1 and rem or '')
@@ -39,42 +49,41 @@ function lane_for(c, contract, loc, rem)
 end
 
 function group_join(c, g, svc, h)
-  local s = call('HGET', c.P .. 'gr', g)
+  local s = cached_field(c, 'gr', g)
   local n = s and tonumber(fields(s)[2]) or 0
   if not c.shared and sub(g, 3) ~= h then -- only then a hand-out asks whether a group has guests
     c.shared = true
     call('HSET', c.P .. 'meta', 'shared', '1')
   end
-  call('HSET', c.P .. 'gr', g, svc .. '|' .. int(n + 1))
+  stage_field(c, 'gr', g, svc .. '|' .. int(n + 1))
   if c.left then c.left[g] = nil end
 end
 
 -- group_leave forgets a group with its last conversation. What the same unit puts into its state then is dropped (c.left).
 function group_leave(c, g)
-  local s = call('HGET', c.P .. 'gr', g)
+  local s = cached_field(c, 'gr', g)
   if not s then return end
-  local f = fields(s)
-  local n = tonumber(f[2]) - 1
+  local service, members = string.match(s, '^([^|]*)|(%d+)')
+  local n = tonumber(members) - 1
   if n > 0 then
-    call('HSET', c.P .. 'gr', g, f[1] .. '|' .. int(n))
+    stage_field(c, 'gr', g, service .. '|' .. int(n))
   else
-    call('HDEL', c.P .. 'gr', g)
-    call('UNLINK', c.P .. 'st:' .. g)
+    stage_field(c, 'gr', g, false)
+    if c.hasstate then call('UNLINK', c.P .. 'st:' .. g) end
     c.left = c.left or {}
     c.left[g] = true
   end
 end
 
 function create_endpoint(c, now, h, role, svc, far, farh, contract, expires, group, state, lane)
-  local e = {role = role, svc = svc, far = far, farh = farh, contract = contract, created = int(now), expires = expires, lane = lane}
-  c.eps[h] = e
-  call('HSET', c.P .. 'ep', h, table.concat({role, svc, far, farh, contract, e.created, expires, lane}, '|'))
-  use_lane(c, lane)
+  c.eps[h] = {role = role, svc = svc, far = far, farh = farh, contract = contract, expires = expires}
+  stage_field(c, 'ep', h, role .. '|' .. svc .. '|' .. far .. '|' .. farh .. '|' .. contract .. '|' .. int(now) .. '|' .. expires .. '|' .. lane)
+  if lane ~= c.lanes then use_lane(c, lane) end
   c.cv[h] = {g = group, lane = lane, st = state, snd = 0, rcv = 0, txn = 0, w = 0, tp = 0}
   c.cvd[h] = true
   group_join(c, group, svc, h)
   if expires ~= '' then
-    call('ZADD', c.P .. 'lt', expires, h)
+    stage_field(c, 'lt', h, expires)
     setdue(c, tonumber(expires))
   end
   return c.cv[h]
@@ -130,21 +139,21 @@ end
 -- forget removes the last of an endpoint, or lets a closed target linger (ST-3).
 function close_endpoint(c, now, h, ep)
   if ep and ep.role == 'T' then
-    call('HSET', c.P .. 'ed', h, 'CD|' .. int(now))
-    call('ZADD', c.P .. 'cl', int(now + TARGET_LINGER), h)
+    stage_field(c, 'ed', h, 'CD|' .. int(now))
+    stage_field(c, 'cl', h, int(now + TARGET_LINGER))
     setdue(c, now + TARGET_LINGER)
   else
-    call('HDEL', c.P .. 'ed', h)
-    call('HDEL', c.P .. 'ep', h)
-    call('ZREM', c.P .. 'cl', h)
+    stage_field(c, 'ed', h, false)
+    stage_field(c, 'ep', h, false)
+    stage_field(c, 'cl', h, false)
   end
 end
 
 -- cleaned notes that h was ended here WITH CLEANUP, for as long as the far side may send: that is dropped, and it hears nothing (EC-6).
 function cleaned(c, now, h, ep)
   local till = ep and ep.expires ~= '' and tonumber(ep.expires) or now + WEEK
-  call('HSET', c.P .. 'cw', h, int(now))
-  call('ZADD', c.P .. 'cl', int(till), h)
+  stage_field(c, 'cw', h, int(now))
+  stage_field(c, 'cl', h, int(till))
   setdue(c, till)
 end
 
@@ -168,19 +177,28 @@ local function unpark(c, h, conv)
   return n
 end
 
+-- count_unread returns how many messages of a side are not yet resolved.
+local function count_unread(queue, handle, conversation)
+  local resolved = call('HMGET', queue.P .. 'dc', handle, '+' .. handle)
+  local in_order, out_of_order = tonumber(resolved[1] or 0), resolved[2]
+  local unread = conversation.rcv - in_order + conversation.w
+  if not (out_of_order or conversation.lost) then return unread end
+  for place in string.gmatch(out_of_order or '', '%d+') do -- those that are gone before an earlier one (lazy/tokens.lua)
+    if tonumber(place) >= in_order then unread = unread - 1 end
+  end
+  for from, to in string.gmatch(conversation.lost or '', '(%d+)-(%d+)') do
+    unread = unread - math.max(0, tonumber(to) - math.max(tonumber(from), in_order))
+  end
+  return unread
+end
+
 -- leave removes everything of the local side that END removes: waiting messages, timer, lifetime, membership. The counter of ready messages goes
 -- down at once; the entries are deleted later, by lazy/cleanup.lua or by the reader that meets them.
 function leave(c, h, conv)
-  local resolved = call('HMGET', c.P .. 'dc', h, '+' .. h)
-  local done, early = tonumber(resolved[1] or 0), 0
-  for n in string.gmatch(resolved[2] or '', '%d+') do -- those that are gone before an earlier one (lazy/tokens.lua)
-    if tonumber(n) >= done then early = early + 1 end
-  end
-  local rested, lost = unpark(c, h, conv), 0
-  for from, to in string.gmatch(conv.lost or '', '(%d+)-(%d+)') do lost = lost + math.max(0, tonumber(to) - math.max(tonumber(from), done)) end
+  local rested = unpark(c, h, conv)
   if c.parked then park().drop(c, conv.g, nil, h) end
   c.retrying = c.retrying - rested
-  local unread = conv.rcv - done - early - lost + conv.w
+  local unread = count_unread(c, h, conv)
   c.ready = c.ready - unread + rested
   if conv.keeps_unread and unread > 0 then -- for drop, which meets them later
     call('ZADD', c.P .. 'cl', int(the_time + WEEK), 'unread:' .. h)
@@ -189,12 +207,8 @@ function leave(c, h, conv)
   c.dirty = true
   c.cv[h] = false
   c.cvd[h] = true
-  call('HDEL', c.P .. 'dc', h, '+' .. h)
-  call('ZREM', c.P .. 'tm', h)
-  call('HDEL', c.P .. 'tmc', h, '+' .. h)
-  call('HDEL', c.P .. 'tmn', h)
-  call('ZREM', c.P .. 'lt', h)
-  stand(c, conv.g, h)
+  stage_end(c, h)
+  if c.shared then stand(c, conv.g, h) end
   group_leave(c, conv.g)
   local rows_left = (c.retained > 0 or c.retention) and not forget_retained(c, h)
   local _, _, filed = lock_parse(lock_get(c, conv.g))
@@ -211,7 +225,7 @@ local function over(m, now) return m.expires ~= '' and tonumber(m.expires) <= no
 -- refused_by is for a conversation that is about to begin here: nil when the service it is for may be the target of its contract, else
 -- what arrive answers (SV-2, SV-5).
 local function refused_by(t, m)
-  local listed = call('HGET', t.P .. 'svc', m.to)
+  local listed = cached_field(t, 'svc', m.to)
   if not listed then return 'refused', 'the queue ' .. t.name .. ' does not serve ' .. m.to end
   if m.system or listed == '1' or find(listed, ',' .. m.contract .. ',', 1, true) then return nil end -- 1: written by an earlier version
   return 'bounce', '-8408', "Target service '" .. plain_text(m.to) .. "' does not support contract '" .. plain_text(m.contract) .. "'."
@@ -229,15 +243,15 @@ function arrive(t, now, m)
   local h = m.role == 'I' and far_handle(t, m.from) or m.toh
   local conv = conv_get(t, h)
   if m.k == 'A' then
-    local ed = call('HGET', t.P .. 'ed', h)
+    local ed = cached_field(t, 'ed', h)
     if ed and sub(ed, 1, 2) == 'DO' then close_endpoint(t, now, h, ep_get(t, h)) end
     return 'stored'
   end
   local is_repeat = conv and m.seq < conv.rcv
   if m.k == 'S' and over(m, now) and not is_repeat then return 'bounce', '-8489', 'The dialog has exceeded the specified LIFETIME.' end
   if not conv then
-    local ed = call('HGET', t.P .. 'ed', h)
-    if not ed and call('HEXISTS', t.P .. 'cw', h) == 1 then return 'dropped' end
+    local ed = cached_field(t, 'ed', h)
+    if not ed and cached_field(t, 'cw', h) then return 'dropped' end
     if ed then
       if sub(ed, 1, 2) == 'DO' and (m.k == 'D' or m.k == 'E') then close_endpoint(t, now, h, ep_get(t, h)) end
       return 'dropped'
@@ -266,9 +280,11 @@ function arrive(t, now, m)
   if m.seq > conv.rcv then -- this side lost its last writes
     event(t, now, 'messages_lost', 'conversation_handle', h, 'from', int(conv.rcv), 'to', int(m.seq - 1))
     conv.lost = (conv.lost or '') .. int(conv.rcv) .. '-' .. int(m.seq) .. ' '
+    count_skipped(t, h, m.seq - conv.rcv)
     conv.rcv = m.seq
   end
   conv.rcv = conv.rcv + 1
+  if conv.unanswered_since then conv.unanswered_since = nil end
   t.cvd[h] = true
   if m.k == 'D' and conv.st ~= 'ER' then conv.st = 'DI' end
   put(t, conv.lane, header_of(h, #m.body, int(m.seq), '', int(now), m.k, m.rest), m.body)

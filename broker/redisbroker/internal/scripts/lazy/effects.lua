@@ -21,19 +21,26 @@ local ARITY = {H = 1, W = 5, J = 2, A = 5, R = 4, S = 5, Q = 6, q = 3, B = 7, E 
 
 -- Checking works on shadows: the state each handle would have after the effects before.
 -- A unit that is refused takes its shadows with it (undo), so that it leaves no trace in the check of the next.
+local UNREAD = 0 -- in undo: there was no shadow
 local function shadow(X, c, h)
   local sh = X.sh
   local s = sh[h]
   if s == nil then
     local conv = conv_get(c, h)
-    s = conv and {st = conv.st, g = conv.g} or false
-    if s then local ep = ep_get(c, h); s.expires = ep and ep.expires or '' end
-    sh[h] = s
+    local ep = conv and ep_get(c, h)
+    s = conv and {st = conv.st, g = conv.g, expires = ep and ep.expires or ''}
+    sh[h], X.undo[h] = s, UNREAD
   end
   if X.undo[h] == nil then
     X.undo[h] = s and {st = s.st, g = s.g, expires = s.expires} or false
   end
   return s
+end
+
+function restore_shadows(effects)
+  for handle, before in pairs(effects.undo) do
+    if before == UNREAD then effects.sh[handle] = nil else effects.sh[handle] = before end
+  end
 end
 
 -- foreign reports whether group g is held by a reader other than the unit that acts.
@@ -56,8 +63,8 @@ end
 function check.Q() end -- what its queue does not take becomes a transfer dead letter
 check.q = check.Q
 function check.B(c, X, own, h, from, to, contract, group)
-  if call('HEXISTS', c.P .. 'svc', from) == 0 then return '8423' end
-  local s = call('HGET', c.P .. 'gr', group)
+  if not cached_field(c, 'svc', from) then return '8423' end
+  local s = cached_field(c, 'gr', group)
   if s and fields(s)[1] ~= from then return '8414' end
   if shadow(X, c, h) then return '8426' end
   X.sh[h] = {st = 'SO', g = group, expires = ''}
@@ -65,8 +72,8 @@ end
 function check.E(c, X, own, h, code, text, cleanup)
   local s = shadow(X, c, h)
   if not s then
-    if cleanup == '1' and call('HEXISTS', c.P .. 'ep', h) == 1 then return nil end
-    local ed = call('HGET', c.P .. 'ed', h)
+    if cleanup == '1' and cached_field(c, 'ep', h) then return nil end
+    local ed = cached_field(c, 'ed', h)
     return ed and '8427' or '8426'
   end
   if foreign(c, s.g, own) then return 'GroupLocked' end
@@ -74,7 +81,7 @@ function check.E(c, X, own, h, code, text, cleanup)
 end
 function check.T(c, X, own, h, due)
   local s = shadow(X, c, h)
-  if not s then return call('HEXISTS', c.P .. 'ed', h) == 1 and '8458' or '8426' end
+  if not s then return cached_field(c, 'ed', h) and '8458' or '8426' end
   if foreign(c, s.g, own) then return 'GroupLocked' end
   if s.expires ~= '' and (first_instant(X.now, due) or X.now) > tonumber(s.expires) then return '8410' end
 end
@@ -85,17 +92,17 @@ function check.X(c, X, own, h)
 end
 function check.M(c, X, own, h, g2)
   local s = shadow(X, c, h)
-  if not s then return call('HEXISTS', c.P .. 'ed', h) == 1 and '8438' or '8426' end
+  if not s then return cached_field(c, 'ed', h) and '8438' or '8426' end
   if foreign(c, s.g, own) or foreign(c, g2, own) then return 'GroupLocked' end
   if s.g ~= g2 and (c.parked and park().find(c, s.g, nil, h) or X.parks and X.parks[h]) then return 'ConversationParked' end
-  local ep, r = ep_get(c, h), call('HGET', c.P .. 'gr', g2)
+  local ep, r = ep_get(c, h), cached_field(c, 'gr', g2)
   if r and ep and fields(r)[1] ~= ep.svc then return '8439' end
   s.g = g2
 end
 local function check_state(c, X, g, key, value)
   if g == '' then return 'NoState' end
   local may_outlive_group = X.receipts and X.receipts[X.unit] and sub(g, 1, 2) == 'g:'
-  if may_outlive_group and call('HEXISTS', c.P .. 'gr', g) == 0 then return '8426' end -- nothing would ever delete that state
+  if may_outlive_group and not cached_field(c, 'gr', g) then return '8426' end -- nothing would ever delete that state
   if X.outside and lock_parse(lock_get(c, g)) ~= '' then return 'GroupLocked' end -- a handler has read it
   X.staged = X.staged or {}
   X.staged[g] = X.staged[g] or {}
@@ -223,7 +230,7 @@ function check_all(c, X, at, n, own)
       else
         bad[u] = check[k](on, X, own[u], ARGV[at + 2], ARGV[at + 3], ARGV[at + 4], ARGV[at + 5], ARGV[at + 6])
       end
-      if bad[u] then for h, old in pairs(X.undo) do X.sh[h] = old end end
+      if bad[u] then restore_shadows(X) end
     end
     at = at + 2 + ARITY[k]
   end
@@ -336,8 +343,8 @@ function apply.E(c, X, h, code, text, cleanup, context)
   local conv = conv_get(c, h)
   if not conv then
     local ep = ep_get(c, h)
-    call('HDEL', c.P .. 'ep', h)
-    call('HDEL', c.P .. 'ed', h)
+    stage_field(c, 'ep', h, false)
+    stage_field(c, 'ed', h, false)
     cleaned(c, X.now, h, ep)
     return
   end

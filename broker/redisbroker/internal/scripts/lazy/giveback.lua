@@ -1,5 +1,6 @@
 -- link: lazy
 -- giveback: putting units back where they waited, or dropping messages that have no place any more.
+-- lib: endpoints
 -- raise moves a group that waits to the place that what was added to it gives it. It never falls back, and within its
 -- priority it keeps its place, which may be that of a group that has had its turn.
 function raise(c, g)
@@ -46,7 +47,7 @@ function owners_in(c, g)
 end
 
 -- has_one_conversation reports whether the conversation group g has exactly one.
-local function has_one_conversation(c, g) return string.match(call('HGET', c.P .. 'gr', g) or '', '|1$') ~= nil end
+local function has_one_conversation(c, g) return string.match(cached_field(c, 'gr', g) or '', '|1$') ~= nil end
 
 -- member_of returns h if that is an open conversation of g.
 local function member_of(c, g, h)

@@ -33,7 +33,7 @@ function check_in_receipt(c, X, own, at, check)
     return nil
   end
   receipt.skipped = 'LOCKED' -- a later sweep finds the group free
-  for h, old in pairs(X.undo) do X.sh[h] = old end
+  restore_shadows(X)
 end
 
 local EFFECT_NAMES = {B = 'begin', E = 'end', T = 'timer', X = 'cancel_timer', M = 'move', P = 'put_state', Z = 'delete_state'}

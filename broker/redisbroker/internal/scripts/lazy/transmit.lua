@@ -7,7 +7,7 @@ local function route(c, ns, direct, svc)
   c.routes = routes
   local r = routes[svc]
   if r ~= nil then return r end
-  if call('HEXISTS', c.P .. 'svc', svc) == 1 then
+  if cached_field(c, 'svc', svc) then
     r = c
   elseif direct then
     local q = call('HGET', '{' .. ns .. '}:services', svc)
@@ -19,6 +19,13 @@ local function route(c, ns, direct, svc)
   return r
 end
 
+-- note_request records since when an initiator has had no answer, and in which trace it asked.
+local function note_request(conversation, now, rest)
+  local _, before_trace = find(rest, 'traceparent=00-', 1, true)
+  conversation.unanswered_since = int(now)
+  conversation.trace = before_trace and string.match(sub(rest, before_trace + 1, before_trace + 32), '^%x+$')
+end
+
 -- send_on sends one message of conversation h (open, state checked by the caller) to its far side.
 function send_on(c, now, ns, direct, h, conv, k, rest, body, code, text)
   local ep = ep_get(c, h)
@@ -26,6 +33,8 @@ function send_on(c, now, ns, direct, h, conv, k, rest, body, code, text)
   if sub(ep.far, 1, 16) == 'parley/schedule/' then return seq end -- a schedule's far side listens to nobody
   if k ~= 'A' then conv.snd = seq + 1 end
   if conv.st == 'SO' and k == 'S' then conv.st = 'CO' end
+  local is_first_unanswered = k == 'S' and ep.role == 'I' and not conv.unanswered_since
+  if is_first_unanswered then note_request(conv, now, rest) end
   c.cvd[h] = true
   local status = ''
   if conv.txn == 0 then
@@ -57,7 +66,7 @@ end
 function list_in_archive(c, h, ended, outcome)
   local earlier = call('HGET', c.P .. 'archive:ends', h) -- a far side that lost its last writes can begin it again
   if earlier then call('ZREM', c.P .. 'archive:order', fmt('%015d %s', tonumber(string.match(earlier, '^%d+')), h)) end
-  call('HSET', c.P .. 'archive:ends', h, int(ended) .. '|' .. outcome .. '|' .. (call('HGET', c.P .. 'ep', h) or ''))
+  call('HSET', c.P .. 'archive:ends', h, int(ended) .. '|' .. outcome .. '|' .. (cached_field(c, 'ep', h) or ''))
   call('ZADD', c.P .. 'archive:order', '0', fmt('%015d %s', ended, h))
 end
 
@@ -88,8 +97,8 @@ function end_conversation(c, now, ns, direct, h, conv, code, text, cleanup, cont
   if cleanup then
     if conv.txn > 0 then drop_waiting(c, h, conv, ep) end
     leave(c, h, conv)
-    call('HDEL', c.P .. 'ep', h)
-    call('HDEL', c.P .. 'ed', h)
+    stage_field(c, 'ep', h, false)
+    stage_field(c, 'ed', h, false)
     if st ~= 'SO' then cleaned(c, now, h, ep) end
     event(c, now, 'conversation_cleaned', 'conversation_handle', h)
     return
@@ -105,15 +114,15 @@ function end_conversation(c, now, ns, direct, h, conv, code, text, cleanup, cont
     if sub(ep.far, 1, 16) == 'parley/schedule/' then
       close_endpoint(c, now, h, ep)
     else
-      call('HSET', c.P .. 'ed', h, 'DO|' .. int(now))
+      stage_field(c, 'ed', h, 'DO|' .. int(now))
       if ep.expires ~= '' then -- the far side may never answer
-        call('ZADD', c.P .. 'cl', ep.expires, h)
+        stage_field(c, 'cl', h, ep.expires)
         setdue(c, tonumber(ep.expires))
       end
     end
   elseif st == 'SO' then
     leave(c, h, conv)
-    call('HDEL', c.P .. 'ep', h)
+    stage_field(c, 'ep', h, false)
   else
     if conv.txn > 0 then drop_waiting(c, h, conv, ep) end
     send_on(c, now, ns, direct, h, conv, 'A', '', '')
@@ -134,6 +143,7 @@ end
 
 -- after_bury does what the queue says about a conversation h one of whose messages, with that header, was dead-lettered.
 function after_bury(c, now, h, header)
+  if fields(header)[6] == 'S' then count_skipped(c, h, 1) end
   if c.odl ~= 'end' then return end
   local conv = conv_get(c, h)
   if not conv then return end

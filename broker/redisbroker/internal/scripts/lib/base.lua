@@ -32,8 +32,8 @@ local function plain_text(s)
   return (string.gsub(s, '%%(%x%x)', function(h) return string.char(tonumber(h, 16)) end))
 end
 
--- int writes a whole number. Most counts of a group are 1 or 2, and formatting is slow.
-local function int(n) return n == 1 and '1' or n == 2 and '2' or fmt('%d', n) end
+-- int writes a whole number. Most are a small count or the time, and formatting is slow.
+local function int(n) return n == 1 and '1' or n == 0 and '0' or n == 2 and '2' or n == the_time and the_time_text or fmt('%d', n) end
 
 -- What few calls need of meta, read when the first of these is asked for.
 local rest_of = {__index = function(c, field)
@@ -77,7 +77,7 @@ local function open(P)
     pcount = tonumber(v[14] or 0), ttl = tonumber(v[15] or 0), age = tonumber(v[16] or 0), retention = v[17] == '1', gate = v[18] ~= '' and v[18],
     minexp = v[9] == '1' and 1 or minexp, minexp_was = minexp, expiries = false, plain = v[19] == '1', tops = v[21] ~= '' and v[21], top = false, tops_moved = false, parking = false, passing = false, short = 0,
     largest = v[24] and math.min(tonumber(v[24]), bytes) or 0, largest_was = v[24] and tonumber(v[24]) or 0, to_file = v[28], next_peek = v[29],
-    lock = {}, lockd = {}, nlockd = 0, cv = {}, cvd = {}, eps = {}, dirty = false, direct = false, limited = false, fair = false, jobs = false, swept = v[27] and v[26]}
+    lock = {}, lockd = {}, nlockd = 0, cv = {}, cvd = {}, eps = {}, endpoints = false, dirty = false, direct = false, limited = false, fair = false, jobs = false, swept = v[27] and v[26]}
   if c.gate then
     c.limited, c.fair = find(c.gate, 'r', 1, true) ~= nil, find(c.gate, 'k', 1, true) ~= nil
     if find(c.gate, 'j', 1, true) then c.jobs, c.swept = {}, v[26] end -- jobs is the cache of job/jobrecord.lua
@@ -200,13 +200,23 @@ local function flush_locks(c)
   c.nlockd, c.dirty = 0, true
 end
 
+-- conversation_text leaves out the last fields if they are empty. Older hosts drop the last two when they write the record, so these are never stale.
+local function conversation_text(side)
+  local last_fields = side.lost and '|' .. side.lost or ''
+  if side.unanswered_since or side.trace then
+    last_fields = '|' .. (side.lost or '') .. '|' .. (side.unanswered_since or '') .. '|' .. (side.trace or '')
+  end
+  return side.g .. '|' .. side.lane .. '|' .. side.st .. '|' .. int(side.snd) .. '|' .. int(side.rcv) .. '|' .. int(side.txn) .. '|' .. int(side.w) ..
+    '|' .. int(side.tp) .. last_fields
+end
+
 local function flush_conversations(c)
   local set, ns, del, nd = {}, 0, {}, 0
   for h in pairs(c.cvd) do
     local v = c.cv[h]
     if v then
       set[ns + 1] = h
-      set[ns + 2] = table.concat({v.g, v.lane, v.st, int(v.snd), int(v.rcv), int(v.txn), int(v.w), int(v.tp), v.lost}, '|')
+      set[ns + 2] = conversation_text(v)
       ns = ns + 2
     else
       nd = nd + 1; del[nd] = h
@@ -272,6 +282,7 @@ local function flush()
   for _, c in ipairs(ctxs) do -- flush_jobs can open more, which pairs does not allow
     if c.jobs and c.jobs.records then lazy.flush_jobs(c) end
     if c.expiries then flush_expiries(c) end
+    if c.endpoints then lazy.flush_endpoints(c) end
     if c.nlockd > 0 then flush_locks(c) end
     if next(c.cvd) then flush_conversations(c); c.dirty = true end
     if c.dirty then

@@ -35,20 +35,26 @@ local function lock_value(who, n)
   return who
 end
 
+local function parse_conversation(stored)
+  local group, lane, state, next_send, next_receive, in_transmission, unsequenced, timers, optional =
+    string.match(stored, '^([^|]*)|([^|]*)|([^|]*)|([^|]*)|([^|]*)|([^|]*)|([^|]*)|([^|]*)(.*)')
+  local side = {g = group, lane = lane, st = state, snd = next_send + 0, rcv = next_receive + 0, txn = in_transmission + 0, w = unsequenced + 0, tp = timers + 0}
+  if optional == '' then return side end
+  local lost, unanswered_since, trace = string.match(optional, '^|([^|]*)|?([^|]*)|?([^|]*)')
+  if lost ~= '' then side.lost = lost end
+  if unanswered_since ~= '' then side.unanswered_since = unanswered_since end
+  if trace ~= '' then side.trace = trace end
+  return side
+end
+
 -- conv_get is the record of a conversation in cv (see lazy/dialog.lua), or false.
-local function conv_get(c, h)
-  local v = c.cv[h]
-  if v ~= nil then return v end
-  local s = call('HGET', c.P .. 'cv', h)
-  if s then
-    local f = fields(s)
-    v = {g = f[1], lane = f[2], st = f[3], snd = tonumber(f[4]), rcv = tonumber(f[5]), txn = tonumber(f[6]),
-      w = tonumber(f[7]), tp = tonumber(f[8]), lost = f[9]}
-  else
-    v = false
-  end
-  c.cv[h] = v
-  return v
+local function conv_get(queue, handle)
+  local conversation = queue.cv[handle]
+  if conversation ~= nil then return conversation end
+  local stored = call('HGET', queue.P .. 'cv', handle)
+  conversation = stored and parse_conversation(stored)
+  queue.cv[handle] = conversation
+  return conversation
 end
 
 -- line names the lists in which messages of owner wait for group g, without the last letter. A session, and the conversation that a group

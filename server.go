@@ -27,6 +27,8 @@ type ServerOptions struct {
 	ConfigFile string
 	// Config is the text of such a file, in place of ConfigFile. Its paths are relative to the working directory.
 	Config string
+	// Environment selects one of the config's environments, as --env does. PARLEY_ENV is not read.
+	Environment string
 	// NoApply leaves all definitions as they are, and creates no queue.
 	NoApply bool
 	// FreshDatabases is for tests. In place of each database of the config, the server creates an empty one with Parley's schema, and drops it
@@ -196,9 +198,11 @@ func (s *Server) loadConfig() (*config.File, error) {
 	case s.opt.Config != "" && s.opt.ConfigFile != "":
 		return nil, broker.ErrInvalid.With("ServerOptions has both Config and ConfigFile: set one of them")
 	case s.opt.Config != "":
-		return config.Parse("ServerOptions.Config", []byte(s.opt.Config))
+		return config.Environment(s.opt.Environment).Parse("ServerOptions.Config", []byte(s.opt.Config))
 	case s.opt.ConfigFile != "":
-		return config.Load(s.opt.ConfigFile)
+		return config.Environment(s.opt.Environment).Load(s.opt.ConfigFile)
+	case s.opt.Environment != "":
+		return nil, broker.ErrInvalid.With("ServerOptions has an Environment, but neither Config nor ConfigFile: set one of them")
 	}
 	return nil, nil
 }

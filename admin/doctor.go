@@ -23,10 +23,21 @@ func Doctor(ctx context.Context, opt client.Options) (api.Diagnosis, error) {
 	}
 	d := api.Diagnosis{URL: info.URL, Findings: diagnose(&info, opt.AllowEviction)}
 	if d.Err() == nil {
-		d.Findings = append(d.Findings, fenceFindings(ctx, opt)...)
-		d.Findings = append(d.Findings, hostMemoryFindings(ctx, opt)...)
+		d.Findings = append(d.Findings, namespaceFindings(ctx, opt)...)
 	}
 	return d, nil
+}
+
+func namespaceFindings(ctx context.Context, opt client.Options) []api.Finding {
+	info, err := redisbroker.InspectNamespace(ctx, opt.Broker())
+	if err != nil {
+		advice := "it could not be checked: " + err.Error()
+		return []api.Finding{
+			{Check: "fence", Level: api.LevelWarning, Value: "unknown", Advice: advice},
+			{Check: "hosts", Level: api.LevelWarning, Value: "unknown", Advice: advice},
+		}
+	}
+	return slices.Concat(fenceFindings(&info), hostMemoryFindings(info.Hosts), differenceFindings(info.Settings))
 }
 
 // MinimumACL returns the permissions that the user of opt.URL needs for opt.Namespace. It does not connect.
@@ -174,13 +185,8 @@ func memoryFinding(s *redisbroker.ServerInfo) api.Finding {
 }
 
 // hostMemoryFindings names the running hosts that have modules and no memory limit.
-func hostMemoryFindings(ctx context.Context, opt client.Options) []api.Finding {
+func hostMemoryFindings(hosts []broker.HostReport) []api.Finding {
 	f := api.Finding{Check: "host memory", Level: api.LevelWarning}
-	hosts, err := redisbroker.InspectHosts(ctx, opt.Broker())
-	if err != nil {
-		f.Value, f.Advice = "unknown", "it could not be checked: "+err.Error()
-		return []api.Finding{f}
-	}
 	var unlimited []string
 	for _, h := range hosts {
 		if slices.ContainsFunc(h.Monitors, func(m broker.MonitorReport) bool { return m.DefaultBudget }) {

@@ -1,23 +1,17 @@
 package admin
 
 import (
-	"context"
 	"fmt"
 	"strings"
 
 	"parley/api"
 	"parley/broker/redisbroker"
-	"parley/client"
 	"parley/internal/english"
 )
 
 // fenceFindings lists, for each database, the queues that a restart of Redis would hold back.
-func fenceFindings(ctx context.Context, opt client.Options) (findings []api.Finding) {
-	holds, err := redisbroker.InspectFence(ctx, opt.Broker())
-	if err != nil {
-		return []api.Finding{{Check: "fence", Level: api.LevelWarning, Value: "unknown", Advice: "it could not be checked: " + err.Error()}}
-	}
-	for _, hold := range holds {
+func fenceFindings(info *redisbroker.NamespaceInfo) (findings []api.Finding) {
+	for _, hold := range info.Holds {
 		f := api.Finding{Check: "fence " + hold.Database, Level: api.LevelWarning, Value: "after a restart, it holds back " + someOf(hold.Queues)}
 		if hold.IsRaised {
 			f.Value = "it holds back " + someOf(hold.Queues) + " now"

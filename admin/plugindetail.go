@@ -54,6 +54,11 @@ func (a *Admin) Plugin(ctx context.Context, req api.PluginRequest) (api.PluginDe
 		d.Capabilities, queues = append(d.Capabilities, splitLines(h.Capabilities)...), append(queues, h.Queue)
 	}
 	d.Capabilities = sortedSet(d.Capabilities)
+	differences, err := a.pluginDifferences(ctx, req.Plugin, hosts)
+	if err != nil {
+		return d, err
+	}
+	d.Warnings = append(d.Warnings, differences...)
 	d.Failures, err = a.recentFailures(ctx, req.Plugin, queues)
 	return d, err
 }

@@ -6,15 +6,21 @@ import (
 
 	"parley/broker"
 	"parley/host/config"
+	"parley/internal/hostsettings"
 )
 
 // ParseDefinitions returns the entities of a YAML or JSON document that a remote caller sent, and warnings about it. The document is a
 // config file, for which this process reads no file and no variable; see config.ParseEntities. Pruning needs its name key.
+// If it has environments, that of the running hosts applies.
 func (a *Admin) ParseDefinitions(ctx context.Context, document []byte, prune bool) (defs broker.Definitions, warnings []string, err error) {
 	if err := mayManage(ctx, wholeNamespace); err != nil {
 		return broker.Definitions{}, nil, err
 	}
-	f, err := config.ParseEntities("request", document)
+	environment, err := a.hostsEnvironment(ctx)
+	if err != nil {
+		return defs, nil, err
+	}
+	f, err := environment.ParseEntities("request", document)
 	switch {
 	case err != nil:
 		return defs, nil, err
@@ -27,7 +33,23 @@ func (a *Admin) ParseDefinitions(ctx context.Context, document []byte, prune boo
 	}
 	defs, err = a.ResolveDefinitions(ctx, f)
 	defs.Origin.Prune = prune
-	return defs, append(f.Warnings(), a.unknownHistories(&defs)...), err
+	warnings = f.Warnings()
+	if environment == "" && len(f.Environments) > 0 {
+		warnings = append(warnings, "the key environments is not applied, because no host of this namespace runs with --env")
+	}
+	return defs, append(warnings, a.unknownHistories(&defs)...), err
+}
+
+func (a *Admin) hostsEnvironment(ctx context.Context) (config.Environment, error) {
+	stored, err := a.broker.HostSettings(ctx)
+	running := hostsettings.TargetOf(hostsettings.Decode(stored), "").Environments
+	switch {
+	case len(running) > 1:
+		return "", broker.ErrInvalid.With("the hosts run different environments, %q; stop those that do not belong here", running)
+	case len(running) == 0 || running[0] == hostsettings.TopLevel:
+		return "", err
+	}
+	return config.Environment(running[0]), nil
 }
 
 // unknownHistories warns of the queues whose history this process would not copy. It cannot know the databases of other hosts.

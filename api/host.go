@@ -12,6 +12,18 @@ type Host struct {
 	Monitors []HostMonitor `json:"monitors"`
 }
 
+// HostDifference is a setting in which the config files of running hosts differ.
+type HostDifference struct {
+	Setting string
+	Values  []HostValue
+}
+
+// HostValue is one value of a HostDifference. Free text is only described, since it may hold a credential.
+type HostValue struct {
+	Value string
+	Hosts []string
+}
+
 // NewHostMonitor converts the monitor m of a host.
 func NewHostMonitor(host string, m *broker.MonitorReport) HostMonitor {
 	return HostMonitor{

@@ -12,6 +12,7 @@ import (
 
 	"parley/broker"
 	"parley/broker/near"
+	"parley/internal/timestamp"
 )
 
 // MessageInput is a message to send, in JSON: the fields of Message that a sender can set. An exported dead letter is valid input.
@@ -130,22 +131,22 @@ func (l *MessageInput) Outgoing() (m broker.Outgoing, err error) {
 
 // setTimes gives m the line's schedule and time to live. As with a resubmit, the time to live starts again.
 func (l *MessageInput) setTimes(m *broker.Outgoing) (err error) {
-	timestamp := func(field, text string) time.Time {
-		t, bad := time.Parse(time.RFC3339Nano, text)
+	parse := func(field, text string) time.Time {
+		t, bad := timestamp.Parse(text)
 		if text != "" && bad != nil {
 			err = invalid("%s must be a timestamp such as 2026-01-31T02:00:00Z, not %.100q", field, text)
 		}
 		return t
 	}
 	if l.Status != string(broker.StatusRetrying) { // there it is the end of the old message's backoff
-		m.At = timestamp("scheduled_time", l.ScheduledTime)
+		m.At = parse("scheduled_time", l.ScheduledTime)
 	}
 	if l.Delay != "" && err == nil {
 		if m.Delay, err = ParseDuration(l.Delay); err != nil {
 			return invalid("delay %v", err)
 		}
 	}
-	enqueued, expires := timestamp("enqueued_time", l.EnqueuedTime), timestamp("expires_at", l.ExpiresAt)
+	enqueued, expires := parse("enqueued_time", l.EnqueuedTime), parse("expires_at", l.ExpiresAt)
 	switch {
 	case err != nil:
 		return err

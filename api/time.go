@@ -5,6 +5,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"parley/internal/timestamp"
 )
 
 // Time is a timestamp. In JSON it is RFC 3339 in UTC with milliseconds, or null when it is zero.
@@ -51,7 +53,7 @@ func ParsePastTime(name, text string, now time.Time) (ago time.Duration, at time
 	} else if err == nil {
 		return 0, now, nil
 	}
-	if at, err = time.Parse(time.RFC3339Nano, text); err == nil {
+	if at, err = timestamp.Parse(text); err == nil {
 		return 0, at, nil
 	}
 	day := strings.Replace(text, "T", " ", 1)

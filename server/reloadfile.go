@@ -44,6 +44,7 @@ func (s *Server) reloadFile(ctx context.Context) error {
 		s.log.Warn("the config file changes keys that need a restart; they keep their current values", slog.Any("keys", newNameList(needRestart)))
 	}
 	s.running = next
+	s.publishSettings(ctx, f)
 	return nil
 }
 

@@ -46,6 +46,7 @@ type Server struct {
 	broker     *redisbroker.Broker
 	telemetry  *tracing.Telemetry
 	host       *host.Host
+	settings   publishedSettings
 
 	life    context.Context // of what Open leaves running, such as compilation
 	endLife context.CancelFunc
@@ -70,7 +71,7 @@ func Open(ctx context.Context, opt Options) (*Server, error) {
 	s.life, s.endLife = context.WithCancel(context.WithoutCancel(ctx))
 	defer context.AfterFunc(ctx, s.endLife)()
 	for _, step := range []func(context.Context) error{
-		s.prepareReloads, s.listen, s.listenAPI, s.load, s.connect, s.checkQueues, s.openDatabases, s.compile, s.startTelemetry,
+		s.prepareReloads, s.listen, s.listenAPI, s.load, s.connect, s.checkEnvironment, s.checkQueues, s.openDatabases, s.compile, s.startTelemetry,
 		s.newHost, s.newAPI, s.apply, s.announce,
 	} {
 		if err := step(ctx); err != nil {
@@ -146,6 +147,8 @@ func (s *Server) announce(ctx context.Context) error {
 	s.logStart()
 	s.telemetry.Watch(s.plugins.Monitors)
 	s.telemetry.WatchPools(s.pools)
+	s.publishSettings(ctx, s.opt.Config)
+	s.tasks = append(s.tasks, s.renewSettings)
 	s.host.Heartbeat(ctx)
 	s.onClose(func(ctx context.Context) {
 		if !s.ran.Swap(true) { // otherwise the host has done this

@@ -38,25 +38,34 @@ func LeastRights(opt Options) (Rights, error) {
 // Wishes returns the ACL names of optional commands that let parley doctor report more.
 func Wishes() []string { return server.Wishes() }
 
-// InspectHosts is ListHosts for package admin. Unlike Open it migrates nothing.
-func InspectHosts(ctx context.Context, opt Options) ([]broker.HostReport, error) {
-	opt.onlyInspects = true
-	b, err := Open(ctx, opt)
-	if err != nil {
-		return nil, err
-	}
-	defer func() { _ = b.Close() }()
-	return b.ListHosts(ctx)
+// NamespaceInfo is the result of InspectNamespace.
+type NamespaceInfo struct {
+	Holds    []recovery.Hold // see InspectFence
+	Hosts    []broker.HostReport
+	Settings map[string]string // see Broker.HostSettings
 }
 
-// InspectFence returns the databases that queues would wait for after a restart, for package admin. Unlike Open it migrates nothing.
-// The type of a hold is internal.
-func InspectFence(ctx context.Context, opt Options) ([]recovery.Hold, error) {
+// InspectNamespace reads what package admin diagnoses. Unlike Open it migrates nothing.
+func InspectNamespace(ctx context.Context, opt Options) (info NamespaceInfo, err error) {
 	opt.onlyInspects = true
 	b, err := Open(ctx, opt)
 	if err != nil {
-		return nil, err
+		return info, err
 	}
 	defer func() { _ = b.Close() }()
-	return b.fences.Holds(ctx)
+	if info.Holds, err = b.fences.Holds(ctx); err != nil {
+		return info, err
+	}
+	if info.Hosts, err = b.ListHosts(ctx); err != nil {
+		return info, err
+	}
+	info.Settings, err = b.HostSettings(ctx)
+	return info, err
+}
+
+// InspectFence returns the databases that queues would wait for after a restart. Unlike Open it migrates nothing.
+// The type of a hold is internal.
+func InspectFence(ctx context.Context, opt Options) ([]recovery.Hold, error) {
+	info, err := InspectNamespace(ctx, opt)
+	return info.Holds, err
 }

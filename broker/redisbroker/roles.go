@@ -48,6 +48,16 @@ func (b *Broker) PublishHost(ctx context.Context, h broker.HostReport, ttl time.
 	return err
 }
 
+// PublishHostSettings stores a host's description of its config file, for package server. The form of text is internal.
+func (b *Broker) PublishHostSettings(ctx context.Context, host, text string, ttl time.Duration) error {
+	return b.hosts.PublishSettings(ctx, host, text, ttl)
+}
+
+// HostSettings returns the text of PublishHostSettings for each live host, or "" if it has published none.
+func (b *Broker) HostSettings(ctx context.Context) (map[string]string, error) {
+	return b.hosts.Settings(ctx)
+}
+
 // ForgetHost implements broker.Hosts.
 func (b *Broker) ForgetHost(ctx context.Context, name string) error {
 	return b.hosts.ForgetHost(ctx, name)

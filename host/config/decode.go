@@ -185,6 +185,9 @@ func keysOf(t reflect.Type) (field map[string][]int, keys []string) {
 // and max_concurrency on a queue.
 func keyHint(t reflect.Type, key string) string {
 	field, known := keysOf(t)
+	if t == reflect.TypeFor[File]() && strings.HasPrefix(key, "env") {
+		return `did you mean "environments"? The key env belongs in an entry of plugins`
+	}
 	var parents []string
 	for _, parent := range known {
 		of := t.FieldByIndex(field[parent]).Type

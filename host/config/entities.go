@@ -20,6 +20,11 @@ const (
 // process read a file or a variable, or fetch a URL: a host's own keys are checked, dropped and named in Warnings, and schemas are rejected.
 // name prefixes errors, and identifies a document without a name key.
 func ParseEntities(name string, data []byte) (*File, error) {
+	return Environment("").ParseEntities(name, data)
+}
+
+// ParseEntities is the function ParseEntities with the overrides of e, if the document has environments.
+func (e Environment) ParseEntities(name string, data []byte) (*File, error) {
 	if len(data) > MaxFileBytes {
 		return nil, broker.ErrInvalid.With("%s is larger than %v", name, Size(MaxFileBytes))
 	}
@@ -30,7 +35,7 @@ func ParseEntities(name string, data []byte) (*File, error) {
 	if d.root != nil && listEntries(d.root) > maxRemoteEntries {
 		return nil, broker.ErrInvalid.With("%s has more than %d list entries; split it, or use parley apply", name, maxRemoteEntries)
 	}
-	f := &File{Document: d, remote: true}
+	f := &File{Document: d, Environment: string(e), remote: true}
 	if err := f.decode(); err != nil {
 		return nil, err
 	}

@@ -41,3 +41,21 @@ func (p *Plugin) checkVariable(name string) error {
 	}
 	return nil
 }
+
+// unexpandedVariables warns of the config values and arguments of plugin i that look like references to the host's variables.
+func (f *File) unexpandedVariables(i int) (warnings []string) {
+	check := func(value string, at ...any) {
+		if reference := hostVariable.FindStringSubmatch(value); reference != nil {
+			const text = "%s:%d: the plugin gets the text %q, and not that variable's value; write secrets: {%s: env:%[4]s}, or set the value under environments"
+			warnings = append(warnings, fmt.Sprintf(text, f.name, f.line(at...), value, reference[1]+reference[2]))
+		}
+	}
+	p := &f.Plugins[i]
+	for _, key := range slices.Sorted(maps.Keys(p.Config)) {
+		check(p.Config[key], "plugins", i, "config", key)
+	}
+	for j, arg := range p.Args {
+		check(arg, "plugins", i, "args", j)
+	}
+	return warnings
+}

@@ -1,5 +1,7 @@
 package config
 
+import "go.yaml.in/yaml/v3"
+
 // File is one configuration file, checked. A nil pointer stands for a key that
 // is not stated.
 type File struct {
@@ -22,9 +24,13 @@ type File struct {
 	Webhooks  []Webhook  `yaml:"webhooks"`
 	Databases []Database `yaml:"databases"`
 
+	Environment  string   // the one whose overrides these fields have; "": none
+	Environments []string // the names of all
+
 	Document
-	dir    string // relative paths start here
-	remote bool   // it came from another machine; see ParseEntities
+	whole  *yaml.Node // the document before an environment was selected
+	dir    string     // relative paths start here
+	remote bool       // it came from another machine; see ParseEntities
 
 	remoteWarnings []string // see dropHostKeys
 }

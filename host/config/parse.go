@@ -15,12 +15,15 @@ import (
 
 // Load reads and checks the file at path. Its error is an ErrInvalid that names
 // the file, and the line where there is one.
-func Load(path string) (*File, error) {
+func Load(path string) (*File, error) { return Environment("").Load(path) }
+
+// Load is the function Load with the overrides of e, which the file must have.
+func (e Environment) Load(path string) (*File, error) {
 	data, err := ReadText(path, MaxFileBytes)
 	if err != nil {
 		return nil, broker.ErrInvalid.With("%s: the configuration file cannot be read: %v", path, err)
 	}
-	f, err := Parse(path, data)
+	f, err := e.Parse(path, data)
 	if err != nil {
 		return nil, err
 	}
@@ -28,12 +31,15 @@ func Load(path string) (*File, error) {
 }
 
 // Parse reads and checks data. name prefixes errors, and its folder is where relative paths start.
-func Parse(name string, data []byte) (*File, error) {
+func Parse(name string, data []byte) (*File, error) { return Environment("").Parse(name, data) }
+
+// Parse is the function Parse with the overrides of e, which the file must have.
+func (e Environment) Parse(name string, data []byte) (*File, error) {
 	d, err := read(name, data, MaxValues)
 	if err != nil {
 		return nil, err
 	}
-	f := &File{Document: d, dir: filepath.Dir(name)}
+	f := &File{Document: d, Environment: string(e), dir: filepath.Dir(name)}
 	if err := f.decode(); err != nil {
 		return nil, err
 	}
@@ -48,6 +54,10 @@ func Parse(name string, data []byte) (*File, error) {
 
 // decode fills f from its document.
 func (f *File) decode() error {
+	f.whole = f.root
+	if err := f.selectEnvironment(); err != nil {
+		return err
+	}
 	if f.root != nil {
 		if err := typeTwice(f.name, f.root); err != nil {
 			return err

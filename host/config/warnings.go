@@ -27,6 +27,7 @@ func (f *File) Warnings() (warnings []string) {
 		fairness(f.Queues[i].Fairness.Key, "queues", i)
 	}
 	for i := range f.Plugins {
+		warnings = append(warnings, f.unexpandedVariables(i)...)
 		if !slices.Contains([]string{"", "UTC", "Etc/UTC"}, f.Plugins[i].Env["TZ"]) {
 			warnings = append(warnings, fmt.Sprintf("%s:%d: TZ does not change a plugin's local time, which is UTC; pass the zone to time.LoadLocation, or as the timeZone of Intl",
 				f.name, f.line("plugins", i, "env", "TZ")))

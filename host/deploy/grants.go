@@ -77,6 +77,11 @@ func ModuleGrants(file, path string, m *manifest.Manifest, warn func(string, ...
 	if err != nil {
 		return nil, err
 	}
+	return ModuleGrantsIn(f, path, m, warn)
+}
+
+// ModuleGrantsIn is ModuleGrants for a file that has been loaded.
+func ModuleGrantsIn(f *config.File, path string, m *manifest.Manifest, warn func(string, ...any)) (_ []config.Plugin, err error) {
 	var same, named []int
 	for i, p := range f.Plugins {
 		if p.Push != nil {
@@ -93,7 +98,7 @@ func ModuleGrants(file, path string, m *manifest.Manifest, warn func(string, ...
 		same = named
 	}
 	if len(same) == 0 {
-		return nil, broker.ErrInvalid.With("%s has no plugin with the source %s or with that module's name", file, path)
+		return nil, broker.ErrInvalid.With("%s has no plugin with the source %s or with that module's name", f.Files()[0], path)
 	}
 	granted := make([]config.Plugin, len(same))
 	for n, i := range same {

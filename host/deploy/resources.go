@@ -12,6 +12,7 @@ import (
 
 	"parley/host/config"
 	"parley/host/outbound"
+	"parley/internal/pemfile"
 )
 
 // Size limits of the files that a config file names.
@@ -95,7 +96,7 @@ func ReadCAs(f *config.File, path string) (*x509.CertPool, error) {
 	if err != nil {
 		pool = x509.NewCertPool()
 	}
-	if !pool.AppendCertsFromPEM(pem) {
+	if !pool.AppendCertsFromPEM(pemfile.Clean(pem)) {
 		return nil, fmt.Errorf("%s has no certificate; it must be PEM, with a BEGIN CERTIFICATE line", path)
 	}
 	return pool, nil

@@ -166,3 +166,12 @@ func (i installation) checkNamespace(namespace string) error {
 	}
 	return nil
 }
+
+// AddressOf returns the host, port and database of a connection string, without its credentials.
+func AddressOf(url string) string {
+	config, err := pgx.ParseConfig(url)
+	if err != nil {
+		return "an invalid address"
+	}
+	return fmt.Sprintf("%s:%d/%s", config.Host, config.Port, config.Database)
+}

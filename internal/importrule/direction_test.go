@@ -64,11 +64,11 @@ var layers = append([]layer{
 	{"host/deploy", uses(hostParts()), "chooses the version of each plugin, against the broker interfaces"},
 	{"api", uses(), "every front end shares these types, so they link no runtime and no Redis"},
 	{"client", uses([]string{"broker/redisbroker", "internal/optionnames", "internal/workernote"}), "a producer links neither wazero nor cobra"},
-	{"admin", uses(hostParts(), []string{"broker/redisbroker", "client", "internal/activity", "internal/bottleneck", "internal/optionnames"}), "use cases know no front end"},
+	{"admin", uses(hostParts(), []string{"broker/redisbroker", "client", "internal/activity", "internal/bottleneck", "internal/hostsettings", "internal/optionnames"}), "use cases know no front end"},
 	{"host/redact", []string{"host/internal"}, "it only edits text"},
-	{"server", uses(hostParts(), []string{"admin", "broker/redisbroker", "client", "internal/activity", "internal/cgroup", "server/console", "server/health", "server/httpapi", "tracing"}), "one start-up wires the parts of a host"},
+	{"server", uses(hostParts(), []string{"admin", "broker/redisbroker", "client", "internal/activity", "internal/cgroup", "internal/hostsettings", "server/console", "server/health", "server/httpapi", "tracing"}), "one start-up wires the parts of a host"},
 	{".", []string{"broker", "client", "host/config", "host/native", "host/postgres", "internal/optionnames", "sdk", "server", "tracing"}, "the library's entry point only simplifies client and server"},
-	{"internal/remote", uses([]string{"admin", "host/config", "host/deploy", "host/guest", "host/manifest"}), "it carries use cases between the command line and a host"},
+	{"internal/remote", uses([]string{"admin", "host/config", "host/deploy", "host/guest", "host/manifest", "internal/hostsettings"}), "it carries use cases between the command line and a host"},
 	{"server/httpapi", uses([]string{"admin", "client", "host/signature", "internal/remote", "internal/workernote"}), "a front end calls use cases, and never Redis"},
 	{"server/console", uses([]string{"admin", "client", "internal/sso", "server/console/internal/openid", "server/console/internal/view"}), "a front end calls use cases, never Redis or a host"},
 	{"internal/sso", uses(), "the config file and the console check the same rules"},
@@ -77,6 +77,9 @@ var layers = append([]layer{
 	{"cmd/internal/livedemo", uses(hostParts(), []string{"admin", "client", "plugins", "sdk", "server"}), "the console's demo uses Parley as an embedding program would"},
 	{"server/health", nil, "probes are plain HTTP"},
 	{"internal/activity", uses([]string{"host", "internal/logline"}), "it records attempts and reads them back, against a store that it is given"},
+	{"internal/pemfile", nil, "it only reads files"},
+	{"internal/timestamp", nil, "it only reads text"},
+	{"internal/hostsettings", uses([]string{"host/config"}), "hosts, use cases and the command line describe a config file alike"},
 	{"internal/pending", nil, "it is only a type"},
 	{"internal/workernote", nil, "it is only a type and a context value"},
 	{"internal/cgroup", nil, "it only reads the kernel's files"},
@@ -84,7 +87,7 @@ var layers = append([]layer{
 	{"internal/english", nil, "it only formats text"},
 	{"internal/optionnames", []string{"api"}, "it only rewords errors"},
 	{"internal/buildinfo", []string{"api"}, "it only identifies the build"},
-	{"cmd/internal/cli", uses(hostParts(), []string{"admin", "client", "cmd/runtime", "docs", "host/guest/meter", "cmd/internal/livedemo", "internal/pending", "internal/remote", "sdk", "server", "server/console", "tracing"}), "commands call use cases"},
+	{"cmd/internal/cli", uses(hostParts(), []string{"admin", "client", "cmd/runtime", "docs", "host/guest/meter", "cmd/internal/livedemo", "internal/hostsettings", "internal/pending", "internal/remote", "sdk", "server", "server/console", "tracing"}), "commands call use cases"},
 	{"cmd/parley", []string{"cmd/internal/cli"}, "main only starts the command line"},
 	{"cmd/runtime", uses(hostParts(), []string{"broker/redisbroker", "client", "cmd/internal/cli", "cmd/internal/clientpackage", "plugins", "sdk", "server", "server/health", "tracing"}), "the binary wires everything that is no test helper"},
 	{"test", []string{"internal/dialogarchive", "internal/workernote", "internal/workflow", "internal/workflow/journal", ".", "api", "broker", "broker/redisbroker", "client", "host/config", "host/postgres", "sdk"}, "the fault tests are users of the library"},
@@ -103,7 +106,7 @@ func hostParts() []string {
 
 // uses returns the given layers and those that everything above the broker may import.
 func uses(layers ...[]string) []string {
-	return slices.Concat(brokerParts(), []string{"api", "internal/buildinfo", "internal/dialogarchive", "internal/english", "internal/jobhistory", "internal/joboutput", "internal/jobview", "internal/workflow", "internal/workflow/journal"}, slices.Concat(layers...))
+	return slices.Concat(brokerParts(), []string{"api", "internal/buildinfo", "internal/dialogarchive", "internal/english", "internal/jobhistory", "internal/joboutput", "internal/jobview", "internal/pemfile", "internal/timestamp", "internal/workflow", "internal/workflow/journal"}, slices.Concat(layers...))
 }
 
 // testOnly are layers that no binary may contain.

@@ -15,7 +15,7 @@ var redisOrder = []struct{ name, imports, reason string }{
 	{"scripts", "", "scripts are text: who runs them is not their business"},
 	{"layout", "", "the names of what is stored depend on nothing"},
 	{"record", "broker layout", "the stored form is text: it needs no connection and no directory"},
-	{"server", "broker record", "a server is known by how it answers; of what is stored, only where a key is"},
+	{"server", "broker record internal/pemfile", "a server is known by how it answers; of what is stored, only where a key is"},
 	{"conn", "broker record scripts server", "a call carries scripts and arguments, whatever they are about"},
 	{"wake", "conn server", "a hint says that there is something, never what"},
 	{"hosts", "broker internal/workernote conn record server", "hosts report what no queue depends on"},

@@ -12,6 +12,7 @@ import (
 	"parley/host/deploy"
 	"parley/host/guest"
 	"parley/host/manifest"
+	"parley/internal/hostsettings"
 )
 
 // Local returns the use cases of a, for one principal. cacheDir is for compiled code, and may be empty.
@@ -31,6 +32,20 @@ type local struct {
 }
 
 func (l local) Namespace(context.Context) (string, error) { return l.Client().Namespace(), nil }
+
+// Target needs no permission, like Namespace: every caller must be able to check where it is.
+func (l local) Target(ctx context.Context, redisID string) (hostsettings.Target, error) {
+	stored, err := l.Client().Broker().HostSettings(ctx)
+	return hostsettings.TargetOf(hostsettings.Decode(stored), redisID), err
+}
+
+func (l local) PendingSettings(ctx context.Context, file hostsettings.Report) ([]string, error) {
+	if err := l.principal.Check(api.PermissionManage, ""); err != nil {
+		return nil, err
+	}
+	stored, err := l.Client().Broker().HostSettings(ctx)
+	return hostsettings.Pending(file, hostsettings.Decode(stored)), err
+}
 
 // maySendPlainly rejects a send that could change the job of another sender.
 func (l local) maySendPlainly(ctx context.Context, queue string) error {

@@ -10,12 +10,14 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/host/config"
+	"parley/internal/hostsettings"
 )
 
 // UseCases are what the commands that work with a token call. Each is the method of that name of local or of admin.Admin.
 // A callback may return nothing, true to go on, or an error. Operation explains the tags.
 type UseCases struct {
 	Namespace func(context.Context) (string, error)
+	Target    func(context.Context, string) (hostsettings.Target, error)
 
 	Queues          func(context.Context) ([]api.Queue, error)
 	Queue           func(context.Context, string) (api.Queue, error)
@@ -81,6 +83,7 @@ type UseCases struct {
 	RemoveDefinition func(context.Context, broker.Ref) (api.DefinitionRemoved, error)          `call:"changes"`
 
 	AllDefinitions   func(context.Context) (broker.Definitions, error)
+	PendingSettings  func(context.Context, hostsettings.Report) ([]string, error)
 	PreviewApply     func(context.Context, broker.Definitions) ([]api.Change, error)
 	PlanApply        func(context.Context, broker.Definitions) (api.ApplyPlan, error)
 	Apply            func(context.Context, api.ApplyPlan) ([]api.Change, error) `call:"changes finishes recorded"`

@@ -12,6 +12,7 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"parley/admin"
 	"parley/api"
@@ -38,6 +39,7 @@ type site struct {
 
 // brokerOfSite is what the tests use to set up states that no use case creates.
 type brokerOfSite interface {
+	PublishHostSettings(ctx context.Context, host, text string, ttl time.Duration) error
 	broker.EntityAdmin
 	broker.Hosts
 	broker.Deployments

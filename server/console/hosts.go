@@ -12,7 +12,12 @@ type hostsPage struct {
 	Pager     pager
 	Workers   []api.Worker
 	Databases []databaseRow
+
+	Differences     []api.HostDifference
+	MoreDifferences int
 }
+
+const maxDifferences = 20
 
 func showHosts(v *visit) error {
 	s, err := v.snapshot()
@@ -37,6 +42,14 @@ func showHosts(v *visit) error {
 	p.Workers = slices.DeleteFunc(p.Workers, func(w api.Worker) bool { return !v.matchesSearch(append([]string{w.Name, w.Client}, w.Queues...)...) })
 	if p.Databases, err = v.databases(); err != nil {
 		return err
+	}
+	if len(hosts) > 1 && v.user.Unscoped() {
+		all, err := v.admin.HostDifferences(v.ctx)
+		if err != nil {
+			return err
+		}
+		p.Differences = all[:min(len(all), maxDifferences)]
+		p.MoreDifferences = len(all) - len(p.Differences)
 	}
 	p.Monitors, p.Pager = paginate(v, p.Monitors)
 	return v.render("hosts", "hosts", "Hosts", p)

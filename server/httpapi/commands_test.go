@@ -19,7 +19,7 @@ import (
 
 // commandRoles states who may call each use case of parley --remote, besides manage. One that is missing is for manage alone.
 var commandRoles = map[string]string{
-	"send listen read operate deploy": "Namespace",
+	"send listen read operate deploy": "Namespace Target",
 	"send":                            "SendCopies CheckNDJSON SendNDJSON StartJob",
 	"listen read operate":             "PeekEach DeadLetter EachDeadLetter",
 	"send read operate":               "Job WatchJob JobOutput FollowJobOutput",
@@ -95,7 +95,7 @@ func TestEveryCommandEnforcesRolesAndScopes(t *testing.T) {
 		tokens[role] = x.newToken(string(role), role)
 	}
 	foreign := x.newToken("foreign", api.RoleManage, "bank*")
-	lists := strings.Fields("Namespace Queues BulkActions Plugins Events Trace Workers")
+	lists := strings.Fields("Namespace Target Queues BulkActions Plugins Events Trace Workers")
 	for _, op := range remote.Operations() {
 		allowed := []string{"manage"}
 		for roles, operations := range commandRoles {

@@ -11,6 +11,8 @@ import (
 	"net/http"
 	"sync"
 	"time"
+
+	"parley/internal/pemfile"
 )
 
 // Listener is the HTTP server of a Handler, with the timeouts that slow clients call for.
@@ -105,7 +107,7 @@ func (c *certificate) get(*tls.ClientHelloInfo) (*tls.Certificate, error) {
 	if c.pair != nil && time.Since(c.loaded) < certificateMaxAge {
 		return c.pair, nil
 	}
-	pair, err := tls.LoadX509KeyPair(c.certFile, c.keyFile)
+	pair, err := pemfile.KeyPair(c.certFile, c.keyFile)
 	if err == nil {
 		c.pair = &pair
 	} else if c.pair == nil { // otherwise the files may be half renewed, and the old pair serves on

@@ -14,6 +14,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	timestamps "parley/internal/timestamp"
 	"parley/server/httpapi/internal/jsonlimit"
 )
 
@@ -96,7 +97,7 @@ func messageParameters(except ...string) []*huma.Param {
 }
 
 func setScheduledTime(m *api.Outgoing, value string) (err error) {
-	if m.At, err = time.Parse(time.RFC3339Nano, value); err != nil {
+	if m.At, err = timestamps.Parse(value); err != nil {
 		return fmt.Errorf("must be a timestamp such as 2026-01-31T02:00:00Z, got %.100q", value)
 	}
 	return nil

@@ -86,8 +86,17 @@ func (s cli) refused(code int, args []string, texts ...string) result {
 	return r
 }
 
+// withoutTarget drops the line with which a command that deploys or destroys begins.
+func withoutTarget(stderr string) string {
+	if strings.HasPrefix(stderr, "Target: ") {
+		_, stderr, _ = strings.Cut(stderr, "\n")
+	}
+	return stderr
+}
+
 func checkRefusal(t *testing.T, r result, code int, args []string, texts ...string) {
 	t.Helper()
+	r.err = withoutTarget(r.err)
 	if r.code != code {
 		t.Errorf("parley %s: exit %d, want %d (stderr %q)", strings.Join(args, " "), r.code, code, r.err)
 	}

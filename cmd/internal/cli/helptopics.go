@@ -16,7 +16,8 @@ func helpTopics() []helpTopic {
 PARLEY_BODY_FILE. A flag overrides its variable, and a variable overrides the config file. To read the Redis URL or a password from
 a file, add _FILE to the variable's name, as in PARLEY_REDIS_FILE.
 
-With --remote URL and PARLEY_TOKEN, commands work through a host's HTTP API instead of Redis: see parley docs remote.`},
+With --remote URL and PARLEY_TOKEN, commands work through a host's HTTP API instead of Redis: see parley docs remote.
+--env selects staging or production from a config file: see parley docs environments.`},
 		{"exit-codes", "What each exit code means", `Exit codes:
   0  success
   1  failure, or a limit was exceeded

@@ -19,7 +19,7 @@ func (s cli) text(args ...string) string {
 	s.t.Helper()
 	var out, errs bytes.Buffer
 	code := run(s.t.Context(), append(args, "--redis", s.redis, "--namespace", s.ns, "-o", "table"), &out, &errs, strings.NewReader(""))
-	if code != 0 || errs.Len() > 0 {
+	if code != 0 || withoutTarget(errs.String()) != "" {
 		s.t.Fatalf("parley %s: exit %d, stderr %q, stdout %q", strings.Join(args, " "), code, errs.String(), out.String())
 	}
 	return out.String()

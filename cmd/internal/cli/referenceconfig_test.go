@@ -26,7 +26,9 @@ func configReference(t *testing.T) string {
 	for _, paragraph := range conventions {
 		page += "\n" + strings.ReplaceAll(strings.TrimPrefix(paragraph, "# "), "\n# ", "\n") + "\n"
 	}
-	return page + s.section("Top-level keys", "", reflect.TypeFor[config.File](), document.Content)
+	environments, _ := s.find("environments", document.Content) // merged before the fields are decoded
+	page += s.section("Top-level keys", "", reflect.TypeFor[config.File](), document.Content)
+	return page + "\n## environments\n\n" + escapeMarkdown(environments) + "\n"
 }
 
 // sampleComments finds the comments of keys in the lines of sample.yaml.

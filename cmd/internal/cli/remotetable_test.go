@@ -117,7 +117,7 @@ var (
 	needsRedis = strings.Split("serve, upgrade-format, token, database, namespace, console, monitor, audit, doctor, receive, settle, session, topic, rule, "+
 		"dialog begin, dialog send, dialog receive, dialog end, dialog timer, dialog move, dialog list, dialog show, dialog retained, "+
 		"service, contract, type, priority, notification, message show, message dead-letter, message delete, message cancel", ", ")
-	needsNoBroker = strings.Split("init, dev, demo, sdk, sample-config, docs, version, plugin new, plugin sdk, plugin test, plugin build, plugin inspect, plugin push, "+
+	needsNoBroker = strings.Split("init, build, dev, demo, sdk, sample-config, docs, version, plugin new, plugin sdk, plugin test, plugin build, plugin inspect, plugin push, "+
 		"plugin pull, plugin sign, plugin verify, plugin signing-key", ", ")
 )
 

@@ -43,7 +43,13 @@ Get started:
 			if completing([]string{cmd.CalledAs()}) {
 				return nil // the flags are those of another command
 			}
-			return d.Settings.Prepare(cmd)
+			if err := d.Settings.Prepare(cmd); err != nil {
+				return err
+			}
+			for _, warning := range cmdutil.DroppedFiles(cmd) {
+				d.Out.Warn(warning)
+			}
+			return nil
 		},
 	}
 	root.SetFlagErrorFunc(cmdutil.BadFlag)
@@ -57,11 +63,12 @@ Get started:
 	d.Settings.AddAccess(f)
 	d.Settings.AddRemote(f)
 	f.StringVar(&d.Settings.Namespace, "namespace", "", "namespace to use (default \""+client.DefaultNamespace+"\")")
+	f.StringVar(&d.Settings.Environment, "env", "", "environment of the config file to use; hosts of another one reject the command (see parley docs environments)")
 	f.StringVarP(&d.Settings.Output, "output", "o", "table", "output format: table or json")
 	f.BoolVar(&d.Settings.AllowEviction, "allow-eviction", false, "accept a Redis that may evict keys, and so lose messages")
 	f.BoolVar(&d.Settings.Wide, "wide", false, "show all columns and full values, regardless of terminal width")
 	f.BoolVar(&d.Settings.UTC, "utc", false, "show times in UTC instead of the local time zone (JSON always has UTC)")
-	addSection(root, "Develop", append(hostcmd.DevelopCommands(d), plugincmd.Command(d))...)
+	addSection(root, "Develop", append(hostcmd.DevelopCommands(d), plugincmd.BuildCommand(d), plugincmd.Command(d))...)
 	addSection(root, "Run", append(hostcmd.RunCommands(d), tokencmd.Command(d), databasecmd.Command(d),
 		namespacecmd.Command(d, monitorcmd.AuditCommand(d)), sampleConfigCommand())...)
 	addSection(root, "Messages", append(messagecmd.Commands(d), jobcmd.Command(d), deadlettercmd.Command(d), deadlettercmd.BulkCommand(d))...)
@@ -72,6 +79,7 @@ Get started:
 	root.SetHelpCommandGroupID(helpSection)
 	root.SetCompletionCommandGroupID(helpSection)
 	addExamples(root)
+	cmdutil.TrackFiles(root)
 	return root
 }
 

@@ -73,7 +73,7 @@ func TestWhatDestroysAsks(t *testing.T) {
 		s.must("send", "hooks", "--body", "new")
 		s.must("send", "hooks", "--delay", "1h", "--body", "new")
 	}
-	if r := s.asked(func() {}, "y", "queue", "purge", "hooks"); r.code != 1 || !contains(r.err, "deletes 6 messages of hooks", "nothing was changed") {
+	if r := s.asked(func() {}, "y", "queue", "purge", "hooks"); r.code != 1 || !contains(r.err, "deletes 6 messages of hooks", "It acts on namespace "+s.ns, "nothing was changed") {
 		t.Errorf("answered y: exit %d, %q", r.code, r.err)
 	}
 	s.wantCount("hooks", "total", 6)

@@ -37,8 +37,8 @@ type readmeCommands struct {
 const pipInstall = "python3 -m venv .venv && .venv/bin/pip install -r requirements.txt"
 
 var projectKinds = map[string]projectKind{
-	"typescript": {true, []string{"*.wasm", "/node_modules"}, readmeCommands{"npm install", "npm ci", "npm run check && npm test", ""}},
-	"go":         {true, []string{"*.wasm"}, readmeCommands{Test: "go test ./..."}},
+	"typescript": {true, []string{"*.wasm", "/dist", "/node_modules"}, readmeCommands{"npm install", "npm ci", "npm run check && npm test", ""}},
+	"go":         {true, []string{"*.wasm", "/dist"}, readmeCommands{Test: "go test ./..."}},
 	"node":       {false, []string{"/node_modules"}, readmeCommands{"npm install", "npm ci", "npm test", "node worker.mjs"}},
 	"python":     {false, []string{"/.venv", "__pycache__/"}, readmeCommands{pipInstall, pipInstall, ".venv/bin/python -m pytest", ".venv/bin/python worker.py"}},
 }

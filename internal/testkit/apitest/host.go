@@ -33,7 +33,7 @@ func NewNamespace(t testing.TB, redisURL, name string, env ...string) *Namespace
 	if err != nil {
 		t.Fatal(err)
 	}
-	n := &Namespace{t: t, binary: binary, env: append(append(os.Environ(), "PARLEY_REDIS="+redisURL, "PARLEY_NAMESPACE="+name), env...)}
+	n := &Namespace{t: t, binary: binary, env: append(append(os.Environ(), "PARLEY_REDIS="+redisURL, "PARLEY_NAMESPACE="+name, "PARLEY_REMOTE=", "PARLEY_ENV="), env...)}
 	var created struct{ Token string }
 	if err := json.Unmarshal(n.Run("token", "create", "root", "--role", "manage", "-o", "json"), &created); err != nil {
 		t.Fatal(err)

@@ -15,6 +15,8 @@ import (
 
 func inGuide(path string) bool { return filepath.Base(filepath.Dir(path)) == "guide" }
 
+func editsTheShop(path string) bool { return inGuide(path) || filepath.Base(path) == "environments.md" }
+
 // followGuide runs the guide's pages in one session, and compares the reader's project with the example.
 func followGuide(t *testing.T, tree string, env []string) {
 	servers := []string{"PARLEY_REDIS=" + redistest.Borrow(t).URL(), "SHOP_DB=" + pgtest.Start(t).URL("postgres", "postgres")}
@@ -56,7 +58,7 @@ func compareProjects(t *testing.T, reader, example string) {
 }
 
 // notCompared matches what tools generate in a project, and the README, of which the example has its own.
-var notCompared = regexp.MustCompile(`^(README\.md|\.env|\.parley|node_modules|package-lock\.json|parley-sdk|production\.yaml|\w+\.(log|wasm))$`)
+var notCompared = regexp.MustCompile(`^(README\.md|\.env|\.parley|node_modules|package-lock\.json|parley-sdk|dist|\w+\.(log|wasm))$`)
 
 // sources returns the text of a project's files by path.
 func sources(t *testing.T, dir string) map[string]string {

@@ -91,7 +91,7 @@ func (p *page) hidden(i int) (int, error) {
 
 // block reads the lines from from to before to, which stand in a block of that kind.
 func (p *page) block(kind string, from, to int) error {
-	if e := readEdit(kind, p.lines[from:to]); e != nil && inGuide(p.path) {
+	if e := readEdit(kind, p.lines[from:to]); e != nil && editsTheShop(p.path) {
 		p.steps = append(p.steps, step{line: from + 1, edit: e})
 		return nil
 	}

@@ -22,6 +22,9 @@ var update = flag.Bool("update", false, "write what the commands print into the 
 // looks are commands that change nothing, so that a reader would repeat them until he sees what he waits for.
 var looks = regexp.MustCompile(`^(cat|tail|grep|curl|show$|parley (audit|doctor|events|peek|monitor|trace|plugin trial|(queue|message|job|deadletter|dialog|schedule|service|type|contract|plugin) (list|show|history)))\b`)
 
+// targetLine is compared only where a page shows it.
+var targetLine = regexp.MustCompile(`(?m)^Target: .*\n`)
+
 // A reader's Redis is the default one.
 var (
 	port   = regexp.MustCompile(`\b127\.0\.0\.1:\d+`)
@@ -42,7 +45,7 @@ func TestPages(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	env := []string{"PATH=" + build(t, tree) + ":" + os.Getenv("PATH"), "PARLEY_TREE=" + tree, "TZ=UTC"}
+	env := []string{"PATH=" + build(t, tree) + ":" + os.Getenv("PATH"), "PARLEY_TREE=" + tree, "TZ=UTC", "PARLEY_REMOTE=", "PARLEY_ENV="}
 	t.Run("docs/guide", func(t *testing.T) {
 		t.Parallel()
 		followGuide(t, tree, env)
@@ -154,7 +157,9 @@ func (s *shell) follow(t *testing.T, p *page, step step) (printed, failed string
 		late = time.Now().Add(settlesNew)
 	}
 	for pause := 100 * time.Millisecond; ; pause = min(2*pause, time.Second) { // a look is a process: many take the time of the other tests
-		printed = read(t, file)
+		if printed = read(t, file); !step.shows || !targetLine.MatchString(p.shown(step)+"\n") {
+			printed = targetLine.ReplaceAllString(printed, "")
+		}
 		ok = !step.shows || matches(p.shown(step), printed)
 		if again := background || looks.MatchString(step.command); ok || !again || time.Now().After(late) {
 			return printed, failed, ok

@@ -123,7 +123,7 @@ func (c *conns) newClient(t *target) redis.UniversalClient {
 		return i.user, i.password, nil
 	}
 	u.Dialer = c.dialer(func(ctx context.Context, network, addr string) (net.Conn, error) {
-		return redis.NewDialer(&redis.Options{DialTimeout: dialTimeout, TLSConfig: c.now.Load().tls})(ctx, network, addr)
+		return redis.NewDialer(&redis.Options{DialTimeout: dialTimeout, TLSConfig: withPinning(c.now.Load().tls, addr)})(ctx, network, addr)
 	})
 	if u.MasterName != "" { // go-redis would cache the Sentinels' password, and send them no client name before it
 		name := u.ClientName

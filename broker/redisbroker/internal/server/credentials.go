@@ -3,9 +3,9 @@ package server
 import (
 	"crypto/tls"
 	"crypto/x509"
-	"os"
 
 	"parley/broker"
+	"parley/internal/pemfile"
 )
 
 // Credentials are a client's authentication and TLS trust settings, in addition to the URL. With the zero value, only the URL is used.
@@ -44,7 +44,7 @@ func (c *Credentials) forTLS() string {
 func (c *Credentials) tls() (*tls.Config, error) {
 	conf := &tls.Config{ServerName: c.ServerName, MinVersion: tls.VersionTLS12}
 	if c.CA != "" {
-		text, err := os.ReadFile(c.CA)
+		text, err := pemfile.Read(c.CA)
 		if err != nil {
 			return nil, broker.ErrInvalid.With("--redis-ca: %v", err)
 		}
@@ -59,7 +59,7 @@ func (c *Credentials) tls() (*tls.Config, error) {
 	if c.Cert == "" || c.Key == "" {
 		return nil, broker.ErrInvalid.With("--redis-cert and --redis-key must be used together: pass the client certificate and its key")
 	}
-	pair, err := tls.LoadX509KeyPair(c.Cert, c.Key)
+	pair, err := pemfile.KeyPair(c.Cert, c.Key)
 	if err != nil {
 		return nil, broker.ErrInvalid.With("--redis-cert %s with --redis-key %s: %v", c.Cert, c.Key, err)
 	}

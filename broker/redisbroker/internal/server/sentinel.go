@@ -64,7 +64,8 @@ func askSentinel(ctx context.Context, t *target, addr string) (master, why strin
 	ctx, cancel := context.WithTimeout(ctx, askWait)
 	defer cancel()
 	c := redis.NewSentinelClient(&redis.Options{
-		Addr: addr, Username: t.SentinelUsername, Password: t.SentinelPassword, TLSConfig: t.TLSConfig, MaxRetries: -1, DialerRetries: 1, DisableIdentity: true,
+		Addr: addr, Username: t.SentinelUsername, Password: t.SentinelPassword, TLSConfig: withPinning(t.TLSConfig, addr),
+		MaxRetries: -1, DialerRetries: 1, DisableIdentity: true,
 	})
 	defer func() { _ = c.Close() }()
 	at, err := c.GetMasterAddrByName(ctx, t.MasterName).Result()

@@ -69,6 +69,8 @@ func refusedTLS(err error, shown bool) string {
 	case errors.As(err, &invalid) && invalid.Reason == x509.Expired:
 		return fmt.Sprintf("has a certificate that is valid from %s to %s only: renew it, or set the clock of this machine",
 			invalid.Cert.NotBefore.UTC().Format(time.DateTime), invalid.Cert.NotAfter.UTC().Format(time.DateTime))
+	case errors.As(err, &host) && hasNoNames(host.Certificate):
+		return "has a certificate without a subjectAltName, which is valid for no name: reissue it with one, or pass the server's own certificate with --redis-ca to trust exactly that"
 	case errors.As(err, &host):
 		return "has a certificate for another name (" + host.Error() + "): use that name in the URL, or pass it with --redis-server-name"
 	case errors.As(err, &untrusted):
@@ -95,7 +97,7 @@ var certificateAlert = regexp.MustCompile(`remote error: tls: (handshake failure
 func tryTLS(ctx context.Context, addr string, conf *tls.Config) error {
 	ctx, cancel := context.WithTimeout(ctx, askWait)
 	defer cancel()
-	d := tls.Dialer{Config: conf}
+	d := tls.Dialer{Config: withPinning(conf, addr)}
 	c, err := d.DialContext(ctx, "tcp", addr)
 	if err != nil {
 		return err

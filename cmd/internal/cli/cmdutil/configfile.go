@@ -1,13 +1,11 @@
 package cmdutil
 
 import (
-	"cmp"
 	"fmt"
-	"net/url"
 	"slices"
-	"strings"
 
 	"parley/host/config"
+	"parley/internal/hostsettings"
 )
 
 // origin is who said which namespace or server is meant: a flag, its twin in
@@ -39,22 +37,11 @@ func (s *Settings) agree(f *config.File) error {
 
 // sameServer compares two addresses but for user and password, which belong
 // into the environment.
-func sameServer(a, b string) bool { return serverOf(a) == serverOf(b) }
+func sameServer(a, b string) bool { return hostsettings.RedisID(a) == hostsettings.RedisID(b) }
 
-// serverOf brings an address into one form: names of this machine, the default
-// port and the default database.
-func serverOf(address string) string {
-	scheme, rest, _ := strings.Cut(address, "://")
-	u, err := url.Parse(address)
-	if err != nil { // several hosts
-		return scheme + "://" + strings.ToLower(rest[strings.LastIndex(rest, "@")+1:])
-	}
-	host := strings.ToLower(u.Host)
-	if u.Port() == "" && !strings.Contains(host, ",") {
-		host += ":6379"
-	}
-	db := cmp.Or(u.Query().Get("db"), strings.Trim(u.Path, "/"), "0")
-	return u.Scheme + "://" + strings.Replace(host, "localhost:", "127.0.0.1:", 1) + "/" + db
+// ReadConfig reads a config file with the overrides of --env.
+func (s *Settings) ReadConfig(file string) (*config.File, error) {
+	return config.Environment(s.Environment).Load(file)
 }
 
 // Load reads a configuration file and says which broker it is for.
@@ -62,7 +49,7 @@ func (s *Settings) Load(file string) (*config.File, ConnectOptions, error) {
 	if file == "" {
 		return nil, ConnectOptions{}, Usagef("-f FILE is missing: name the configuration file (YAML)")
 	}
-	f, err := config.Load(file)
+	f, err := s.ReadConfig(file)
 	if err != nil {
 		return nil, ConnectOptions{}, err
 	}
@@ -71,17 +58,22 @@ func (s *Settings) Load(file string) (*config.File, ConnectOptions, error) {
 		return nil, ConnectOptions{}, err
 	}
 	opt, err := s.ConnectOptions(f)
+	opt.environment, opt.hasFile = hostsettings.EnvironmentOf(f), true
 	return f, opt, err
 }
 
 // Where says which namespace on which server is meant, and who said so.
 func (s *Settings) Where(opt ConnectOptions) string {
-	return fmt.Sprintf("namespace %s (%s) on %s (%s)", opt.Namespace, opt.namespaceFrom, s.Secrets.Redact(opt.URL), opt.urlFrom)
+	where := fmt.Sprintf("namespace %s (%s) on %s (%s)", opt.Namespace, opt.namespaceFrom, s.Secrets.Redact(opt.URL), opt.urlFrom)
+	if opt.hostEnvironment == "" || opt.hostEnvironment == hostsettings.TopLevel {
+		return where
+	}
+	return "environment " + opt.hostEnvironment + ", " + where
 }
 
 // FindPlugin finds a plugin in a configuration file: the one of that name, or without one the one for a queue.
-func FindPlugin(file, name, queue string) (f *config.File, i int, err error) {
-	if f, err = config.Load(file); err != nil {
+func (s *Settings) FindPlugin(file, name, queue string) (f *config.File, i int, err error) {
+	if f, err = s.ReadConfig(file); err != nil {
 		return nil, 0, err
 	}
 	i = slices.IndexFunc(f.Plugins, func(p config.Plugin) bool { return p.Name == name || name == "" && p.Queue == queue })

@@ -42,7 +42,7 @@ func (c *Confirmation) Ask(format string, args ...any) error {
 		return nil
 	}
 	signal.Reset(os.Interrupt, syscall.SIGTERM)
-	if err := term.Printf(c.Out.Stderr, "This %s.\nType yes to continue: ", fmt.Sprintf(format, args...)); err != nil {
+	if err := term.Printf(c.Out.Stderr, "This %s.\nIt acts on %s.\nType yes to continue: ", fmt.Sprintf(format, args...), c.Out.Target); err != nil {
 		return err
 	}
 	answer, err := bufio.NewReader(c.Out.Stdin).ReadString('\n')

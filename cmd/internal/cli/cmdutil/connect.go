@@ -27,11 +27,13 @@ func (c *Connector) Action(do func(cmd *cobra.Command, c *Connection, args []str
 			return err
 		}
 		opt.Log = c.Out.Warn
-		broker, err := Connect(cmd.Context(), opt)
+		link, err := c.Link(cmd.Context(), opt)
 		if err != nil {
 			return err
 		}
-		defer broker.Close()
+		defer link.Close()
+		c.announce()
+		broker := link.Redis
 		end, err := c.traced(cmd.Context(), broker)
 		if err != nil {
 			return err

@@ -25,4 +25,12 @@ type ConnectOptions struct {
 	allowEviction bool
 	isRemote      bool                          // URL is a host's, and Namespace may be empty
 	Log           func(msg string, args ...any) // takes the broker's warnings; nil: nobody does
+
+	environment     string // that the command is for; "": any
+	hostEnvironment string // that the hosts run, once connected; "": unknown
+	hasFile         bool
+	fileRedis       string // the host.redis that a remote takes the place of
 }
+
+// HasEnvironment reports whether the command is for one environment only.
+func (o *ConnectOptions) HasEnvironment() bool { return o.environment != "" }

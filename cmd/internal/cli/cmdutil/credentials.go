@@ -68,17 +68,20 @@ func (s *Settings) accessOf(f *config.File, address string) (client.Credentials,
 // maxSecretBytes is more than a password or an address has.
 const maxSecretBytes = 64 << 10
 
-// ReadSecret is the only line of a file.
+// ReadSecret is the only line of a file that is not blank.
 func ReadSecret(path string) (string, error) {
 	text, err := config.ReadText(path, maxSecretBytes)
 	if err != nil {
 		return "", fmt.Errorf("the secret %s cannot be read: %w", path, err)
 	}
-	word := strings.TrimRight(string(text), "\r\n")
-	if word == "" || strings.ContainsAny(word, "\r\n") {
+	lines := strings.FieldsFunc(string(text), func(r rune) bool { return r == '\r' || r == '\n' })
+	if len(lines) > 1 {
+		lines = slices.DeleteFunc(lines, func(line string) bool { return strings.TrimSpace(line) == "" })
+	}
+	if len(lines) != 1 {
 		return "", fmt.Errorf("the secret %s must contain exactly one line", path)
 	}
-	return word, nil
+	return lines[0], nil
 }
 
 // inEnvironment is what the environment says for a flag, "" for nothing: the

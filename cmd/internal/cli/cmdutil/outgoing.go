@@ -10,6 +10,7 @@ import (
 
 	"parley/broker"
 	"parley/cmd/internal/cli/term"
+	"parley/internal/timestamp"
 )
 
 // maxBodyBytes bounds reading a body. It is far above any queue's limit, so that the broker's error, which names that limit, comes first.
@@ -49,7 +50,7 @@ func (o *MessageFlags) Message(cmd *cobra.Command, rest []string) (broker.Outgoi
 		o.File = "-"
 	}
 	if o.At != "" {
-		at, err := time.Parse(time.RFC3339Nano, o.At)
+		at, err := timestamp.Parse(o.At)
 		if err != nil {
 			return m, Usagef("--at must be a timestamp such as 2026-01-31T02:00:00Z, got %q", o.At)
 		}

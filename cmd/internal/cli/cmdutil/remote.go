@@ -5,7 +5,6 @@ import (
 	"context"
 	"crypto/x509"
 	"fmt"
-	"os"
 	"strings"
 	"unicode"
 
@@ -17,6 +16,7 @@ import (
 	"parley/host/config"
 	"parley/host/deploy"
 	"parley/internal/english"
+	"parley/internal/pemfile"
 	"parley/internal/remote"
 )
 
@@ -26,6 +26,8 @@ type Link struct {
 	Opt   ConnectOptions
 	Redis *Connection // nil with --remote
 	Close func()
+
+	IsOtherRedis bool // the remote does not use the host.redis of the config file, which got a warning
 }
 
 // AddRemote adds the flags that name a host in place of Redis.
@@ -51,7 +53,7 @@ func (s *Settings) remoteOptions(f *config.File) (ConnectOptions, error) {
 		return ConnectOptions{}, Usagef("this command needs Redis, and does not work with %s; run it with --redis", s.nameOf("remote"))
 	}
 	return ConnectOptions{
-		URL: s.remote, urlFrom: s.origin("remote", s.remote, ""), isRemote: true,
+		URL: s.remote, urlFrom: s.origin("remote", s.remote, ""), isRemote: true, environment: s.Environment, fileRedis: f.Host.Redis,
 		Namespace: cmp.Or(s.Namespace, f.Namespace), namespaceFrom: s.origin("namespace", s.Namespace, f.Namespace),
 	}, nil
 }
@@ -72,6 +74,7 @@ func (c *Connector) Anywhere(do func(cmd *cobra.Command, l *Link, args []string)
 			return err
 		}
 		defer link.Close()
+		c.announce()
 		return do(cmd, link, args)
 	}
 }
@@ -83,6 +86,18 @@ func linkTo(b *Connection) *Link {
 
 // Link connects to the Redis or the host that opt names.
 func (c *Connector) Link(ctx context.Context, opt ConnectOptions) (*Link, error) {
+	link, err := c.open(ctx, opt)
+	if err != nil {
+		return nil, err
+	}
+	if err := c.identify(ctx, link); err != nil {
+		link.Close()
+		return nil, err
+	}
+	return link, nil
+}
+
+func (c *Connector) open(ctx context.Context, opt ConnectOptions) (*Link, error) {
 	if !opt.isRemote {
 		b, err := Connect(ctx, opt)
 		if err != nil {
@@ -134,7 +149,7 @@ func (s *Settings) remoteRoots() (*x509.CertPool, error) {
 	if s.remoteCA == "" {
 		return nil, nil
 	}
-	pem, err := os.ReadFile(s.remoteCA)
+	pem, err := pemfile.Read(s.remoteCA)
 	if err != nil {
 		return nil, Usagef("%s cannot be read: %v", s.nameOf("remote-ca"), err)
 	}

@@ -26,6 +26,7 @@ type Settings struct {
 
 	Redis         string // --redis; "": not given
 	Namespace     string // --namespace; "": not given
+	Environment   string // --env; "": not given
 	access        client.Credentials
 	Registries    registry.Client
 	AllowEviction bool // --allow-eviction
@@ -33,6 +34,7 @@ type Settings struct {
 
 	remote, remoteCA string // --remote, --remote-ca
 	allowsRemote     bool   // see AllowRemote
+	namesTarget      bool   // see deploysOrDestroys
 
 	known   bool            // the flags were read
 	FromEnv map[string]bool // flags that the environment gave
@@ -86,6 +88,10 @@ func (s *Settings) Prepare(cmd *cobra.Command) error {
 	if cmd.Flags().Changed("remote") && s.remote == "" { // an unset shell variable must not select the local Redis
 		return Usagef("--remote is empty: give a host's URL, or leave it out")
 	}
+	if cmd.Flags().Changed("env") && s.Environment == "" { // nor may it turn off the check of the hosts' environment
+		return Usagef("--env is empty: name an environment, or leave it out")
+	}
+	s.namesTarget = deploysOrDestroys(cmd)
 	if s.Output != "table" && s.Output != "json" {
 		return Usagef("%s must be table or json, got %q", s.nameOf("output"), s.Output)
 	}
@@ -129,6 +135,7 @@ func (s *Settings) ConnectOptions(f *config.File) (opt ConnectOptions, err error
 	opt = ConnectOptions{
 		URL:           cmp.Or(s.Redis, fileRedis, client.DefaultURL),
 		Namespace:     cmp.Or(s.Namespace, fileNamespace, client.DefaultNamespace),
+		environment:   s.Environment,
 		allowEviction: s.AllowEviction,
 		name:          CallerName(),
 		urlFrom:       s.origin("redis", s.Redis, fileRedis),

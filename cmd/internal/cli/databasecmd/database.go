@@ -79,6 +79,7 @@ func (m *migration) run(cmd *cobra.Command, args []string) error {
 	p := m.Out.Rows(cmd, "DATABASE", "STATUS", "VERSION", "ROLE")
 	for _, d := range databases {
 		role := m.roleOf(d)
+		m.Conn.Announce("database " + d.Name + " at " + postgres.AddressOf(cmp.Or(m.ownerURL, d.URL)))
 		done, err := m.migrate(cmd, d, false)
 		if err == nil && m.setsTextIndex(d) {
 			done.Warning, err = postgres.SetTextIndex(cmd.Context(), cmp.Or(m.ownerURL, d.URL), m.textIndex == "on")

@@ -65,7 +65,7 @@ uses the current state of the session or conversation.`,
 			case err != nil:
 				return err
 			case asCase || file != "":
-				return printAsCase(cmd, c, m.Stored, file)
+				return g.printAsCase(cmd, c, m.Stored, file)
 			}
 			return g.Out.WholeMessage(cmd, m)
 		}),

@@ -10,7 +10,7 @@ import (
 )
 
 // printAsCase prints the file of a case that makes the last attempt at a dead letter again.
-func printAsCase(cmd *cobra.Command, c *cmdutil.Link, m *broker.Message, file string) error {
+func (g commands) printAsCase(cmd *cobra.Command, c *cmdutil.Link, m *broker.Message, file string) error {
 	if m.Dead.Raw != nil {
 		return broker.ErrResubmitMalformed
 	}
@@ -20,7 +20,7 @@ func printAsCase(cmd *cobra.Command, c *cmdutil.Link, m *broker.Message, file st
 	}
 	f := cases.Record(m, state)
 	if file != "" {
-		from, i, err := cmdutil.FindPlugin(file, "", m.Dead.Source)
+		from, i, err := g.Settings.FindPlugin(file, "", m.Dead.Source)
 		if err != nil {
 			return err
 		}

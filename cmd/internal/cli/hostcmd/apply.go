@@ -15,6 +15,7 @@ import (
 	"parley/host/config"
 	"parley/host/deploy"
 	"parley/internal/english"
+	"parley/internal/hostsettings"
 )
 
 // apply is broker.EntityAdmin's Apply for people: it prints the plan as it was
@@ -28,7 +29,10 @@ func (g commands) apply() *cobra.Command {
 
 Entities defined by other files are kept. So are entities that this file no longer lists, unless you pass --prune, which
 asks for confirmation (or takes --yes) and removes those that no other file defines. A file is identified by its name:
-key, or else by its path. Without --allow-rollback, a file never overwrites settings from a higher revision.`,
+key, or else by its path. Without --allow-rollback, a file never overwrites settings from a higher revision.
+
+Hosts read plugins, webhooks, databases and host: only from their own file. A warning lists what the running hosts lack
+of those until they reload or restart. It is no error with --strict.`,
 		Args: cmdutil.NoArgsButFile,
 		PreRunE: func(*cobra.Command, []string) error {
 			if !p.prune || p.dryRun {
@@ -77,6 +81,9 @@ func (p *applying) run(cmd *cobra.Command, _ []string) error {
 		return err
 	}
 	defer c.Close()
+	if c.IsOtherRedis {
+		p.warnings++
+	}
 	known, err := c.Admin.AllDefinitions(cmd.Context())
 	if err != nil {
 		return err
@@ -112,7 +119,20 @@ func (p *applying) run(cmd *cobra.Command, _ []string) error {
 	} else {
 		warnOfEarlierSources(cmd.Context(), deployments{cases: c.Admin}, f, p.Out.Warn)
 	}
-	return p.print(cmd, f, c.Opt, changes)
+	err = p.print(cmd, f, c.Opt, changes)
+	p.warnOfPendingSettings(cmd.Context(), c, f)
+	return err
+}
+
+// warnOfPendingSettings lists what hosts take only from their own files. --strict accepts these, since a release applies before it reloads.
+func (p *applying) warnOfPendingSettings(ctx context.Context, c *cmdutil.Link, f *config.File) {
+	pending, err := c.Admin.PendingSettings(ctx, hostsettings.Of(f))
+	if hasHostKeys := len(f.Plugins)+len(f.Webhooks)+len(f.Databases) > 0; err != nil && hasHostKeys {
+		pending = []string{"plugins and webhooks need a reload of each host, and databases a restart; they could not be compared: " + textOf(err)}
+	}
+	for _, text := range pending {
+		p.Out.Warn(text)
+	}
 }
 
 // warnOfEarlierSources names the plugins whose source only --allow-rollback deploys. It builds and pulls nothing.

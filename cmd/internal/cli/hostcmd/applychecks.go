@@ -31,6 +31,7 @@ func (p *applying) rejectWarningsIfStrict() error {
 
 // check finds the mistakes in the file that need no broker.
 func (p *applying) check(cmd *cobra.Command, f *config.File) error {
+	p.warnings += len(cmdutil.DroppedFiles(cmd)) // every command prints those
 	for _, text := range f.Warnings() {
 		p.warn(text)
 	}

@@ -63,6 +63,9 @@ a failed build, ends the command. A fixture keeps Parley's PostgreSQL tables in 
 			if err := d.checkClockFlags(); err != nil {
 				return err
 			}
+			if d.fixture && g.Settings.FromEnv["env"] { // a pipeline's tests must not call the APIs of the environment that it deploys to
+				g.Settings.Environment = ""
+			}
 			f, err := d.firstConfig(args)
 			if err != nil {
 				return err

@@ -22,7 +22,7 @@ func (d *developer) loadConfig() (*config.File, error) {
 	if d.file == nil { // before the first read, so that no edit is missed
 		d.configFiles.Set([]string{d.configPath, d.dotenvPath()}, time.Time{})
 	}
-	f, err := config.Load(d.configPath)
+	f, err := d.Settings.ReadConfig(d.configPath)
 	if err == nil {
 		err = applyMocks(f, d.mocks)
 	}
@@ -42,6 +42,9 @@ func (d *developer) loadConfig() (*config.File, error) {
 
 // folderConfig gives the plugin in a folder a queue of its name, and reads and watches the folder's .env.
 func (d *developer) folderConfig() (*config.File, error) {
+	if d.Settings.Environment != "" && !d.Settings.FromEnv["env"] {
+		return nil, cmdutil.Usagef("--env needs a config file: name it with -f")
+	}
 	d.configFiles.Set([]string{d.dotenvPath()}, time.Time{})
 	d.warnOnce(d.loadDotenv())
 	name := filepath.Base(d.folder)

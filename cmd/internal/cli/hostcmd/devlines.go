@@ -87,7 +87,8 @@ func (p *devPrinter) ready(opt cmdutil.ConnectOptions, f *config.File, listen, a
 		p.line(&ready, ready.Text)
 	}
 	command, curl := devExample(f, apiURL)
-	_ = term.Printf(p.w, "\nIn another terminal:\n  export PARLEY_REDIS=%s PARLEY_NAMESPACE=%s\n  parley %s\n\n", opt.URL, opt.Namespace, command)
+	// That terminal may be set up for production, and PARLEY_REMOTE overrides PARLEY_REDIS.
+	_ = term.Printf(p.w, "\nIn another terminal:\n  export PARLEY_REDIS=%s PARLEY_NAMESPACE=%s PARLEY_REMOTE= PARLEY_ENV=%s\n  parley %s\n\n", opt.URL, opt.Namespace, f.Environment, command)
 	if apiURL == "" {
 		return
 	}

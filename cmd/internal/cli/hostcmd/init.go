@@ -31,7 +31,7 @@ With typescript or go, the code is a WebAssembly plugin. With node or python it 
 gets this version's client. Only node downloads something: npm fetches the compiler that builds the client.`,
 		Args: cmdutil.Between(0, "DIR"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			dir := append(args, ".")[0]
+			dir, lang := append(args, ".")[0], cmdutil.Language(lang)
 			files, err := plugintemplate.NewProject(dir, lang)
 			if err != nil {
 				return err
@@ -90,7 +90,7 @@ with --lang. Packages for npm and pip go into the folder parley-sdk; commit it. 
 requirements.txt and pyproject.toml are updated too, as is package-lock.json, and the command that installs them is printed.`,
 		Args: cmdutil.Between(0, "DIR"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			dir := append(args, ".")[0]
+			dir, lang := append(args, ".")[0], cmdutil.Language(lang)
 			langs, changed, err := plugintemplate.UpdateProject(cmd.Context(), dir, lang)
 			switch {
 			case err != nil:

@@ -60,7 +60,7 @@ set, it serves the HTTP API and the file's webhooks there, also without plugins.
 			}
 			o := serverOptions(g.Settings, f, log)
 			o.Redis, o.Description, o.NoApply, o.Profiles = opt.Client(), g.Settings.Where(opt), noApply, profiles
-			o.Watch, o.ReadConfig = watch, func() (*config.File, error) { return config.Load(file) }
+			o.Watch, o.ReadConfig = watch, func() (*config.File, error) { return g.Settings.ReadConfig(file) }
 			if g.Settings.HasPasswordFile(f) {
 				o.RefreshRedis = func() (client.Options, error) {
 					opt, err := g.Settings.Renewed(f)

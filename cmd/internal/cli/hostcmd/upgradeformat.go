@@ -28,7 +28,7 @@ afterwards. It is safe to repeat, which also completes an interrupted upgrade.`,
 		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, _ []string) error {
 			changes, err := c.Admin.UpgradeFormat(cmd.Context(), true)
 			if err == nil && !dryRun && len(changes) > 0 {
-				err = sure.Ask("upgrades %s. That %s", g.Settings.Where(c.Opt), consequence)
+				err = sure.Ask("upgrades namespace %s. That %s", c.Opt.Namespace, consequence)
 			}
 			if err == nil && !dryRun {
 				changes, err = c.Admin.UpgradeFormat(cmd.Context(), false)

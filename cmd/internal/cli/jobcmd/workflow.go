@@ -152,7 +152,7 @@ func (g commands) upgradeJobs(ctx context.Context, a *remote.UseCases, req api.U
 		}
 		return err
 	}
-	f, i, err := cmdutil.FindPlugin(configFile, "", req.Queue)
+	f, i, err := g.Settings.FindPlugin(configFile, "", req.Queue)
 	if err != nil {
 		return err
 	}

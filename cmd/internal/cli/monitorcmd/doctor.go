@@ -25,7 +25,7 @@ func (g commands) doctor() *cobra.Command {
 		Long: `Check whether a Redis server is suitable: version, eviction policy, ACL permissions, persistence, cluster, clock and
 latency. On a Cluster, every master is checked. It also shows the namespace's storage format, and suggests a faster one
 if there is one, and lists the databases that queues would wait for after a restart, and the running hosts that have no
-memory limit. Nothing is changed.
+memory limit or differ in revision, grants or settings. Nothing is changed.
 
 With -f, the server is the one of that config file, and its PostgreSQL databases are checked too: version, schema,
 durability, whether the role is too powerful for a plugin, and whether the connections of the running hosts fit
@@ -56,8 +56,8 @@ Exits with 0 if there are no errors (warnings are allowed), and with 2 if a sett
 				}
 			}
 			hosts := 0
-			if len(databases) > 0 && diagnosis.Err() == nil {
-				if hosts, err = countHosts(cmd.Context(), opt); err != nil {
+			if needsHosts := len(databases) > 0 || opt.HasEnvironment(); needsHosts && diagnosis.Err() == nil {
+				if hosts, err = g.countHosts(cmd.Context(), opt); err != nil {
 					return err
 				}
 			}
@@ -74,13 +74,14 @@ Exits with 0 if there are no errors (warnings are allowed), and with 2 if a sett
 	return cmd
 }
 
-func countHosts(ctx context.Context, opt cmdutil.ConnectOptions) (int, error) {
-	c, err := cmdutil.Connect(ctx, opt)
+// countHosts also rejects the hosts of another environment.
+func (g commands) countHosts(ctx context.Context, opt cmdutil.ConnectOptions) (int, error) {
+	c, err := g.Conn.Link(ctx, opt)
 	if err != nil {
 		return 0, err
 	}
-	defer func() { _ = c.Client.Close() }()
-	hosts, err := c.Admin.Hosts(ctx)
+	defer c.Close()
+	hosts, err := c.Redis.Admin.Hosts(ctx)
 	return len(hosts), err
 }
 

@@ -68,6 +68,7 @@ No client can open the namespace until the import is complete. If it fails or is
 				return err
 			}
 			defer func() { _ = in.Close() }()
+			g.Conn.Announce(g.Settings.Where(target))
 			progress := g.Out.Progress("importing", 0)
 			opt.Progress = showProgress(progress)
 			summary, err := admin.Import(cmd.Context(), target.Client(), in, opt)

@@ -22,6 +22,7 @@ func (g commands) create() *cobra.Command {
 next steps. Nothing is downloaded, and an existing folder is never overwritten.`,
 		Args: cmdutil.Exactly("NAME"),
 		RunE: func(cmd *cobra.Command, args []string) error {
+			lang = cmdutil.Language(lang)
 			folder := cmp.Or(dir, args[0])
 			create := plugintemplate.New
 			if workflow {

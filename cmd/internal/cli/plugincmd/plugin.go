@@ -132,7 +132,10 @@ prints the reason and exits with 2. With -f, also checks the module against the 
 func (g commands) raisedMemory(file, module string, m *manifest.Manifest) (limit int64, err error) {
 	var entries []config.Plugin
 	if file != "" {
-		entries, err = deploy.ModuleGrants(file, module, m, g.Out.Warn)
+		var f *config.File
+		if f, err = g.Settings.ReadConfig(file); err == nil {
+			entries, err = deploy.ModuleGrantsIn(f, module, m, g.Out.Warn)
+		}
 	}
 	if m != nil {
 		entries = append(entries, config.Plugin{Limits: m.Limits})

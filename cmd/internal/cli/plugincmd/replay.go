@@ -145,7 +145,7 @@ func (r *replay) runUnconfigured(cmd *cobra.Command, link *cmdutil.Link, req api
 
 // version is the module that is meant, with its options.
 func (r *replay) version(cmd *cobra.Command, c *cmdutil.Connection, name, queue string) (module []byte, o guest.Options, err error) {
-	f, i, err := cmdutil.FindPlugin(r.with, name, queue)
+	f, i, err := r.settings.FindPlugin(r.with, name, queue)
 	if err != nil {
 		return nil, o, err
 	}

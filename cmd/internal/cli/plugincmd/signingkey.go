@@ -28,7 +28,7 @@ one line for each of its signing_secrets, which must be readable here. Write URL
 other spelling has another key. A URL that is malformed or has no grant is rejected. Needs no Redis.`,
 		Args: cmdutil.Exactly("PLUGIN", "URL"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			keys, err := signingKeys(file, args[0], args[1])
+			keys, err := g.signingKeys(file, args[0], args[1])
 			if err != nil {
 				return err
 			}
@@ -42,11 +42,11 @@ other spelling has another key. A URL that is malformed or has no grant is rejec
 	return cmd
 }
 
-func signingKeys(file, name, url string) ([]string, error) {
+func (g commands) signingKeys(file, name, url string) ([]string, error) {
 	if file == "" {
 		return nil, cmdutil.Usagef("-f CONFIG is missing")
 	}
-	f, i, err := cmdutil.FindPlugin(file, name, "")
+	f, i, err := g.Settings.FindPlugin(file, name, "")
 	if err != nil {
 		return nil, err
 	}

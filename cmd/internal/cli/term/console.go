@@ -31,6 +31,7 @@ type Console struct {
 	Stdout, Stderr io.Writer
 	Stdin          io.Reader
 	Log            *slog.Logger // also takes the error that ends the command; nil: that is a line for people
+	Target         string       // what the command is connected to, for prompts
 }
 
 // Warn prints a warning of the broker on a line of its own.

@@ -1,0 +1,55 @@
+package admin
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"parley/api"
+	"parley/internal/hostsettings"
+)
+
+// HostDifferences returns the revisions, grants and settings in which the config files of the running hosts differ.
+func (a *Admin) HostDifferences(ctx context.Context) ([]api.HostDifference, error) {
+	if err := mayRead(ctx, wholeNamespace); err != nil {
+		return nil, err
+	}
+	stored, err := a.broker.HostSettings(ctx)
+	return hostsettings.Differences(hostsettings.Decode(stored)), err
+}
+
+// pluginDifferences returns a warning for each setting in which the hosts of a plugin differ.
+func (a *Admin) pluginDifferences(ctx context.Context, plugin string, hosts pluginHosts) (warnings []string, err error) {
+	if len(hosts) < 2 {
+		return nil, nil
+	}
+	stored, err := a.broker.HostSettings(ctx)
+	reports := hostsettings.Decode(stored)
+	if hasOlderHost := slices.ContainsFunc(hosts, func(h pluginHost) bool { return stored[h.name] == "" }); hasOlderHost {
+		reports = nil
+		for _, h := range hosts {
+			reports = append(reports, hostsettings.OfGrants(h.name, plugin, splitLines(h.Capabilities)))
+		}
+	}
+	for _, d := range hostsettings.PluginDifferences(reports, plugin) {
+		warnings = append(warnings, "hosts differ: "+describeDifference(d))
+	}
+	return warnings, err
+}
+
+func describeDifference(d api.HostDifference) string {
+	var values []string
+	for _, v := range d.Values {
+		values = append(values, v.Value+" on "+someOf(v.Hosts))
+	}
+	return d.Setting + " is " + strings.Join(values, "; ")
+}
+
+func differenceFindings(stored map[string]string) (findings []api.Finding) {
+	for _, d := range hostsettings.Differences(hostsettings.Decode(stored)) {
+		findings = append(findings, api.Finding{
+			Check: "hosts differ", Level: api.LevelWarning, Value: describeDifference(d), Advice: "give them the same config file, and reload or restart them",
+		})
+	}
+	return findings
+}

@@ -1,0 +1,49 @@
+package hosts
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+
+	"parley/broker/redisbroker/internal/record"
+)
+
+// settingsKey is apart from the host's hash, in which older releases take every field for a monitor.
+func (hs *Hosts) settingsKey(name string) string {
+	return hs.conn.Keys().Key("hosts:settings:" + record.Escape(name))
+}
+
+// writeSettings deletes first, because a full Redis rejects only a script's first write. KEYS 1: settingsKey. ARGV 1: the text  2: ttl in ms.
+const writeSettings = `redis.call('DEL', KEYS[1])
+return redis.call('SET', KEYS[1], ARGV[1], 'PX', ARGV[2])`
+
+// PublishSettings stores a host's description of its config file.
+func (hs *Hosts) PublishSettings(ctx context.Context, name, text string, ttl time.Duration) error {
+	err := hs.conn.Redis().Eval(ctx, writeSettings, []string{hs.settingsKey(name)}, text, ttl.Milliseconds()).Err()
+	return hs.conn.Fault("publish the settings of host "+name, err)
+}
+
+// Settings returns the text of each live host, or "" if it has published none.
+func (hs *Hosts) Settings(ctx context.Context) (map[string]string, error) {
+	live, err := hs.ListHosts(ctx)
+	if err != nil || len(live) == 0 {
+		return nil, err
+	}
+	replies := map[string]*redis.StringCmd{}
+	_, err = hs.conn.Redis().Pipelined(ctx, func(pipe redis.Pipeliner) error {
+		for _, h := range live {
+			replies[h.Name] = pipe.Get(ctx, hs.settingsKey(h.Name))
+		}
+		return nil
+	})
+	if err != nil && !errors.Is(err, redis.Nil) {
+		return nil, hs.conn.Fault("read the settings of hosts", err)
+	}
+	texts := map[string]string{}
+	for name, reply := range replies {
+		texts[name] = reply.Val()
+	}
+	return texts, nil
+}

@@ -1,0 +1,58 @@
+package cmdutil
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"parley/cmd/internal/cli/term"
+	"parley/internal/hostsettings"
+	"parley/internal/remote"
+)
+
+// deploysOrDestroys reports whether a command must name its target. All that ask for confirmation do.
+func deploysOrDestroys(cmd *cobra.Command) bool {
+	verbs := []string{"deploy", "promote", "rollback", "upgrade", "delete", "clear", "dead-letter", "purge", "cancel", "end", "revoke", "lift-fence"}
+	return cmd.Flags().Lookup("yes") != nil || slices.Contains(verbs, cmd.Name())
+}
+
+// identify asks the hosts for their environment, rejects a command that is meant for another, and notes the target for prompts.
+func (c *Connector) identify(ctx context.Context, l *Link) error {
+	opt := &l.Opt
+	if opt.environment == "" && opt.fileRedis == "" && !c.Settings.namesTarget {
+		return nil
+	}
+	target, err := l.Admin.Target(ctx, hostsettings.RedisID(opt.fileRedis))
+	if mustCheck := opt.environment != "" && !remote.IsUnsupported(err); err != nil && mustCheck {
+		return err
+	}
+	where := c.Settings.Where(*opt)
+	if err := target.Check(opt.environment, where); err != nil {
+		return err
+	}
+	if l.IsOtherRedis = target.IsOtherRedis; l.IsOtherRedis {
+		c.Out.Warn("the file's host.redis is " + opt.fileRedis + ", but the hosts of " + where + " use another Redis; check that this is the right remote")
+	}
+	opt.hostEnvironment = strings.Join(target.Environments, " and ")
+	if isUnchecked := opt.environment != "" && opt.hostEnvironment == "" && !opt.hasFile; isUnchecked {
+		c.Out.Warn(c.Settings.nameOf("env") + " cannot be checked, because no running host of " + where + " has an environment")
+	}
+	c.Out.Target = c.Settings.Where(*opt)
+	return nil
+}
+
+// announce names the target of a command that deploys or destroys.
+func (c *Connector) announce() {
+	if c.Settings.namesTarget {
+		c.Announce(c.Out.Target)
+	}
+}
+
+// Announce names a target on standard error. With JSON, programs expect only warnings and errors there.
+func (c *Connector) Announce(target string) {
+	if !c.Settings.JSON() {
+		_ = term.Printf(c.Out.Stderr, "Target: %s\n", target) // a closed standard error must not stop the command
+	}
+}

@@ -1,0 +1,32 @@
+package console
+
+import (
+	"encoding/json"
+	"testing"
+	"time"
+
+	"parley/api"
+	"parley/broker"
+	"parley/host/config"
+	"parley/internal/hostsettings"
+)
+
+func TestPagesNameTheHostThatDiffers(t *testing.T) {
+	t.Parallel()
+	s := withQueues(t, "q")
+	for host, grant := range map[string]string{"one": "queue_peek", "two": ""} {
+		s.ok(s.broker.PublishHost(s.ctx, broker.HostReport{Name: host, Monitors: []broker.MonitorReport{{Queue: "q", Plugin: "p", Capabilities: grant}}}, time.Hour))
+	}
+	b := s.login(api.RoleRead)
+	b.get("plugin?name=p").want(200, "capability queue_peek is granted on one; absent on two") // older hosts publish no settings
+
+	for host, keys := range map[string]string{"one": "top: 2}]\nrevision: 8", "two": "top: 3}]\nrevision: 9"} {
+		f, err := config.Parse("f.yaml", []byte("plugins: [{name: p, queue: q, source: p, "+keys))
+		s.ok(err)
+		text, err := json.Marshal(hostsettings.Of(f))
+		s.ok(err)
+		s.ok(s.broker.PublishHostSettings(s.ctx, host, string(text), time.Hour))
+	}
+	b.get("plugin?name=p").want(200, "top is 2 on one; 3 on two")
+	b.get("hosts").want(200, "revision", "9 on two", "plugin p: top")
+}

@@ -1,0 +1,75 @@
+package server
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"log/slog"
+	"sync"
+	"time"
+
+	"parley/host/config"
+	"parley/internal/hostsettings"
+)
+
+const (
+	settingsInterval = 15 * time.Second // Redis may have lost them
+	settingsTTL      = time.Hour        // outlasts a drain; they count only while the host is live
+)
+
+// publishedSettings is what operators see of the host's config file.
+type publishedSettings struct {
+	mu   sync.Mutex // also held while text is sent, so that a renewal cannot overwrite a reload's
+	text string
+}
+
+// checkEnvironment keeps a host from applying its file to the namespace of another environment, and from taking its messages.
+func (s *Server) checkEnvironment(ctx context.Context) error {
+	environment := hostsettings.EnvironmentOf(s.opt.Config)
+	if environment == "" {
+		return nil
+	}
+	stored, err := s.broker.HostSettings(ctx)
+	if err != nil {
+		return err
+	}
+	where := cmp.Or(s.opt.Description, "namespace "+s.broker.Namespace())
+	return hostsettings.TargetOf(hostsettings.Decode(stored), "").Check(environment, where)
+}
+
+// publishSettings announces that the host now runs f.
+func (s *Server) publishSettings(ctx context.Context, f *config.File) {
+	report := hostsettings.Of(f)
+	report.Redis = hostsettings.RedisID(s.opt.Redis.URL)
+	// That of the start, so that hosts which reload a file with new environments can be restarted into one of them, one by one.
+	report.Environment = hostsettings.EnvironmentOf(s.opt.Config)
+	text, _ := json.Marshal(report) // strings always encode
+	s.settings.mu.Lock()
+	s.settings.text = string(text)
+	s.settings.mu.Unlock()
+	s.sendSettings(ctx)
+}
+
+func (s *Server) sendSettings(ctx context.Context) {
+	if s.opt.NoHeartbeat {
+		return
+	}
+	s.settings.mu.Lock()
+	defer s.settings.mu.Unlock()
+	if err := s.broker.PublishHostSettings(ctx, s.opt.Name, s.settings.text, settingsTTL); err != nil {
+		s.log.Debug("failed to publish the host's settings", slog.Any("error", err)) // the heartbeat warns of an outage
+	}
+}
+
+func (s *Server) renewSettings(ctx context.Context) {
+	tick := time.NewTicker(settingsInterval)
+	defer tick.Stop()
+	for {
+		select {
+		case <-tick.C:
+			s.sendSettings(ctx)
+		case <-ctx.Done():
+			return
+		}
+	}
+}

@@ -5,15 +5,17 @@ import (
 	"encoding/json"
 	"fmt"
 	"strings"
+	"time"
 
 	"parley/broker"
 	"parley/broker/filter"
+	"parley/internal/timestamp"
 )
 
 // ParseLiteral returns the value of a JSON scalar, or of a timestamp after @.
 func ParseLiteral(text string) (any, error) {
 	if at, ok := strings.CutPrefix(text, "@"); ok {
-		return broker.PropertyTime.Value(at)
+		return typedValue(broker.PropertyTime, at)
 	}
 	in := json.NewDecoder(strings.NewReader(text))
 	in.UseNumber()
@@ -48,4 +50,14 @@ func ParseParameters(given []string) (map[string]filter.Value, error) {
 		}
 	}
 	return filter.Parameters(all)
+}
+
+// typedValue is t.Value for a user's text, in which a timestamp may have any form that timestamp.Parse reads.
+func typedValue(t broker.PropertyType, text string) (any, error) {
+	if t == broker.PropertyTime {
+		if at, err := timestamp.Parse(text); err == nil {
+			text = at.Format(time.RFC3339Nano)
+		}
+	}
+	return t.Value(text)
 }

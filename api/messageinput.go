@@ -166,7 +166,7 @@ func (l *MessageInput) setTimes(m *broker.Outgoing) (err error) {
 func asDeclared(typeName, text string) (any, error) {
 	for t := broker.PropertyText; t <= broker.PropertyTime; t++ {
 		if t.String() == typeName {
-			return t.Value(text)
+			return typedValue(t, text)
 		}
 	}
 	return nil, invalid("unknown type %q: use text, integer, float, boolean or time", typeName)

@@ -59,6 +59,8 @@ func TestStartRejectsMistakesAndChangesNothing(t *testing.T) {
 		`define "t/Subscriptions/s"`:           {queues: handlers{"t/subscriptions/s"}, handler: commit},
 		"ServerOptions.Config:2:":              {opt: parley.ServerOptions{Config: "queues: []\nqeues: []"}},
 		"is for namespace shop, but the":       {opt: parley.ServerOptions{Config: "namespace: shop"}},
+		"is for namespace live, but the":       {opt: parley.ServerOptions{Config: "environments: {production: {namespace: live}}", Environment: "production"}},
+		"has an Environment, but neither":      {opt: parley.ServerOptions{Environment: "production"}},
 		"has both Config and ConfigFile":       {opt: parley.ServerOptions{Config: "{}", ConfigFile: "f.yaml"}},
 		"missing.yaml: the configuration file": {opt: parley.ServerOptions{ConfigFile: "missing.yaml"}},
 	} {

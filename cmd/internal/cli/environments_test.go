@@ -4,6 +4,9 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -76,6 +79,21 @@ func TestHostsRejectAnotherEnvironment(t *testing.T) {
 	defer response.Body.Close()
 	plan, _ := io.ReadAll(response.Body)
 	wantContains(t, string(plan), "max_delivery_count 7 → 8")
+}
+
+func TestAnOlderRemoteGetsWarnings(t *testing.T) {
+	t.Parallel()
+	h, _ := newProductionHost(t)
+	host, _ := url.Parse(h.env["PARLEY_REMOTE"])
+	older := httptest.NewServer(&httputil.ReverseProxy{Rewrite: func(r *httputil.ProxyRequest) {
+		r.SetURL(host)
+		r.Out.URL.Path = strings.NewReplacer("Target", "Unknown", "PendingSettings", "Unknown").Replace(r.Out.URL.Path)
+	}})
+	defer older.Close()
+	r := h.with("PARLEY_REMOTE", older.URL).remotely("apply", "-f", h.yaml, "--env", "production")
+	if wantContains(t, r.err, "--env cannot be checked", "could not be compared: the remote is of an older release"); r.code != 0 {
+		t.Errorf("got %+v", r)
+	}
 }
 
 func TestDeployingAndDestroyingNameTheTarget(t *testing.T) {

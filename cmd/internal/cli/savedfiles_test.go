@@ -67,7 +67,8 @@ func TestFormsOfATimestampAreOneInstant(t *testing.T) {
 	s.apply("queues: [{name: q}]")
 	day := time.Now().AddDate(0, 0, 3).Format(time.DateOnly)
 	send := func(clock string) []string {
-		return []string{"send", "q", "--from-ndjson", writeFile(t, "m.ndjson", fmt.Sprintf(`{"body": "x", "scheduled_time": %q}`, day+clock))}
+		const line = `{"body": "x", "scheduled_time": %q, "properties": {"due": %[1]q}, "property_types": {"due": "time"}}`
+		return []string{"send", "q", "--from-ndjson", writeFile(t, "m.ndjson", fmt.Sprintf(line, day+clock))}
 	}
 	clocks := []string{"T10:00:00Z", " 10:00:00Z", "T11:00:00+0100", " 11:00:00.000+01", " 05:00:00 -0500", " 10:00:00 UTC", "t10:00z"}
 	for _, clock := range clocks {
@@ -75,9 +76,10 @@ func TestFormsOfATimestampAreOneInstant(t *testing.T) {
 		s.must("send", "q", "--body", "x", "--at", day+clock)
 	}
 	for _, ambiguous := range []string{" 10:00:00", " 10:00:00 CST"} {
-		s.refused(2, send(ambiguous), "must be a timestamp")
+		s.refused(2, send(ambiguous), "line 1", ambiguous)
 	}
-	if out := s.must("peek", "q", "--max", "99").out; strings.Count(out, `"scheduled_time":"`+day+"T10:00:00") != 2*len(clocks) {
+	out, want := s.must("peek", "q", "--max", "99").out, day+"T10:00:00"
+	if strings.Count(out, `"scheduled_time":"`+want) != 2*len(clocks) || strings.Count(out, `"due":"`+want) != len(clocks) {
 		t.Errorf("got %s", out)
 	}
 }

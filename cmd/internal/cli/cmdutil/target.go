@@ -14,7 +14,7 @@ import (
 
 // deploysOrDestroys reports whether a command must name its target. All that ask for confirmation do.
 func deploysOrDestroys(cmd *cobra.Command) bool {
-	verbs := []string{"deploy", "promote", "rollback", "upgrade", "delete", "clear", "dead-letter", "purge", "cancel", "end", "revoke", "lift-fence"}
+	verbs := []string{"deploy", "promote", "rollback", "upgrade", "recover", "disable", "delete", "clear", "dead-letter", "purge", "cancel", "end", "revoke", "lift-fence"}
 	return cmd.Flags().Lookup("yes") != nil || slices.Contains(verbs, cmd.Name())
 }
 
@@ -36,7 +36,11 @@ func (c *Connector) identify(ctx context.Context, l *Link) error {
 		c.Out.Warn("the file's host.redis is " + opt.fileRedis + ", but the hosts of " + where + " use another Redis; check that this is the right remote")
 	}
 	opt.hostEnvironment = strings.Join(target.Environments, " and ")
-	if isUnchecked := opt.environment != "" && opt.hostEnvironment == "" && !opt.hasFile; isUnchecked {
+	switch {
+	case c.Settings.Environment == "" || opt.hostEnvironment != "":
+	case remote.IsUnsupported(err):
+		c.Out.Warn(c.Settings.nameOf("env") + " cannot be checked, because the remote is of an older release; upgrade it")
+	case !opt.hasFile: // a file names its own target, and its first apply comes before any host
 		c.Out.Warn(c.Settings.nameOf("env") + " cannot be checked, because no running host of " + where + " has an environment")
 	}
 	c.Out.Target = c.Settings.Where(*opt)

@@ -2,6 +2,7 @@ package hostcmd
 
 import (
 	"context"
+	"errors"
 	"math"
 	"slices"
 	"strings"
@@ -16,6 +17,7 @@ import (
 	"parley/host/deploy"
 	"parley/internal/english"
 	"parley/internal/hostsettings"
+	"parley/internal/remote"
 )
 
 // apply is broker.EntityAdmin's Apply for people: it prints the plan as it was
@@ -127,6 +129,9 @@ func (p *applying) run(cmd *cobra.Command, _ []string) error {
 // warnOfPendingSettings lists what hosts take only from their own files. --strict accepts these, since a release applies before it reloads.
 func (p *applying) warnOfPendingSettings(ctx context.Context, c *cmdutil.Link, f *config.File) {
 	pending, err := c.Admin.PendingSettings(ctx, hostsettings.Of(f))
+	if remote.IsUnsupported(err) {
+		err = errors.New("the remote is of an older release")
+	}
 	if hasHostKeys := len(f.Plugins)+len(f.Webhooks)+len(f.Databases) > 0; err != nil && hasHostKeys {
 		pending = []string{"plugins and webhooks need a reload of each host, and databases a restart; they could not be compared: " + textOf(err)}
 	}

@@ -47,8 +47,9 @@ type breaker struct {
 	nextSuspectProbe time.Time
 	retryAt          time.Time // the latest that a Retry-After has asked for
 
-	longestWait time.Duration // of the calls that failed
-	hungUntil   time.Time     // the longest timeout did not help, so probes are short until then
+	longestWait time.Duration  // of the calls that failed
+	hungUntil   time.Time      // the longest timeout did not help, so probes are short until then
+	shortProbes map[uint64]int // those that have timed out, by message
 
 	recovered atomic.Bool // it was open and has closed
 }
@@ -81,10 +82,10 @@ func (bs *breakers) admit(r *route, rules *Rules) (p probe, err error) {
 		if b == nil || b.pause == 0 {
 			continue
 		}
-		if stop := b.stops(r.resource, now); stop != nil {
+		if stop := b.stops(r, now); stop != nil {
 			return probe{}, stop
 		}
-		p.breakers, p.timeout = append(p.breakers, b), max(p.timeout, b.probeTimeout(rules, now))
+		p.breakers, p.timeout = append(p.breakers, b), max(p.timeout, b.probeTimeout(rules, r.message, now))
 	}
 	hasGrown := p.timeout > rules.Limits.Time
 	p.isExclusive, p.isLongest = hasGrown || r.partial && p.breakers != nil, hasGrown && p.timeout == rules.MaxTime
@@ -99,11 +100,13 @@ func (bs *breakers) admit(r *route, rules *Rules) (p probe, err error) {
 	return p, nil
 }
 
-func (b *breaker) stops(resource breakerID, now time.Time) *openError {
-	switch suspect := slices.Contains(b.suspects, resource); {
+func (b *breaker) stops(r *route, now time.Time) *openError {
+	switch suspect := slices.Contains(b.suspects, r.resource); {
 	case suspect && now.Before(b.retryAt):
 		return &openError{b, b.retryAt.Sub(now), b.reason}
 	case suspect && now.Before(b.nextSuspectProbe), !suspect && now.Before(b.nextProbe):
+		return &openError{b, 0, b.reason}
+	case b.owesLongProbe(r.message, now) && now.Before(b.nextSuspectProbe.Add(longestRest)): // short probes by others cost less
 		return &openError{b, 0, b.reason}
 	}
 	return nil
@@ -127,7 +130,9 @@ func (bs *breakers) probeEnded(r *route, p probe, start time.Time) {
 	for _, b := range p.breakers {
 		b.longestWait = max(b.longestWait, took)
 		if p.isLongest {
-			b.hungUntil = now.Add(restPerProbeTime * took)
+			b.hungUntil, b.shortProbes = now.Add(restPerProbeTime*took), map[uint64]int{}
+		} else if now.Before(b.hungUntil) && took >= p.timeout {
+			b.shortProbes[r.message]++
 		}
 		if r.partial {
 			b.probeAt(r.resource, now.Add(max(b.pause, min(restPerProbeTime*took, longestRest))))

@@ -15,6 +15,7 @@ type route struct {
 	public  bool   // only the grant https://* covers it
 	partial bool   // the plugin has other tenants or destinations, about which a failure says nothing
 	fairKey string // see host.Invocation
+	message uint64 // a hash of its uid
 
 	// A call with a tenant has that breaker of its own. The origin's then opens only if it cannot be reached at all.
 	origin, tenant breakerID

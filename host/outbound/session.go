@@ -6,6 +6,7 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"hash/maphash"
 	"io"
 	"math/rand/v2"
 	"net/http"
@@ -123,6 +124,9 @@ func (s *Session) newCall(req *host.HTTPRequest, bodyToCome int) (*Call, error) 
 	}
 	if err := s.CheckSize(requestSize(req) + bodyToCome); err != nil {
 		return nil, err
+	}
+	if u := s.inv.Unit; u != nil && len(u.Messages) > 0 {
+		via.message = maphash.String(breakerSeed, u.Messages[0].UID(s.inv.Queue))
 	}
 	c := &Call{number: len(s.calls) + 1, route: via, done: make(chan struct{})}
 	c.span = host.HTTPCall{Method: s.redact(req.Method), Scheme: c.to.Scheme, Host: s.redact(c.to.Host), Port: c.to.Port, Start: time.Now()}

@@ -8,6 +8,7 @@ import (
 // Only waiting tells a slow destination from a hung one. So a default timeout starts short, which finds an outage early, and grows with each try.
 const (
 	secondTryFactor = 3
+	shortTries      = 2 // before a call gets the longest timeout
 	// slowestUpload, in bytes a second, is how fast a server is assumed to read. Socket buffers and proxies take megabytes at once, and hide its progress.
 	slowestUpload = 8 << 10
 	// latencyTTL is how long a slow response lengthens the timeouts of its destination.
@@ -30,14 +31,21 @@ func (r *Rules) timeoutOfTry(n int) time.Duration {
 
 // probeTimeout is the next longer timeout than any that has expired. A message's own count is no use here: it rises while the breaker is open,
 // and new messages could take every probe.
-func (b *breaker) probeTimeout(rules *Rules, now time.Time) time.Duration {
+func (b *breaker) probeTimeout(rules *Rules, message uint64, now time.Time) time.Duration {
 	switch {
+	case b.owesLongProbe(message, now):
+		return rules.timeoutOfTry(3)
 	case now.Before(b.hungUntil), b.longestWait < rules.timeoutOfTry(1):
 		return rules.timeoutOfTry(1)
 	case b.longestWait < rules.timeoutOfTry(2):
 		return rules.timeoutOfTry(2)
 	}
 	return rules.timeoutOfTry(3)
+}
+
+// owesLongProbe reports whether a message has had its short probes of a hung destination, which may have come back slow.
+func (b *breaker) owesLongProbe(message uint64, now time.Time) bool {
+	return now.Before(b.hungUntil) && b.shortProbes[message] >= shortTries
 }
 
 // latencies remembers the destinations that have answered slowly, so that not every message has to time out first.

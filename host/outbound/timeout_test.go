@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -20,7 +21,8 @@ import (
 // slowAPI is a server in memory, for a fake clock. Like a socket's buffer, it takes a whole request at once.
 type slowAPI struct {
 	*tester
-	conns chan net.Conn
+	conns   chan net.Conn
+	latency atomic.Int64
 
 	mu    sync.Mutex
 	waits map[string][]time.Duration // of each message's requests
@@ -38,6 +40,7 @@ func (a *slowAPI) Accept() (net.Conn, error) {
 
 func newSlowAPI(t *testing.T, latency, stated time.Duration) *slowAPI {
 	a := &slowAPI{conns: make(chan net.Conn), waits: map[string][]time.Duration{}}
+	a.latency.Store(int64(latency))
 	dial := func(context.Context, netip.AddrPort) (net.Conn, error) {
 		near, far := net.Pipe()
 		a.conns <- far
@@ -51,7 +54,7 @@ func newSlowAPI(t *testing.T, latency, stated time.Duration) *slowAPI {
 		start, uid := time.Now(), r.Header.Get("Uid")
 		_, _ = io.Copy(io.Discard, r.Body)
 		select {
-		case <-time.After(latency):
+		case <-time.After(time.Duration(a.latency.Load())):
 		case <-r.Context().Done():
 		}
 		a.mu.Lock()
@@ -132,8 +135,26 @@ func TestAHungDestinationGetsFewLongProbes(t *testing.T) {
 		for message := range messagesToOpen {
 			a.deliver(message, 1, 0)
 		}
-		if got, _ := a.deliver(messagesToOpen, 5, 0); !slices.Equal(got, []time.Duration{30, 300, 10, 10, 10}) {
+		if got, _ := a.deliver(messagesToOpen, 4, 0); !slices.Equal(got, []time.Duration{30, 300, 10, 10}) {
 			t.Errorf("the probes waited %d s", got)
+		}
+		for message := range messagesToOpen {
+			if got, _ := a.deliver(message, 3, 0); !slices.Equal(got, []time.Duration{10, 10, 10}) {
+				t.Errorf("message %d waited %d s", message, got)
+			}
+		}
+	})
+}
+
+func TestAHungDestinationThatComesBackSlowAnswersTheThirdTry(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		a := newSlowAPI(t, 24*time.Hour, 0)
+		for message := range messagesToOpen + 2 {
+			a.deliver(message, 1, 0)
+		}
+		a.latency.Store(int64(100 * time.Second))
+		if got, ok := a.deliver(100, 20, 0); !ok || !slices.Equal(got, []time.Duration{10, 10, 100}) {
+			t.Errorf("the tries waited %d s; succeeded: %t", got, ok)
 		}
 	})
 }

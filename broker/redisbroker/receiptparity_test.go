@@ -146,6 +146,40 @@ func TestACommittedMessageThatWasLockedAtTheSweepLeavesNoDeadLetter(t *testing.T
 	p.audit()
 }
 
+func TestACommittedMessageThatExpiredBeforeTheSweepCountsAsHandled(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		deadLettersExpired bool
+		session, reason    string // with which the handler dead-letters it
+	}{{true, "", ""}, {true, "s", ""}, {true, "", "Declined"}, {false, "", "Declined"}, {false, "s", "Declined"}} {
+		x, ctx := newRig(t, nil), t.Context()
+		x.configure("q", func(q *broker.QueueSettings) { q.DeadLetterTTL = c.deadLettersExpired })
+		x.ok(x.server().HSet(ctx, "{"+x.opt.Namespace+"/q}:meta", "swept", "db=-,").Err()) // a database has registered
+		x.send("q", 1, broker.Outgoing{TTL: time.Minute, SessionID: c.session, Body: []byte("order")})
+		dying, err := x.b.OpenReader(ctx, "q", broker.ReaderOptions{Slots: 1, Inbox: true})
+		x.ok(err)
+		fetched, err := dying.Turn(ctx, broker.TurnRequest{Empty: 1, Free: []int{0}})
+		x.ok(err)
+		s, want := broker.Settlement{Unit: fetched.Units[0]}, ""
+		if c.reason != "" {
+			s.Effects, want = []broker.Effect{{Kind: broker.EffectDeadLetter, Reason: c.reason}}, c.reason+" order "+c.session
+		}
+		receipt := x.seal("q", &s, 1)
+		x.after(5 * time.Minute)
+		x.sweep("q", receipt)
+		dead, err := x.b.List(ctx, "q", 0, 10)
+		x.ok(err)
+		got := ""
+		for _, m := range dead {
+			got += m.Dead.Reason + " " + string(m.Body) + " " + m.SessionID
+		}
+		if got != want {
+			t.Errorf("%+v: the dead letters are %q, want %q", c, got, want)
+		}
+		x.audit()
+	}
+}
+
 // parity plays a host with a database.
 type parity struct {
 	*rig

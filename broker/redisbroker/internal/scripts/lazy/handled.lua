@@ -135,10 +135,46 @@ local function consume_expiring(c, message)
   message.consumed_from = group
 end
 
+-- withdraw_expiry removes the dead letter that a message's TTL made, unless somebody has it, and returns the message's header and body.
+local function withdraw_expiry(c, message)
+  local dead_letters, seq = open(c.P .. 'd:'), int(seq_of(message.ref))
+  local id = call('ZRANGEBYSCORE', dead_letters.P .. 'ix', seq, seq, 'LIMIT', '0', '1')[1]
+  if not id then return end
+  local stored, body = read(dead_letters, id)
+  local values = dead_fields(stored or '')
+  local ttl, enqueued, owner, reason = tonumber(values[4]), values[5], values[10], values[13]
+  if reason ~= 'TTLExpiredException' then return end
+  local header = header_of(owner, #body, '', ttl and int(enqueued + ttl) or '', enqueued, values[6], table.concat(values, '|', 7, 9))
+  local place, was_delivered = dead_at(dead_letters, id)
+  if not (place and is_header_of(message, header)) then return end
+  uncount_dead(dead_letters, id, size_of(stored, body), place, was_delivered)
+  consume(dead_letters, {id}, 1, 1)
+  return header, body
+end
+
+local function take_expired_copy(c, message)
+  local key = c.P .. 'expired:' .. message.ref
+  local header, body = unpack(call('HMGET', key, 'header', 'body'))
+  if not is_header_of(message, header) then return end
+  charge(1, #body)
+  call('UNLINK', key)
+  return header, body
+end
+
+-- reclaim_expired is for a message that expired between its commit and the sweep. A deferred one would have expired anyway.
+local function reclaim_expired(c, message)
+  if message.is_deferred then return end
+  message.header, message.body = withdraw_expiry(c, message)
+  if not message.header then message.header, message.body = take_expired_copy(c, message) end
+  message.consumed_from = message.header and owner_of(message.header)
+end
+
 -- consume_handled precedes the receipt's effects. If a conversation has moved to a locked group, its messages are left to the inbox.
 function consume_handled(c, messages)
   for _, message in ipairs(messages) do
-    if message.header and message.handle == '' then consume_expiring(c, message) end
+    if message.handle == '' then
+      if message.header then consume_expiring(c, message) else reclaim_expired(c, message) end
+    end
     local conv = message.header and message.handle ~= '' and conv_get(c, message.handle)
     if conv and lock_parse(lock_get(c, conv.g)) == '' then consume_message(c, conv, message) end
   end
@@ -153,7 +189,7 @@ local function dead_letter_message(c, message)
   local header = with_changes(message.header, changes)
   local attempts = buried(message.errors or '', the_time, '|' .. message.host, message.reason)
   bury(c, the_time, message.ref, header, message.body, message.reason, message.description, deliveries, rollbacks, attempts, group)
-  if conv then after_bury(c, the_time, message.handle, header) end
+  if message.handle ~= '' then after_bury(c, the_time, message.handle, header) end
   if parks then
     park().hold(c, the_time, group, owner_of(header), message.ref)
     resume_group(c, group, false)

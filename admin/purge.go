@@ -71,8 +71,10 @@ func (a *Admin) Purge(ctx context.Context, plan api.PurgePlan) (api.Purged, erro
 		return result, err
 	}
 	result.Deferred = queue.Counts.Deferred
-	result.SessionsWithState, err = a.broker.SessionsWithState(ctx, result.Queue)
-	return result, err
+	if result.SessionsWithState, err = a.broker.SessionsWithState(ctx, result.Queue); err != nil {
+		return result, fmt.Errorf("%s were deleted, but the sessions that keep state could not be counted: %w", english.Plural(result.Purged, noun), err)
+	}
+	return result, nil
 }
 
 func purgeMatcher(path string, f api.DeadLetterFilter) (*api.Matcher, error) {

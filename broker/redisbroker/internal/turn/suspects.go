@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"parley/broker"
-	"parley/broker/redisbroker/internal/conn"
 	"parley/broker/redisbroker/internal/record"
 )
 
@@ -127,8 +126,7 @@ func (r *Reader) claimProcess(ctx context.Context, wanted []claim) (granted []cl
 			args = append(args, c.String(), states[i])
 		}
 	}
-	answer, err := r.readers.conn.Repeat(ctx, "suspect_claim", r.readers.conn.Keys().Key("version"), args...)
-	reply := conn.ToStrings(answer)
+	reply, err := r.readers.conn.RepeatStrings(ctx, "suspect_claim", r.readers.conn.Keys().Key("version"), args...)
 	if err != nil || len(reply) == 0 {
 		return nil, "", err
 	}
@@ -169,11 +167,10 @@ func (r *Reader) checkClaims(ctx context.Context, queueKey string, claims []clai
 	for _, c := range claims {
 		messages = append(messages, c.holder, c.ref, c.group)
 	}
-	answer, err := r.readers.conn.Repeat(ctx, "suspect", queueKey, append([]any{r.readers.conn.Now(), room}, messages...)...)
+	reply, err := r.readers.conn.RepeatStrings(ctx, "suspect", queueKey, append([]any{r.readers.conn.Now(), room}, messages...)...)
 	if err != nil {
 		return 0, nil, err
 	}
-	reply := conn.ToStrings(answer)
 	if len(reply) != 1+len(claims) {
 		return 0, nil, corruptTurn(r.queue)
 	}

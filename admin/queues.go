@@ -81,7 +81,10 @@ func (a *Admin) Queue(ctx context.Context, name string) (api.Queue, error) {
 	if info.DetectDuplicates {
 		q.Dropped = &info.Duplicates
 	}
-	return q, nil
+	if info.Status == broker.QueueOff && q.Disabled != nil {
+		q.Disabled.IfEnabled, err = a.poisonForecast(ctx, &info)
+	}
+	return q, err
 }
 
 // SetQueueStatus enables or disables a queue. Enabling also resets its poison counters.

@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -55,6 +56,7 @@ func (a *Admin) Trace(ctx context.Context, req api.TraceRequest, visible func(qu
 		return nil, broker.ErrUnknownMessage.With("nothing is known of %s: it committed quickly and unsampled, or that was more than 24 hours ago", req.ID).
 			WithHint("; parley trace --help says what is kept")
 	}
+	t.nameServices(ctx)
 	rows := t.rows()
 	if err := a.addFailures(ctx, rows); err != nil {
 		return nil, err
@@ -136,7 +138,7 @@ func (t *trace) belongs(s *broker.Step) bool {
 }
 
 func (t *trace) add(s *broker.Step) {
-	s.Sent = slices.DeleteFunc(s.Sent, func(sent broker.SentStep) bool { return !t.sees(sent.To) })
+	s.Sent = slices.DeleteFunc(s.Sent, func(sent broker.SentStep) bool { return !looksLikeHandle(sent.To) && !t.sees(sent.To) })
 	t.steps = append(t.steps, *s)
 	if s.Sender != "" && s.Kind == broker.StepAttempt {
 		t.senderSpans[s.Sender] = true
@@ -148,6 +150,23 @@ func (t *trace) add(s *broker.Step) {
 	}
 	for _, sent := range s.Sent {
 		t.sendSpans[sent.SpanID] = true
+	}
+}
+
+// nameServices looks up the far services that attempts did not know, because they had neither begun the conversation nor received on it.
+func (t *trace) nameServices(ctx context.Context) {
+	services := map[string]string{}
+	for i := range t.steps {
+		for k := range t.steps[i].Sent {
+			sent := &t.steps[i].Sent[k]
+			known, isKnown := services[sent.To]
+			if !isKnown && sent.Service == "" && looksLikeHandle(sent.To) {
+				endpoint, _ := t.broker.Endpoint(ctx, sent.To) // one that is gone is shown by its handle
+				known = endpoint.FarService
+			}
+			sent.Service = cmp.Or(sent.Service, known)
+			services[sent.To] = sent.Service
+		}
 	}
 }
 

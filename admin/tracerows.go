@@ -43,7 +43,7 @@ type traceTree struct {
 func (t *traceTree) send(depth int, s *broker.Step) {
 	t.all = append(t.all, api.TraceStep{
 		Depth: depth, Step: broker.StepSend, Time: api.Time(s.At), Queue: s.Queue, ID: s.MessageID, Number: s.Number, Outcome: s.Outcome, Text: s.Text,
-		TraceID: s.TraceID, Duration: s.Took, Summary: "sent to " + s.Queue,
+		TraceID: s.TraceID, Duration: s.Took, Summary: "sent to " + cmp.Or(s.Service, s.Queue), ConversationHandle: s.Conversation,
 	})
 	t.sentBy(depth+1, s.SpanID)
 	if _, there := t.stored[messageKey{s.Queue, s.MessageID}]; there {
@@ -80,7 +80,10 @@ func (t *traceTree) message(depth int, key messageKey) {
 	t.done[key] = true
 	m, there := t.stored[key]
 	line := api.TraceStep{Depth: depth, Step: "message", Queue: key.queue, ID: key.id, Summary: fmt.Sprintf("message %s on %s", key.id, key.queue)}
-	line.TraceID = t.senderTrace(key)
+	line.TraceID, line.ConversationHandle = t.senderTrace(key), t.conversationOf(key)
+	if isNamedByHandle := strings.HasPrefix(key.id, line.ConversationHandle+"/"); isNamedByHandle && line.ConversationHandle != "" {
+		line.Summary = "dialog message on " + key.queue
+	}
 	if there {
 		line.Number, line.Status, line.Time = m.SequenceNumber, string(m.Status), api.Time(m.EnqueuedAt)
 		line.Text, line.Command = m.LastError, "parley message show "+english.ShellWord(key.queue)+fmt.Sprint(" ", m.SequenceNumber)
@@ -112,6 +115,16 @@ func (t *trace) senderTrace(key messageKey) string {
 		}
 	}
 	return ""
+}
+
+// conversationOf returns the handle on which a message came, or "".
+func (t *trace) conversationOf(key messageKey) string {
+	for i := range t.steps {
+		if s := &t.steps[i]; s.Kind == broker.StepAttempt && s.Queue == key.queue && s.MessageID == key.id {
+			return s.Conversation
+		}
+	}
+	return t.stored[key].Conversation
 }
 
 // route is how a message came to its queue.
@@ -152,9 +165,13 @@ func (t *traceTree) attempts(depth int, key messageKey, shown *route) (found boo
 			Outcome: s.Outcome, Text: text, Plugin: s.Plugin, Duration: s.Took, TraceID: cmp.Or(s.TraceID, s.Origin), Summary: attemptSummary(s),
 		})
 		for _, sent := range s.Sent {
-			t.all = append(t.all, api.TraceStep{
-				Depth: depth + 1, Step: cmp.Or(sent.Kind, broker.StepSend), Time: api.Time(s.At), Queue: sent.To, TraceID: s.TraceID, Summary: effectVerbs[sent.Kind] + sent.To,
-			})
+			row := api.TraceStep{
+				Depth: depth + 1, Step: cmp.Or(sent.Kind, broker.StepSend), Time: api.Time(s.At), Queue: sent.To, TraceID: s.TraceID, Summary: effectSummary(sent),
+			}
+			if looksLikeHandle(sent.To) {
+				row.ConversationHandle = sent.To
+			}
+			t.all = append(t.all, row)
 			t.sentBy(depth+2, sent.SpanID)
 		}
 	}
@@ -173,6 +190,13 @@ func attemptSummary(s *broker.Step) string {
 
 // effectVerbs precede the queue or conversation in the summary of an effect.
 var effectVerbs = map[string]string{"": "sent to ", broker.StepEnd: "ended ", broker.StepTimer: "set the timer of "}
+
+func effectSummary(sent broker.SentStep) string {
+	if sent.Service != "" && sent.Kind != "" {
+		return effectVerbs[sent.Kind] + "the dialog with " + sent.Service
+	}
+	return effectVerbs[sent.Kind] + cmp.Or(sent.Service, sent.To)
+}
 
 // history shows the failures that a message itself remembers.
 func (t *traceTree) history(depth int, key messageKey, m *broker.Message) {

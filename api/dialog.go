@@ -25,6 +25,15 @@ type Endpoint struct {
 	NextReceive         *int64 `json:"next_receive"`
 	Waiting             int64  `json:"waiting"`
 	InTransmission      int64  `json:"transmission"`
+	Skipped             int64  `json:"skipped"`          // messages from the far side that were purged, lost, or dead-lettered and not resubmitted
+	UnansweredSince     Time   `json:"unanswered_since"` // null unless this side began the conversation, and was the last to send
+}
+
+// EndpointFilter selects endpoints. Its zero value selects all.
+type EndpointFilter struct {
+	Queue, State string
+	Service      string // of either side
+	Unanswered   bool   // only those with UnansweredSince, which then is their age
 }
 
 // NewEndpoint converts e.
@@ -35,7 +44,7 @@ func NewEndpoint(e *broker.Endpoint) Endpoint {
 		FarHandle: e.FarHandle, Contract: e.Contract, IsInitiator: e.Initiator, Priority: e.Priority,
 		CreatedTime: Time(e.CreatedAt), ExpiresAt: Time(e.ExpiresAt), ClosedTime: Time(e.ClosedAt),
 		TimerDue: Time(e.TimerDue), TimerCron: e.TimerCron,
-		Waiting: e.Waiting, InTransmission: e.InTransmission,
+		Waiting: e.Waiting, InTransmission: e.InTransmission, Skipped: e.Skipped, UnansweredSince: Time(e.UnansweredSince),
 	}
 	if !e.Ended() {
 		j.NextSend, j.NextReceive = &e.NextSend, &e.NextReceive
@@ -115,6 +124,11 @@ func NewDialog(sides []broker.DialogSide) Dialog {
 			for k := range list {
 				j.worst(&list[k])
 			}
+		}
+	}
+	for i := range sides {
+		if j.TraceID == "" {
+			j.TraceID = sides[i].TraceID
 		}
 	}
 	return j

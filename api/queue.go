@@ -247,6 +247,7 @@ type Disabled struct {
 	SequenceNumber *int64  `json:"sequence_number"`
 	MessageID      *string `json:"message_id"`
 	LastError      *string `json:"last_error"`
+	IfEnabled      string  `json:"if_enabled,omitempty"` // what further failures of that message would do; not in lists
 }
 
 // NewQueueState builds the state of q. serving lists the hosts for each path. It leaves the health empty.

@@ -27,6 +27,8 @@ type TraceStep struct {
 	TraceID  string `json:"trace_id"`
 	Command  string `json:"command"`
 
+	ConversationHandle string `json:"conversation_handle,omitempty"`
+
 	Failure *PluginFailure `json:"failure,omitempty"` // of a failed attempt whose output is still kept
 	Span    *AttemptSpan   `json:"span,omitempty"`    // of a row below an attempt
 

@@ -47,13 +47,17 @@ type Step struct {
 
 	MessageType  string `json:"type,omitempty"`
 	WorkflowStep string `json:"step,omitempty"` // what an attempt at a workflow did, such as "undo refund"
+
+	Conversation string `json:"conversation,omitempty"` // the handle on which an attempt's message came, or a send went
+	Service      string `json:"service,omitempty"`      // that such a send went to
 }
 
 // SentStep is a message that a handler sent, or caused.
 type SentStep struct {
-	Kind   string `json:"kind,omitempty"` // StepEnd or StepTimer; "" of a message that it sent
-	To     string `json:"to"`             // a queue, a topic or a conversation handle
-	SpanID string `json:"span"`
+	Kind    string `json:"kind,omitempty"` // StepEnd or StepTimer; "" of a message that it sent
+	To      string `json:"to"`             // a queue, a topic or a conversation handle
+	SpanID  string `json:"span"`
+	Service string `json:"service,omitempty"` // the far one of a conversation, if it is known
 }
 
 // Trail stores the recent history of messages as Steps.

@@ -41,6 +41,14 @@ func (p peer) address() string {
 	return p.destination
 }
 
+// service is the far service of a conversation, or "".
+func (p peer) service() string {
+	if p.conversation == "" {
+		return ""
+	}
+	return p.destination
+}
+
 func (p peer) spanName(operation string) string {
 	if p.destination == "" {
 		return operation

@@ -101,7 +101,7 @@ func (at *attempt) step() broker.Step {
 	s := broker.Step{
 		Kind: broker.StepAttempt, At: at.end(), Queue: at.queue, MessageID: m.id, Number: m.number, Attempt: at.number,
 		Outcome: at.outcome(), Reason: at.errorType(), Text: clean(cut(at.description(), broker.MaxAttemptText)), Plugin: at.plugin, Reader: at.reader,
-		Hops: m.hops, Resubmitted: m.resubmitted, MessageType: m.kind,
+		Hops: m.hops, Resubmitted: m.resubmitted, MessageType: m.kind, Conversation: m.conversation,
 	}
 	if s.WorkflowStep = at.result.Workflow.Summary(); at.result.Settlement.Ran != nil {
 		s.WorkflowStep = at.result.Settlement.Ran.Step
@@ -118,7 +118,7 @@ func (at *attempt) step() broker.Step {
 	s.Origin, s.Sender = namesOf(m.sender)
 	if at.settled.Consequence == broker.Committed {
 		for _, sent := range at.sends {
-			s.Sent = append(s.Sent, broker.SentStep{Kind: sent.kind, To: sent.to.address(), SpanID: sent.id.String()})
+			s.Sent = append(s.Sent, broker.SentStep{Kind: sent.kind, To: sent.to.address(), Service: sent.to.service(), SpanID: sent.id.String()})
 		}
 	}
 	return s
@@ -127,6 +127,7 @@ func (at *attempt) step() broker.Step {
 // step implements stepper.
 func (p *Production) step() broker.Step {
 	s := broker.Step{Kind: broker.StepSend, At: p.end, Took: p.end.Sub(p.start), Queue: p.to.address(), MessageID: p.messageID(), Number: p.receipt.SequenceNumber}
+	s.Conversation, s.Service = p.to.conversation, p.to.service()
 	s.TraceID, s.SpanID = namesOf(p.context())
 	s.Origin, s.Sender = namesOf(p.parent)
 	if p.err != nil {

@@ -31,15 +31,22 @@ func showConversations(v *visit) error {
 	var p conversationsPage
 	var endpoints []api.Endpoint
 	wanted := min(v.pageNumber(), maxConversationPages)*pageSize + 1
+	filter := api.EndpointFilter{Queue: v.Param("queue"), State: v.Param("state"), Service: strings.TrimSpace(v.Param("service")), Unanswered: v.Param("unanswered") != ""}
+	isSearch := filter.Service != "" || filter.Unanswered
+	if isSearch {
+		if endpoints, _, err = v.admin.FindEndpoints(v.ctx, filter, "", wanted); err != nil {
+			return err
+		}
+	}
 	for _, q := range v.visibleQueues(s) {
 		if q.Open+q.Ended == 0 {
 			continue
 		}
 		p.Queues = append(p.Queues, q.Name)
-		if only := v.Param("queue"); only != "" && only != q.Name || len(endpoints) == wanted {
+		if isOther := filter.Queue != "" && filter.Queue != q.Name; isSearch || isOther || len(endpoints) == wanted {
 			continue
 		}
-		err := v.admin.EachEndpoint(v.ctx, q.Name, v.Param("state"), func(e api.Endpoint) bool {
+		err := v.admin.EachEndpoint(v.ctx, q.Name, filter.State, func(e api.Endpoint) bool {
 			endpoints = append(endpoints, e)
 			return len(endpoints) < wanted
 		})

@@ -14,8 +14,9 @@ import (
 )
 
 type tracePage struct {
-	ID    string
-	State searchState
+	ID        string
+	State     searchState
+	JobQueues map[string]bool
 	view.Waterfall
 }
 
@@ -46,6 +47,15 @@ func showTrace(v *visit) error {
 	}
 	if state.Complete() {
 		p.Waterfall = view.NewWaterfall(found)
+	}
+	s, err := v.snapshot()
+	if err != nil {
+		return err
+	}
+	p.JobQueues = map[string]bool{}
+	for _, step := range found {
+		q := s.byName[step.Queue]
+		p.JobQueues[step.Queue] = q != nil && q.Info.Jobs.On()
 	}
 	return v.render("trace", "traces", "Trace of "+p.ID, p)
 }

@@ -58,8 +58,10 @@ type callInput struct {
 
 type dialogsInput struct {
 	param.Page
-	Queue string `query:"queue" doc:"Only the endpoints of this queue"`
-	State string `query:"state" enum:"SO,CO,DI,DO,ER,CD" doc:"Only those in this state"`
+	Queue      string `query:"queue" doc:"Only the endpoints of this queue"`
+	State      string `query:"state" enum:"SO,CO,DI,DO,ER,CD" doc:"Only those in this state"`
+	Service    string `query:"service" doc:"Only those with this service on either side, oldest first"`
+	Unanswered bool   `query:"unanswered" doc:"Only initiators that have received nothing since they last sent, longest wait first"`
 }
 
 func (h *Handler) dialogRoutes() {
@@ -135,6 +137,11 @@ func (h *Handler) listDialogs(ctx context.Context, c *call, in *dialogsInput) (p
 	cursor, err := decodeCursor(in.Cursor)
 	if err != nil {
 		return page[api.Endpoint]{}, err
+	}
+	if in.Service != "" || in.Unanswered {
+		filter := api.EndpointFilter{Queue: in.Queue, State: in.State, Service: in.Service, Unanswered: in.Unanswered}
+		endpoints, next, err := h.admin.FindEndpoints(ctx, filter, cursor, in.Limit)
+		return page[api.Endpoint]{endpoints, encodeCursor(next)}, err
 	}
 	endpoints, next, err := h.admin.EndpointPage(ctx, in.Queue, in.State, cursor, in.Limit, nil)
 	return page[api.Endpoint]{endpoints, encodeCursor(next)}, err

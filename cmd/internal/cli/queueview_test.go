@@ -65,7 +65,9 @@ func TestAQueueThatIsOffSaysWhy(t *testing.T) {
 			t.Errorf("queue %s: %v", line, d)
 		}
 	}
-	s.must("queue", "enable", "shop")
+	if r := s.run("queue", "enable", "shop"); r.code != 0 || !strings.Contains(r.err, "After 5 more failures it is dead-lettered.") {
+		t.Fatalf("enable: %+v", r)
+	}
 	if d := s.must("queue", "show", "shop").object(t)["disabled"]; d != nil {
 		t.Errorf("a queue that is on says %v", d)
 	}

@@ -298,7 +298,7 @@ func (ds *Dialogs) Endpoints(ctx context.Context, queue, state string, yield fun
 func (ds *Dialogs) eachEndpoint(ctx context.Context, queue, state string, yield func(broker.Endpoint) bool) (bool, error) {
 	var cursor uint64
 	for {
-		kv, next, err := ds.scanHandles(ctx, queue, cursor, scanCount)
+		kv, next, err := ds.scanHandles(ctx, queue, state, cursor, scanCount)
 		if err != nil {
 			return false, ds.conn.Fault("list conversations", err)
 		}

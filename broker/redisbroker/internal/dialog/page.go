@@ -123,7 +123,7 @@ func (ds *Dialogs) fillPage(ctx context.Context, pg *page, queue string, at *pos
 func (ds *Dialogs) fillByScan(ctx context.Context, pg *page, queue string, at *position, unscanned bool) (more bool, err error) {
 	for pg.room() > 0 && (unscanned || len(at.pending) > 0) {
 		if len(at.pending) == 0 {
-			if at.pending, at.scan, err = ds.scanHandles(ctx, queue, at.scan, min(pg.room(), scanCount)); err != nil {
+			if at.pending, at.scan, err = ds.scanHandles(ctx, queue, "", at.scan, min(pg.room(), scanCount)); err != nil {
 				return false, err
 			}
 			unscanned = at.scan != 0
@@ -139,9 +139,12 @@ func (ds *Dialogs) fillByScan(ctx context.Context, pg *page, queue string, at *p
 	return unscanned || len(at.pending) > 0, nil
 }
 
-// scanHandles is one step of HSCAN over the endpoints of a queue.
-func (ds *Dialogs) scanHandles(ctx context.Context, queue string, cursor uint64, count int) (handles []string, next uint64, err error) {
+// scanHandles is one step of HSCAN over the endpoints of a queue that may be in a state. Most endpoints of a busy service have ended.
+func (ds *Dialogs) scanHandles(ctx context.Context, queue, state string, cursor uint64, count int) (handles []string, next uint64, err error) {
 	key := ds.conn.Keys().Prefix(queue) + "ep"
+	if state == string(broker.StateConversing) {
+		key = ds.conn.Keys().Prefix(queue) + "cv"
+	}
 	handles, next, err = ds.conn.Redis().HScanNoValues(ctx, key, cursor, "", int64(count)).Result()
 	if server.HasCode(err, "ERR") { // servers before 7.4 have no NOVALUES
 		handles, next, err = ds.conn.Redis().HScan(ctx, key, cursor, "", int64(count)).Result()

@@ -61,6 +61,12 @@ func sidePairs(title string, s *broker.DialogSide) []any {
 	if len(s.ParkedBy) > 0 {
 		pairs = append(pairs, "  parked", "until "+english.Plural(len(s.ParkedBy), "dead letter")+" "+english.Numbers(s.ParkedBy)+" of queue "+s.Queue+" is dealt with, or the conversation ends")
 	}
+	if s.Skipped > 0 {
+		pairs = append(pairs, "  gap", english.Plural(s.Skipped, "message")+" from "+s.FarService+" not handled: dead-lettered on queue "+s.Queue+", purged or lost")
+	}
+	if !s.UnansweredSince.IsZero() {
+		pairs = append(pairs, "  unanswered since", s.UnansweredSince)
+	}
 	if !s.ClosedAt.IsZero() {
 		pairs = append(pairs, "  closed", s.ClosedAt)
 	}

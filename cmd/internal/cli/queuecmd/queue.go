@@ -62,9 +62,20 @@ there until it is resubmitted. To pause processing only, use --what receive.`,
 // switchAll gives each queue the status, whatever becomes of the others.
 func (g commands) switchAll(cmd *cobra.Command, c *cmdutil.Link, names []string, s broker.QueueStatus) error {
 	return g.Out.Each(cmd, term.Tally{Noun: "queue", Verb: "switched"}, "queue", "status", names, func(name string) (any, any, error) {
+		if s == broker.QueueActive {
+			g.printForecast(cmd, c, name)
+		}
 		set, err := c.Admin.SetQueueStatus(cmd.Context(), name, s)
 		return set, set.Status, err
 	})
+}
+
+// printForecast says what a poison message that is still there will do. An error must not keep the queue from being enabled.
+func (g commands) printForecast(cmd *cobra.Command, c *cmdutil.Link, name string) {
+	q, err := c.Admin.Queue(cmd.Context(), name)
+	if err == nil && q.Disabled != nil && q.Disabled.IfEnabled != "" {
+		g.Out.Warn(q.Disabled.IfEnabled, "queue", name)
+	}
 }
 
 // parkedName is a session, or a conversation group.

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"parley/host/guest/meter"
@@ -63,6 +64,26 @@ func check(m meter.Module, info Info, limits Limits) error {
 		if err := checkImport(i); err != nil {
 			return err
 		}
+	}
+	return nil
+}
+
+// goBuildRemedy is how a Go handler is built.
+const goBuildRemedy = "build it with `parley plugin build`, or with `GOOS=wasip1 GOARCH=wasm go build -buildmode=c-shared`"
+
+// goUninitialized is the message with which Go's runtime rejects a call of an export. Other languages' commands may export a handler that works.
+var goUninitialized = []byte("wasmexport function called before runtime initialization")
+
+// checkGoBuild rejects the Go modules that compile, and can handle no message.
+func checkGoBuild(wasm []byte, m meter.Module) error {
+	if slices.ContainsFunc(m.Imports, func(i meter.Import) bool { return i.Module == "gojs" }) {
+		return errors.New("it was built for a browser, with GOOS=js: " + goBuildRemedy)
+	}
+	_, hasHandler := m.Export(abi.Handle)
+	_, hasMain := m.Export(abi.Start)
+	_, hasInitializer := m.Export(abi.Initialize)
+	if hasHandler && hasMain && !hasInitializer && bytes.Contains(wasm, goUninitialized) {
+		return errors.New("it is a Go handler that was built as a command, so its runtime would never start: " + goBuildRemedy)
 	}
 	return nil
 }

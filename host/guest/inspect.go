@@ -42,7 +42,7 @@ func Inspect(wasm []byte, limits Limits) (Info, error) {
 		return Info{}, refused("", err)
 	}
 	sum := sha256.Sum256(wasm)
-	info, err := describe(hex.EncodeToString(sum[:]), len(wasm), module, limits)
+	info, err := describe(hex.EncodeToString(sum[:]), wasm, module, limits)
 	if err != nil {
 		return info, refused("", err)
 	}

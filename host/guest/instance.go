@@ -194,6 +194,13 @@ func (in *instance) start(ctx context.Context, inv *host.Invocation, deadline in
 			return fmt.Errorf("%s: %w", abi.Initialize, err)
 		}
 	}
+	if check := mod.ExportedFunction(abi.Check); check != nil && !p.info.Command {
+		in.calls = callStack(check)
+		if err := check.CallWithStack(&in.call, nil); err != nil {
+			in.close()
+			return fmt.Errorf("%s: %w", abi.Check, err)
+		}
+	}
 	if in.handle != nil {
 		in.calls = callStack(in.handle)
 	}

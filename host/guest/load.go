@@ -1,6 +1,7 @@
 package guest
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -55,7 +56,7 @@ func Check(wasm []byte, opts Options) (*Plugin, error) {
 	if opts.MaxInstances > 0 {
 		p.slots = make(chan struct{}, opts.MaxInstances)
 	}
-	if p.info, err = describe(g.key.digest, len(wasm), g.module, opts.Limits); err != nil {
+	if p.info, err = describe(g.key.digest, wasm, g.module, opts.Limits); err != nil {
 		_ = p.Close(context.Background()) // no attempt is running in it
 		return nil, refused(opts.Name, err)
 	}
@@ -107,9 +108,9 @@ func refused(name string, err error) error {
 }
 
 // describe checks the module and returns its Info.
-func describe(digest string, size int, module meter.Module, limits Limits) (Info, error) {
+func describe(digest string, wasm []byte, module meter.Module, limits Limits) (Info, error) {
 	info := Info{
-		Digest: digest, Size: size, Checks: module.Checks, Limits: limits,
+		Digest: digest, Size: len(wasm), Checks: module.Checks, Limits: limits,
 		Imports: module.Imports, Exports: module.Exports, Needs: capabilitiesOf(module.Imports),
 	}
 	_, handler := module.Export(abi.Handle)
@@ -118,7 +119,7 @@ func describe(digest string, size int, module meter.Module, limits Limits) (Info
 	if len(module.Memories) > 0 {
 		info.Memory = module.Memories[0]
 	}
-	return info, check(module, info, limits)
+	return info, cmp.Or(checkGoBuild(wasm, module), check(module, info, limits))
 }
 
 // leastStart is the minimum timeout of the first start, whatever the limits: the machine is busiest while many plugins load.

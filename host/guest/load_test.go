@@ -33,6 +33,16 @@ func importFunc(module, name string, typ int) []byte {
 	return append(append(text(module), append(text(name), 0)...), uleb(typ)...)
 }
 
+func TestAHandlerWithAMainIsAcceptedUnlessGoBuiltIt(t *testing.T) {
+	wasm := handler(nil, 1, export(abi.Memory, 2, 0), export(abi.Handle, 0, 0), export(abi.Start, 0, 0))
+	if _, err := Inspect(wasm, Limits{}); err != nil {
+		t.Error(err)
+	}
+	if _, err := Inspect(append(wasm, section(0, text(string(goUninitialized)))...), Limits{}); err == nil {
+		t.Error("Go's is accepted")
+	}
+}
+
 // TestRefusedAtLoad: a module that cannot be a handler is refused, with what is wrong and what to do.
 func TestRefusedAtLoad(t *testing.T) {
 	memory, handle := export(abi.Memory, 2, 0), export(abi.Handle, 0, 0)
@@ -61,6 +71,7 @@ func TestRefusedAtLoad(t *testing.T) {
 		{"next version", handler([][]byte{importFunc("parley_v2", "message_body", 0)}, 1, memory, shifted), Options{}, []string{"parley_v2", "only parley_v1"}},
 		{"unknown WASI", handler([][]byte{importFunc(wasiModule, "fly", 0)}, 1, memory, shifted), Options{}, []string{"wasi_snapshot_preview1.fly"}},
 		{"unknown module", handler([][]byte{importFunc("js", "eval", 0)}, 1, memory, shifted), Options{}, []string{"js.eval", "only"}},
+		{"Go for a browser", handler([][]byte{importFunc("gojs", "runtime.wasmExit", 0)}, 1), Options{}, []string{"GOOS=js", "GOOS=wasip1"}},
 		{"reserved name", handler(nil, 1, memory, handle, export("__rt.counter", 0, 0)), Options{}, []string{"reserved name"}},
 		{"start traps", startTrap(), Options{}, []string{"does not start", "unreachable"}},
 		{"bad policy", wat(t, "empty"), Options{Instances: "cloned"}, []string{`"cloned"`, `"pooled", "warm" or "per_attempt"`}},

@@ -12,6 +12,7 @@ const (
 	Handle     = "parley_handle" // exported function () -> i32 that handles one unit of work
 	Memory     = "memory"        // exported linear memory that all pointers point into
 	Initialize = "_initialize"   // optional export, called once before the first parley_handle
+	Check      = "parley_check"  // optional export, called after _initialize; it traps if the module can handle no message
 	Stack      = "parley_stack"  // optional export of an interpreter, called after a stop at a limit; it passes its script's stack to fail
 	Start      = "_start"        // export of a WASI command, the handler form without any import of ours
 )

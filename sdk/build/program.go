@@ -52,6 +52,9 @@ func (c *compiler) inspect(ctx context.Context) (program, error) {
 		}
 	}
 	importsSDK := slices.Contains(main.Deps, sdkModule+"/sdk")
+	if err := checkRegistration(c.dir, main.GoFiles); importsSDK && err != nil {
+		return program{}, err
+	}
 	p := program{
 		isCommand:      !importsSDK && !slices.ContainsFunc(main.GoFiles, c.hasEmptyMain),
 		importsNetHTTP: slices.Contains(main.Deps, "net/http"),

@@ -10,6 +10,7 @@ import { rewriteFiles } from "./chunks.mjs";
 import { ENVIRONMENT, environmentPrelude, PRODUCTION, productionPackages } from "./environment.mjs";
 import { withNodeVersion } from "./globals.mjs";
 import { manifestOf } from "./graph.mjs";
+import { lacksHandler } from "./handlerexport.mjs";
 import { httpClients } from "./httpclients.mjs";
 import { recordInputs } from "./inputs.mjs";
 import { checkLocale, LOCALE_MARK } from "./intl/index.mjs";
@@ -148,6 +149,7 @@ export async function bundlePlugin(dir, entry) {
       return attempt();
     });
   const { outputFiles, warnings, metafile } = await attempt();
+  if (await lacksHandler(dir, entry)) throw new BuildError(`${entry} exports no handler: export a default function, or a function named batch`);
   const [bundleMap, marked] = [".map", ".js"].map((suffix) => outputFiles.find((file) => file.path.endsWith(suffix))?.text ?? "");
   const bundle = rewriteFiles(withRootAsTarget(withNodeErrors(withNodeVersion(marked))), metafile.inputs, withLocation);
   const environment = environmentPrelude({ inProduction, readsNodeEnv: bundle.includes(ENVIRONMENT) }, BRIDGE);

@@ -47,7 +47,7 @@ func (g commands) command() *cobra.Command {
 // anyMemory validates a module that is not about to run. Only the host that runs it knows its memory limit.
 var anyMemory = guest.Limits{Memory: 4 << 30}
 
-// build also inspects what it has written: a program that compiles need not be
+// build also inspects what it has compiled: a program that compiles need not be
 // a plugin.
 func (g commands) build() *cobra.Command {
 	var out string
@@ -70,12 +70,12 @@ func (g commands) build() *cobra.Command {
 			if len(code) > config.MaxModuleBytes {
 				return broker.ErrInvalid.With("the module has %d bytes, and the limit is %d", len(code), config.MaxModuleBytes)
 			}
-			if err := build.Replace(out, code); err != nil {
-				return broker.ErrInvalid.With("%s cannot be written: %v", out, err)
-			}
 			info, err := guest.Inspect(code, anyMemory)
 			if err != nil {
-				return fmt.Errorf("%s was written, but it is not a valid plugin: %w", out, err)
+				return fmt.Errorf("%s is not written, since the module is not a valid plugin: %w", out, err)
+			}
+			if err := build.Replace(out, code); err != nil {
+				return broker.ErrInvalid.With("%s cannot be written: %v", out, err)
 			}
 			return g.Out.Object(cmd, BuiltJSON{out, info.Digest, info.Size}, "module", out, "sha256", info.Digest, "bytes", info.Size)
 		},

@@ -85,7 +85,7 @@ LONG := test-install test-deploy test-bench fuzz test-clients test-frameworks te
 test-long: ## tier 4: packages, the image, the bench module, fuzzing, OCI tools, Jaeger, the Helm chart and Compose file, and the random, chaos and swarm tests at full length; run as root
 	$(MAKE) -k $(LONG)
 
-SLOW_TOOLS := wat2wasm clang wasm-ld promtool curl openssl npm python3 postgresql pgbouncer pyclient redis8 valkey
+SLOW_TOOLS := wat2wasm clang wasm-ld promtool curl openssl npm python3 postgresql pgbouncer pyclient redis8 valkey nginx
 
 test-rules: ## import rules, links and generated tables: the part of make test that most often fails
 	$(GOTEST) -short ./internal/importrule ./internal/testkit/pages ./internal/testkit/clients ./internal/testkit/sdks

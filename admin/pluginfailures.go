@@ -47,7 +47,8 @@ func (a *Admin) JobFailures(ctx context.Context, job *api.Job) ([]api.PluginFail
 		}
 	}
 	return slices.DeleteFunc(failures, func(f api.PluginFailure) bool {
-		return len(f.Output) == 0 && f.Stack == "" || f.Time.Time().Before(since)
+		repeatsError := f.Reason == broker.ReasonWorkflowFailed
+		return repeatsError || len(f.Output) == 0 && f.Stack == "" || f.Time.Time().Before(since)
 	}), err
 }
 

@@ -152,7 +152,11 @@ func (a *Admin) awaitHosts(ctx context.Context, w hostWait) (hosts pluginHosts, 
 		select {
 		case <-poll.C:
 		case <-expired:
-			late := fmt.Sprintf("the version is deployed, but host %s is not running it after %v: check progress with parley plugin list", slow, w.timeout)
+			when := "yet"
+			if w.timeout > 0 {
+				when = "after " + w.timeout.String()
+			}
+			late := fmt.Sprintf("the version is deployed, but host %s is not running it %s: check progress with parley plugin list", slow, when)
 			return hosts, strings.Join(append(failures, late), "; "), nil
 		case <-ctx.Done():
 			return hosts, "", ctx.Err()
@@ -182,5 +186,5 @@ func (a *Admin) awaitDeployed(ctx context.Context, d api.Deployed, timeout time.
 	if err != nil {
 		err = fmt.Errorf("plugin %s: %w", d.Plugin, err)
 	}
-	return api.Rollout{Deployed: &d, Incomplete: incomplete, Refusals: refusals, Warnings: a.pinnedWarnings(ctx, &d)}, err
+	return api.Rollout{Deployed: &d, Incomplete: incomplete, Refusals: refusals, Warnings: a.notePinnedJobs(ctx, &d)}, err
 }

@@ -161,7 +161,10 @@ func (a *Admin) trialOf(ctx context.Context, d *broker.Deployment) (*api.Trial, 
 		if d.GivenUp == nil {
 			return nil, nil
 		}
-		return api.NewTrial(d, &broker.Trial{Canary: d.GivenUp.Canary, Current: d.GivenUp.Current}), nil
+		trial := api.NewTrial(d, &broker.Trial{Canary: d.GivenUp.Canary, Current: d.GivenUp.Current})
+		held, err := a.broker.HeldVersions(ctx)
+		trial.Warnings = strandedJobWarnings(d, held)
+		return trial, err
 	}
 	counts, err := a.broker.Trial(ctx, d.Plugin, d.Trial)
 	if err != nil {

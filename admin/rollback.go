@@ -7,6 +7,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	canary "parley/host/rollout"
 	"parley/internal/english"
 )
 
@@ -64,8 +65,8 @@ func abortedCanaryText(d *broker.Deployment) string {
 	return text
 }
 
-// PromotePlugin makes the canary or shadow the stable version, and waits for the hosts. A version that every host rejects is not promoted.
-// progress may be nil.
+// PromotePlugin makes the canary or shadow the stable version, and waits for the hosts. A version that every host rejects is not promoted,
+// nor is a canary that clearly fails more than the stable version. progress may be nil.
 func (a *Admin) PromotePlugin(ctx context.Context, req api.PromoteRequest, progress func(api.RolloutProgress)) (api.Rollout, error) {
 	if err := mayDeploy(ctx, req.Plugin); err != nil {
 		return api.Rollout{}, err
@@ -86,11 +87,28 @@ func (a *Admin) PromotePlugin(ctx context.Context, req api.PromoteRequest, progr
 		return api.Rollout{}, conflict{fmt.Errorf("version %s is not promoted, since no host can run it: %s; parley plugin rollback %s ends its trial",
 			broker.ShortDigest(was.OnTrial()), strings.Join(reasons, "; "), was.Plugin)}
 	}
+	if err := a.checkCanary(ctx, &was); err != nil {
+		return api.Rollout{}, err
+	}
 	d, err := a.changeDeployment(ctx, was, promoteFrom(&was))
 	if err != nil {
 		return api.Rollout{}, err
 	}
 	return a.awaitDeployed(ctx, api.Deployed{Plugin: d.Plugin, SHA256: d.Digest, Before: was.Digest, Status: api.RolloutDeployed}, req.Wait, progress)
+}
+
+// checkCanary rejects the promotion of a canary whose counts speak against it.
+func (a *Admin) checkCanary(ctx context.Context, d *broker.Deployment) error {
+	if d.Canary.Digest == "" {
+		return nil
+	}
+	counts, err := a.broker.Trial(ctx, d.Plugin, d.Trial)
+	if err != nil || canary.Judge(&counts, 0) > canary.Reject {
+		return err
+	}
+	return conflict{fmt.Errorf("canary %s is not promoted, since it failed %s, versus %s on the stable version; parley plugin rollback %s ends its trial, "+
+		"and parley plugin deploy without --canary ships it regardless", broker.ShortDigest(d.Canary.Digest),
+		api.Failures(counts.Canary.Units, counts.Canary.Failed), api.Failures(counts.Current.Units, counts.Current.Failed), english.ShellWord(d.Plugin))}
 }
 
 // promoteFrom returns the change that promotes the version on trial in seen, and no other that has replaced it since.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"parley/api"
@@ -23,12 +24,15 @@ type treeUpgrade struct {
 	target  *workflow.Target
 	report  func(api.JobUpgrade) error
 	visited map[string]bool // uids of the jobs of trees with several
+
+	withdrawn map[string]bool // with Recover, by digest
 }
 
 // treeMember is a workflow that is pinned to another version, after its replay.
 type treeMember struct {
 	api.JobUpgrade
-	position string // of the journal that was replayed
+	position    string // of the journal that was replayed
+	dropRequest string // "" if it replays as it is
 }
 
 // hasParentOn reports whether job is an unfinished child of a workflow on that queue.
@@ -65,6 +69,9 @@ func (u *treeUpgrade) visit(ctx context.Context, job *broker.Job) error {
 	if u.visited[job.UID] || job.Version == u.target.Digest && u.req.ID == "" {
 		return nil
 	}
+	if u.req.Recover && u.req.ID == "" && !u.withdrawn[job.Version] {
+		return nil
+	}
 	root := job
 	for {
 		parent, err := u.admin.versionParent(ctx, u.req.Queue, root)
@@ -85,16 +92,13 @@ func (u *treeUpgrade) visit(ctx context.Context, job *broker.Job) error {
 		switch {
 		case member.Outcome == api.UpgradeStays:
 		case blocker >= 0:
+			member.Dropped = ""
 			member.Outcome, member.Error = api.UpgradeStays, fmt.Sprintf("it moves only with its parent and children, and job %q cannot move", members[blocker].ID)
 		case !u.req.DryRun:
-			moved, err := u.admin.broker.PinJob(ctx, u.req.Queue, member.UID, member.position, member.To)
-			if isJobGone(err) {
+			if member.Outcome, err = u.move(ctx, &member); isJobGone(err) {
 				continue
 			} else if err != nil {
 				return err
-			}
-			if member.Outcome = api.UpgradePending; moved {
-				member.Outcome = api.UpgradeMoved
 			}
 		}
 		if err := u.report(member.JobUpgrade); err != nil {
@@ -106,9 +110,13 @@ func (u *treeUpgrade) visit(ctx context.Context, job *broker.Job) error {
 
 // replayTree returns the members of a tree, parents first.
 func (u *treeUpgrade) replayTree(ctx context.Context, root *broker.Job) (members []treeMember, err error) {
+	checked := map[string]bool{} // by id
 	for pending := []broker.Job{*root}; len(pending) > 0; pending = pending[1:] {
 		job := &pending[0]
 		if !workflow.IsUnfinished(job) {
+			if u.req.Recover && job.DeadLettered && needsRetry(job) { // its parent awaits the retry
+				members = append(members, u.newMember(job, root.Version))
+			}
 			continue
 		}
 		history, err := journal.Read(ctx, u.admin.broker, u.req.Queue, job.ID, job.UID)
@@ -118,7 +126,9 @@ func (u *treeUpgrade) replayTree(ctx context.Context, root *broker.Job) (members
 		case err != nil && !errors.Is(err, broker.ErrCorrupt):
 			return nil, err
 		case job.Version != u.target.Digest:
-			member, err := u.check(ctx, job, history, err)
+			isParentChecked := u.req.Recover && checked[job.ParentID] && job.UID != root.UID
+			checked[job.ID] = true
+			member, err := u.check(ctx, job, history, err, isParentChecked)
 			if err != nil {
 				return nil, err
 			}
@@ -151,15 +161,23 @@ func (u *treeUpgrade) childrenOf(ctx context.Context, history *journal.Journal) 
 	return children, nil
 }
 
-// check finds out whether a workflow may move. obstacle is the error of a damaged journal, or nil.
-func (u *treeUpgrade) check(ctx context.Context, job *broker.Job, history *journal.Journal, obstacle error) (treeMember, error) {
+func (u *treeUpgrade) newMember(job *broker.Job, from string) treeMember {
 	ref := api.JobRef{Queue: u.req.Queue, ID: job.ID, UID: job.UID}
-	member := treeMember{JobUpgrade: api.JobUpgrade{JobRef: ref, From: job.Version, To: u.target.Digest, Outcome: api.UpgradeReplays}}
+	return treeMember{JobUpgrade: api.JobUpgrade{JobRef: ref, From: from, To: u.target.Digest, Outcome: api.UpgradeReplays}}
+}
+
+// check finds out whether a workflow may move. obstacle is the error of a damaged journal, or nil. isParentChecked says that its parent's own
+// check has compared its start, perhaps without calls that the parent's stored journal still has.
+func (u *treeUpgrade) check(ctx context.Context, job *broker.Job, history *journal.Journal, obstacle error, isParentChecked bool) (treeMember, error) {
+	member := u.newMember(job, job.Version)
+	var drop workflow.Drop
 	if obstacle == nil {
 		member.position = history.Position()
-		obstacle = u.target.Replay(ctx, job, history)
+		if obstacle = u.target.Replay(ctx, job, history); obstacle != nil && u.req.Recover {
+			drop, obstacle = u.target.PlanDrop(ctx, job, history)
+		}
 	}
-	if obstacle == nil {
+	if obstacle == nil && !isParentChecked {
 		switch isStarted, err := u.target.WouldStart(ctx, job); {
 		case err != nil:
 			return member, err
@@ -169,6 +187,8 @@ func (u *treeUpgrade) check(ctx context.Context, job *broker.Job, history *journ
 	}
 	if obstacle != nil {
 		member.Outcome, member.Error = api.UpgradeStays, obstacle.Error()
+	} else {
+		member.Dropped, member.dropRequest = strings.Join(drop.Calls, ", "), drop.Request
 	}
 	return member, nil
 }

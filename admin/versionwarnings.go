@@ -14,35 +14,44 @@ import (
 
 // These warnings follow a change that has been made. So a read that fails leaves one out, and must not report the opposite.
 
-// pinnedWarnings says for each queue how many workflows do not get the version that was deployed, and where a tree may run two versions.
-func (a *Admin) pinnedWarnings(ctx context.Context, d *api.Deployed) (warnings []string) {
+// notePinnedJobs counts the workflows that do not get the version that was deployed. It warns of those on withdrawn versions, and where
+// a tree may run two versions.
+func (a *Admin) notePinnedJobs(ctx context.Context, d *api.Deployed) (warnings []string) {
 	if d.Status == api.RolloutRefused {
 		return nil
 	}
 	held, _ := a.broker.HeldVersions(ctx)
 	deployment, _ := a.broker.Deployment(ctx, d.Plugin)
-	jobs, versions, hasWithdrawn := map[string]int64{}, map[string][]string{}, false
+	jobs := map[string]int64{}
 	for _, v := range held {
-		if v.Plugin == d.Plugin && v.Digest != d.SHA256 && v.Jobs > 0 {
-			jobs[v.Queue], versions[v.Queue] = jobs[v.Queue]+v.Jobs, append(versions[v.Queue], broker.ShortDigest(v.Digest))
-			hasWithdrawn = hasWithdrawn || isWithdrawn(&deployment, v.Digest)
+		if v.Plugin == d.Plugin && v.Digest != d.SHA256 {
+			jobs[v.Queue] += v.Jobs
+			d.Jobs += v.Jobs
 		}
 	}
-	for _, queue := range slices.Sorted(maps.Keys(jobs)) {
-		warnings = append(warnings, fmt.Sprintf("other code (version %s) is still pinned by %s; parley job upgrade %s moves those that replay on version %s",
-			english.FirstFew(versions[queue]), english.Plural(jobs[queue], "unfinished job"), english.ShellWord(queue), broker.ShortDigest(d.SHA256)))
-	}
-	if hasWithdrawn {
-		warnings = append(warnings, "jobs leave a withdrawn version one by one, each when it next runs and if it replays")
+	warnings = strandedJobWarnings(&deployment, held)
+	if isSameCode := d.Before == d.SHA256; isSameCode {
+		return warnings
 	}
 	return append(warnings, a.foreignChildWarnings(ctx, d.Plugin, jobs)...)
+}
+
+// strandedJobWarnings says what rollbacks and aborted canaries have left.
+func strandedJobWarnings(d *broker.Deployment, held []broker.HeldVersion) (warnings []string) {
+	for _, v := range held {
+		if v.Plugin == d.Plugin && v.Jobs > 0 && isWithdrawn(d, v.Digest) {
+			warnings = append(warnings, fmt.Sprintf("the withdrawn version %s still has %s; to bring such jobs back to version %s, run parley job upgrade %s --recover",
+				broker.ShortDigest(v.Digest), english.Plural(v.Jobs, "unfinished job"), broker.ShortDigest(d.Digest), english.ShellWord(v.Queue)))
+		}
+	}
+	return warnings
 }
 
 // recentJobs is how many of a queue's jobs are searched for the queues of their parents.
 const recentJobs = 100
 
 // foreignChildWarnings names the waiting workflows whose children may be in another plugin or a worker, and so do not share their version.
-// Nothing tells which children a workflow will start, so it goes by capabilities. pinned counts the plugin's workflows on older versions, by queue.
+// Nothing tells which children a workflow will start, so it goes by recent ones. pinned counts the plugin's workflows on older versions, by queue.
 func (a *Admin) foreignChildWarnings(ctx context.Context, plugin string, pinned map[string]int64) (warnings []string) {
 	byPlugin, _ := a.hostsByPlugin(ctx)
 	if len(byPlugin[plugin]) == 0 {
@@ -53,21 +62,11 @@ func (a *Admin) foreignChildWarnings(ctx context.Context, plugin string, pinned 
 		warnings = append(warnings, fmt.Sprintf("%s of queue %s may start children on %s, where another plugin or a worker runs its current code; "+
 			"that code must still accept what their version sends", english.Plural(pinned[own.Queue], "unfinished job"), own.Queue, foreignQueuesText(ctx, targets)))
 	}
-	recent, err := a.broker.ListJobs(ctx, own.Queue, "", "", recentJobs)
-	if err != nil { // it is no job queue
-		return warnings
-	}
-	parents := map[string]bool{}
-	for i := range recent.Jobs { // workers and native handlers have no capabilities
-		parents[recent.Jobs[i].ParentQueue] = true
-	}
-	for _, hosts := range byPlugin {
-		parents[hosts[0].Queue] = parents[hosts[0].Queue] || hosts[0].maySendTo(own.Queue)
-	}
+	parents := a.parentQueues(ctx, own.Queue)
 	var waiting int64
 	var queues []string
 	for _, queue := range slices.Sorted(maps.Keys(parents)) {
-		if !parents[queue] || queue == "" || queue == own.Queue {
+		if queue == "" || queue == own.Queue {
 			continue
 		}
 		if page, _ := a.broker.ListJobs(ctx, queue, broker.JobWaiting, "", 1); page.Counts[broker.JobWaiting] > 0 {
@@ -89,11 +88,21 @@ func foreignQueuesText(ctx context.Context, queues []string) string {
 	return english.FirstFew(queues)
 }
 
-// otherJobQueues returns those on which a plugin may start children.
+// parentQueues returns the queues whose workflows have started recent jobs of queue.
+func (a *Admin) parentQueues(ctx context.Context, queue string) map[string]bool {
+	recent, _ := a.broker.ListJobs(ctx, queue, "", "", recentJobs) // it may be no job queue
+	parents := map[string]bool{}
+	for i := range recent.Jobs {
+		parents[recent.Jobs[i].ParentQueue] = true
+	}
+	return parents
+}
+
+// otherJobQueues returns those on which a plugin starts children.
 func (a *Admin) otherJobQueues(ctx context.Context, h *pluginHost) (queues []string) {
 	all, _ := a.broker.Defined(ctx)
 	for i := range all.Queues {
-		if q := &all.Queues[i]; q.Jobs.On() && q.Name != h.Queue && h.maySendTo(q.Name) {
+		if q := &all.Queues[i]; q.Jobs.On() && q.Name != h.Queue && h.maySendTo(q.Name) && a.parentQueues(ctx, q.Name)[h.Queue] {
 			queues = append(queues, q.Name)
 		}
 	}

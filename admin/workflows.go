@@ -138,6 +138,11 @@ func (a *Admin) UpgradeJobsWith(ctx context.Context, req api.UpgradeRequest, opt
 	}
 	defer func() { _ = plugin.Close(context.WithoutCancel(ctx)) }() // nothing runs in it
 	upgrade := treeUpgrade{admin: a, req: &req, target: a.moveTarget(req.Queue, plugin), report: report, visited: map[string]bool{}}
+	if req.Recover {
+		if upgrade.withdrawn, err = a.withdrawnVersions(ctx, req.Queue); err != nil {
+			return err
+		}
+	}
 	return a.eachWorkflow(ctx, req, func(job *broker.Job) error { return upgrade.visit(ctx, job) })
 }
 

@@ -43,6 +43,10 @@ type UpgradeRequest struct {
 	ID     string // only this job; default: all
 	DryRun bool   // only replay
 	Module []byte // with DryRun: replay on this module instead
+
+	// Recover takes only the workflows of versions that were rolled back or aborted, or the one of ID. It drops their last calls if those never
+	// completed and are in the way, and retries the jobs that are parked or in backoff.
+	Recover bool
 }
 
 // JobUpgrade is what became of one workflow that was pinned to another version.
@@ -52,6 +56,8 @@ type JobUpgrade struct {
 	To      string `json:"sha256"`
 	Outcome string `json:"outcome"` // one of the Upgrade constants
 	Error   string `json:"refusal,omitempty"`
+
+	Dropped string `json:"dropped_calls,omitempty"` // by Recover, as in step "screen", sleep "pause"
 }
 
 // Outcomes of an upgrade.

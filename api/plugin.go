@@ -22,6 +22,8 @@ type Deployed struct {
 	Dropped []string `json:"dropped_capabilities"`
 
 	Module string `json:"module"` // with its digest if it came from a registry; "" after a rollback
+
+	Jobs int64 `json:"pinned_jobs,omitempty"` // unfinished workflows that stay on other versions
 }
 
 // HostVersion is the version of a plugin that one host runs.
@@ -36,7 +38,7 @@ type HostVersion struct {
 type PluginVersion struct {
 	Plugin   string `json:"plugin"`
 	SHA256   string `json:"sha256"`
-	Status   string `json:"status"` // runs, canary, shadow, refused, kept, or held (only by workflows)
+	Status   string `json:"status"` // runs, canary, shadow, refused, aborted, kept, or held (only by workflows)
 	Deployed Time   `json:"deployed_time"`
 	Client   string `json:"client"`
 	Bytes    int    `json:"bytes"`
@@ -45,6 +47,8 @@ type PluginVersion struct {
 	Jobs     int64  `json:"pinned_jobs"` // unfinished workflows that hold it
 	Commit   string `json:"commit"`      // "" if unknown
 	Note     string `json:"note"`
+
+	PromotedBy string `json:"promoted_by,omitempty"` // Client is then who began its trial
 }
 
 // ShortCommit abbreviates the commit for display, and keeps its suffix -dirty.
@@ -55,7 +59,13 @@ func (v PluginVersion) ShortCommit() string {
 
 // NewPluginVersion converts version v of deployment d.
 func NewPluginVersion(d *broker.Deployment, v *broker.DeployedVersion) PluginVersion {
-	status := "kept"
+	status, promotedBy := "kept", ""
+	if v.Aborted {
+		status = "aborted"
+	}
+	if v.Promotion != nil {
+		promotedBy = v.Promotion.Client
+	}
 	switch v.Digest {
 	case d.Digest:
 		status = "runs"
@@ -64,7 +74,7 @@ func NewPluginVersion(d *broker.Deployment, v *broker.DeployedVersion) PluginVer
 	case d.Shadow:
 		status = "shadow"
 	}
-	return PluginVersion{d.Plugin, v.Digest, status, Time(v.Time), v.Client, v.Bytes, v.From, v.Before, 0, v.Commit, v.Note}
+	return PluginVersion{d.Plugin, v.Digest, status, Time(v.Time), v.Client, v.Bytes, v.From, v.Before, 0, v.Commit, v.Note, promotedBy}
 }
 
 // Plugin is a plugin with its deployed version and its hosts.
@@ -95,6 +105,9 @@ type Trial struct {
 	LeftOut     int64             `json:"left_out"`
 	Differences []FieldDifference `json:"different_fields"`
 
+	Waiting  int64    `json:"canary_waiting,omitempty"` // those of the canary's successes that are workflows in a long wait
+	Warnings []string `json:"warnings,omitempty"`       // what an aborted canary leaves behind
+
 	// Set only by a deploy.
 	Added   []string `json:"added_capabilities,omitzero"`
 	Dropped []string `json:"dropped_capabilities,omitzero"`
@@ -112,7 +125,7 @@ type FieldDifference struct {
 func NewTrial(d *broker.Deployment, counts *broker.Trial) *Trial {
 	j := Trial{
 		Plugin: d.Plugin, SHA256: d.OnTrial(), Status: "canary", Share: d.Canary.Share, Units: counts.Canary.Units, Failed: counts.Canary.Failed,
-		Kept: d.Digest, KeptUnits: counts.Current.Units, KeptFailed: counts.Current.Failed,
+		Kept: d.Digest, KeptUnits: counts.Current.Units, KeptFailed: counts.Current.Failed, Waiting: counts.Waiting,
 		Compared: counts.Compared, Different: counts.Different, LeftOut: counts.LeftOut, Differences: []FieldDifference{},
 	}
 	switch {

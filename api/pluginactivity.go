@@ -95,6 +95,8 @@ type PluginStats struct {
 	P50       float64 `json:"p50_seconds"`
 	P95       float64 `json:"p95_seconds"`
 	P99       float64 `json:"p99_seconds"`
+
+	FailedJobs int64 `json:"failed_jobs"` // that ended as failed, or were dead-lettered
 }
 
 // FailureRate is the share of attempts that failed, from 0 to 1.

@@ -47,12 +47,19 @@ type DeployedVersion struct {
 	Time   time.Time `json:"time"`             // when it was deployed last, by the broker's clock; zero in a change: now
 	Client string    `json:"client"`           // who deployed it; "" in a change: this client
 
-	// An older build that changes the deployment drops these two.
-	Commit string `json:"commit,omitempty"` // the git commit that it was built from, as its deployer reported it
-	Note   string `json:"note,omitempty"`
+	// An older build that changes the deployment drops these four.
+	Commit    string     `json:"commit,omitempty"` // the git commit that it was built from, as its deployer reported it
+	Note      string     `json:"note,omitempty"`
+	Promotion *Promotion `json:"promotion,omitempty"` // nil unless it was promoted from a trial
+	Aborted   bool       `json:"aborted,omitempty"`   // it was a canary, and its trial ended without a promotion
 
 	// Signatures are stored with the module, so that hosts can verify what they load from the broker. They are unverified here.
 	Signatures []ModuleSignature `json:"signatures,omitempty"`
+}
+
+// Promotion records how a version on trial became the stable one.
+type Promotion struct {
+	Client string `json:"client"` // who promoted it; "" in a change: this client
 }
 
 // ModuleSignature is a signature over a module: either over its bytes, or over a payload that holds the sha256 of a registry manifest, which
@@ -227,7 +234,7 @@ func (d Deployment) RollBack(to string) (Deployment, error) {
 			d.History = slices.Clone(d.History)
 			d.History[slices.IndexFunc(d.History, func(v DeployedVersion) bool { return v.Digest == target.Digest })].Before = d.Digest
 		}
-		d = d.endTrial()
+		d = d.endTrial().withAborted(target.Digest, false)
 		d.Digest = target.Digest
 		return d, nil
 	}

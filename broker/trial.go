@@ -1,8 +1,12 @@
 package broker
 
-import "time"
+import (
+	"slices"
+	"time"
+)
 
-// Tally counts the units that one plugin version handled. Only first attempts count, because retries are more likely to fail.
+// Tally counts the work that one plugin version handled: the first attempt at each unit, because retries are more likely to fail, and each
+// workflow once, by how it stands.
 type Tally struct {
 	Units  int64 `json:"units"`
 	Failed int64 `json:"failed"` // rolled back, rejected at their commit, or with a dead letter
@@ -29,7 +33,8 @@ func (t Tally) Less(o Tally) Tally {
 // Trial holds the counts since a plugin version started as a canary or shadow.
 type Trial struct {
 	Canary  Tally `json:"canary"`
-	Current Tally `json:"current"` // the version that runs beside the canary, in the same time
+	Current Tally `json:"current"`           // the version that runs beside the canary, in the same time
+	Waiting int64 `json:"waiting,omitempty"` // those of the canary's successes that are workflows in a long wait
 
 	Compared    int64                      `json:"compared"`    // attempts that the shadow repeated
 	Different   int64                      `json:"different"`   // compared attempts in which the shadow's result differed
@@ -96,7 +101,7 @@ func (d Deployment) Promote() (Deployment, error) {
 	if !ok {
 		return d, ErrNoTrial.With("plugin %s has no canary and no shadow", d.Plugin)
 	}
-	v.Time, v.Client = time.Time{}, "" // unset, so that the promotion's time and client are recorded
+	v.Time, v.Promotion = time.Time{}, &Promotion{} // the broker fills them in
 	return d.Deploy(v), nil
 }
 
@@ -110,13 +115,34 @@ func (d Deployment) GiveUp(counts *Trial) Deployment {
 
 // endTrial returns d without a canary or shadow.
 func (d Deployment) endTrial() Deployment {
+	d = d.withAborted(d.Canary.Digest, true) // a promotion replaces its entry afterwards
 	d.Canary, d.Shadow, d.Trial, d.GivenUp = Canary{}, "", 0, nil
 	return d
+}
+
+// withAborted returns d with that flag of a version changed, if the version is kept.
+func (d Deployment) withAborted(digest string, isAborted bool) Deployment {
+	if i := slices.IndexFunc(d.History, func(v DeployedVersion) bool { return v.Digest == digest }); i >= 0 {
+		d.History = slices.Clone(d.History)
+		d.History[i].Aborted = isAborted
+	}
+	return d
+}
+
+// DialogError returns the first effect with which s ends a conversation with an error, or nil. A trial counts that as a failure.
+func DialogError(s *Settlement) *Effect {
+	for i := range s.Effects {
+		if e := &s.Effects[i]; e.Kind == EffectEnd && e.Code != 0 {
+			return e
+		}
+	}
+	return nil
 }
 
 // Add adds the counts of o to t.
 func (t *Trial) Add(o *Trial) {
 	t.Canary, t.Current = t.Canary.Plus(o.Canary), t.Current.Plus(o.Current)
+	t.Waiting += o.Waiting
 	t.Compared, t.Different, t.LeftOut = t.Compared+o.Compared, t.Different+o.Different, t.LeftOut+o.LeftOut
 	if t.Differences == nil {
 		t.Differences = map[string]FieldDifference{}

@@ -138,6 +138,7 @@ func (a *attempts) attempt(ctx context.Context, own *attemptSlot, u *broker.Unit
 		a.recorder.Ended(inv, res)
 	}
 	f := finished{settlement: res.Settlement, span: span, recovered: recovered, digest: inv.Digest, logs: res.Logs, inHandler: res.Elapsed}
+	f.job = jobEvidence{res.Workflow, p.trial}
 	*res = Result{}
 	return f
 }

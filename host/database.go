@@ -75,7 +75,7 @@ func (a *attempts) endTransaction(ctx context.Context, p *plugin, tx Transaction
 
 // commitFailed corrects a canary's count if the database turned its commit into a rollback.
 func (p *plugin) commitFailed(s *broker.Settlement) {
-	if s.Trial && s.Verdict == broker.VerdictRollback && p.versions != nil {
+	if countedAsSuccess(s) && s.Verdict == broker.VerdictRollback && p.versions != nil {
 		p.versions.Refused(s.Unit)
 	}
 }

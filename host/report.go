@@ -48,6 +48,7 @@ func (r *reporter) turned(rd broker.Reader, sent []finished, reply *broker.TurnR
 
 func (r *reporter) settled(rd broker.Reader, f *finished, res *broker.SettleResult, settled Settled) {
 	r.count.settled[res.Consequence].Add(1)
+	r.countJob(f, res.Consequence)
 	if f.span != nil {
 		f.span.Settled(settled)
 	}
@@ -115,7 +116,7 @@ func (r *reporter) leaseLost(rd broker.Reader, units int) {
 
 // refused reports a canary's rejected commit to the plugin, unless the cause was only a conflict with another reader.
 func (r *reporter) refused(s *broker.Settlement, res *broker.SettleResult) {
-	if !s.Trial || res.Consequence != broker.Refused || errors.Is(res.Err, broker.ErrGroupLocked) {
+	if !countedAsSuccess(s) || res.Consequence != broker.Refused || errors.Is(res.Err, broker.ErrGroupLocked) {
 		return
 	}
 	if v := r.plugin.Load().versions; v != nil {

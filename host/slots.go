@@ -59,6 +59,7 @@ type finished struct {
 	digest     string        // of the version that ran
 	logs       []LogLine     // in case its commit is rejected
 	inHandler  time.Duration // 0 if the runner does not say
+	job        jobEvidence
 }
 
 // condition says when the slots signal the loop.

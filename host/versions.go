@@ -16,13 +16,22 @@ type Versioned interface {
 	Refused(u *broker.Unit)
 }
 
+// JobTrial connects a host with the canary of package rollout. Its fields and methods are internal.
+type JobTrial = workflow.Trial
+
+// jobJudge is a Runner with a canary. Only the settlement shows how a job stands, so the host counts jobs for it.
+type jobJudge interface {
+	JobTrial() *JobTrial
+}
+
 // plugin is a Runner with its digest, swapped as one.
 type plugin struct {
 	runner   Runner
 	digest   string
-	versions Versioned // runner, if it implements Versioned
-	callsOut bool      // see Caller
-	isolated bool      // see Isolated
+	versions Versioned       // runner, if it implements Versioned
+	trial    *workflow.Trial // nil without a canary
+	callsOut bool            // see Caller
+	isolated bool            // see Isolated
 }
 
 // currentPlugin is the version that new attempts get. A deploy swaps it between attempts.
@@ -31,6 +40,7 @@ type currentPlugin = atomic.Pointer[plugin]
 func newPlugin(r Runner) *plugin {
 	p := &plugin{runner: r, digest: r.Digest()}
 	p.versions, _ = r.(Versioned)
+	p.trial = Wrapper{r}.JobTrial()
 	if c, ok := r.(Caller); ok {
 		p.callsOut = c.CallsOut()
 	}
@@ -51,3 +61,6 @@ func (p *plugin) digestFor(inv *Invocation) string {
 	}
 	return p.versions.Version(inv)
 }
+
+// countedAsSuccess reports whether s is a canary's commit that its trial has taken for a success.
+func countedAsSuccess(s *broker.Settlement) bool { return s.Trial && broker.DialogError(s) == nil }

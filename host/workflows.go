@@ -33,7 +33,7 @@ func (a *attempts) runJob(ctx context.Context, p *plugin, inv *Invocation) Resul
 	}
 	code := &jobCode{pinned: a.pinned, plugin: p, inv: inv}
 	settlement, report, err := a.workflows.Deliver(ctx, workflow.Delivery{
-		Namespace: inv.Namespace, Queue: inv.Queue, Unit: inv.Unit, Code: code, Now: inv.Now,
+		Namespace: inv.Namespace, Queue: inv.Queue, Unit: inv.Unit, Code: code, Now: inv.Now, Trial: p.trial,
 		Check: func(ctx context.Context, e *broker.Effect) error { return inv.Effects.CheckEffect(ctx, inv.Unit, e) },
 	})
 	res := code.ran

@@ -130,3 +130,11 @@ func (w Wrapper) Refused(u *broker.Unit) {
 		r.Refused(u)
 	}
 }
+
+// JobTrial returns what counts the jobs of the first runner's canary, or nil. Only the host calls it.
+func (w Wrapper) JobTrial() *JobTrial {
+	if r, ok := w[0].(jobJudge); ok {
+		return r.JobTrial()
+	}
+	return nil
+}

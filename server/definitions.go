@@ -119,6 +119,10 @@ func (s *Server) applyFile(ctx context.Context, f *config.File, replaces int64) 
 		s.log.Warn(text)
 	}
 	defs.Origin.Yield, defs.Origin.Replaces = true, replaces
+	existing, err := s.broker.Queues(ctx)
+	if err != nil {
+		return err
+	}
 	changes, err := s.broker.Apply(ctx, defs, false)
 	if err != nil {
 		return err
@@ -130,7 +134,11 @@ func (s *Server) applyFile(ctx context.Context, f *config.File, replaces int64) 
 		case broker.ActionCreate:
 			created++
 		case broker.ActionAlter:
-			s.log.Warn("the config file updated "+r, slog.String("change", ch.Detail))
+			level := slog.LevelWarn
+			if isFirstFormat := ch.Kind == "namespace" && len(existing) == 0; isFirstFormat { // it locks no older build out of any data
+				level = slog.LevelInfo
+			}
+			s.log.Log(ctx, level, "the config file updated "+r, slog.String("change", ch.Detail))
 		case broker.ActionKeep:
 			s.log.Warn("the config file did not update "+r, slog.String("reason", ch.Detail))
 		}

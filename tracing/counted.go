@@ -21,8 +21,8 @@ type counted struct {
 	process, handler, settle, scripts       family[*histogram]
 	requests, jobs, calls, statements       family[*histogram]
 
-	typeDeliveries, sent, consumed family[*counter]
-	typeDurations, sends           family[*histogram]
+	typeDeliveries, sent, consumed, failedJobs family[*counter]
+	typeDurations, sends                       family[*histogram]
 }
 
 // counter is one series of a sum.
@@ -93,6 +93,7 @@ func newCounted() *counted {
 		losses:     newFamily(metricNames.LeaseLosses, "Attempts whose reader lost its lease", number),
 		webhooks:   newFamily(metricNames.WebhookRejections, "Incoming webhook deliveries that got an error, by webhook and reason", number),
 		steps:      newFamily(metricNames.WorkflowSteps, "Attempts at the steps and undo steps of workflows that completed or failed", number),
+		failedJobs: newFamily(metricNames.JobsFailed, "Jobs that an attempt ended as failed or dead-lettered, by plugin version", number),
 		process:    newFamily(metricNames.ProcessDuration, "Duration of attempts, from the start of the handler until they were settled", long),
 		handler:    newFamily(metricNames.HandlerDuration, "Duration of handlers", long),
 		settle:     newFamily(metricNames.SettleDuration, "Duration of the calls that settled attempts", short),
@@ -114,7 +115,7 @@ func newCounted() *counted {
 }
 
 func (c *counted) counters() []*family[*counter] {
-	return []*family[*counter]{&c.attempts, &c.fuel, &c.losses, &c.webhooks, &c.steps, &c.typeDeliveries, &c.sent, &c.consumed}
+	return []*family[*counter]{&c.attempts, &c.fuel, &c.losses, &c.webhooks, &c.steps, &c.typeDeliveries, &c.sent, &c.consumed, &c.failedJobs}
 }
 
 func (c *counted) histograms() []*family[*histogram] {

@@ -65,6 +65,7 @@ func TestJobsAreMeasuredByHowTheyEnd(t *testing.T) {
 		{`^parley_queue_jobs\{`, "destination_name|parley_state", []string{"orders failed 0", "orders queued 2"}},
 		{`^parley_queue_jobs_evicted_total\{`, "destination_name|parley_reason", []string{"orders maxmemory 7"}},
 		{`^parley_attempts_total\{`, "error_type|parley_outcome", []string{"Trap dead_lettered 1", "cancelled 2", "committed 3", "released 1"}},
+		{`^parley_jobs_failed_total\{.*parley_plugin_digest=`, "destination_name", []string{"orders 2"}},
 		{`^parley_job_duration_seconds_count\{`, "parley_state", []string{"cancelled 2", "completed 1", "failed 2"}},
 		{`^parley_job_duration_seconds_bucket\{.*"completed".*le="(60|3600)(\.0)?"`, "parley_state", []string{"completed 0", "completed 1"}},
 	} {

@@ -99,6 +99,10 @@ func (m *metrics) attempt(at *attempt) {
 		m.countStep(at)
 	}
 	m.jobEnded(jobKey{at.queue, at.jobStatus()}, began, span)
+	if isJob := !began.IsZero(); isJob && at.jobStatus() == broker.JobFailed {
+		version := attr.PluginDigest.String(at.digest)
+		m.failedJobs.of(present(attr.Destination.String(label(at.queue)), attr.Plugin.String(label(at.plugin)), version)...).Add(1)
+	}
 }
 
 // add counts an attempt whose handler ran from start until ended, which is zero when it never ran to an end.

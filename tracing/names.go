@@ -19,7 +19,7 @@ var metricNames = struct {
 	DatabaseUp, PendingReceipts, OutboxLag, OutboxStuck, RewoundQueues, FenceIsLate            string
 	RequestDuration, WebhookRejections, QueueJobs, JobDuration                                 string
 	QueueRateLimit, ReloadFailed                                                               string
-	CallDuration, StatementDuration, WorkflowSteps, JobsEvicted                                string
+	CallDuration, StatementDuration, WorkflowSteps, JobsEvicted, JobsFailed                    string
 	TypeDeliveries, TypeDuration, SentMessages, ConsumedMessages, SendDuration                 string
 	ProcessMemory, ProcessCPU, ProcessUptime                                                   string
 	PoolConnections, PoolLimit, PoolWaiters                                                    string
@@ -63,6 +63,7 @@ var metricNames = struct {
 	QueueRateLimit:     "parley.queue.rate_limit",
 	ReloadFailed:       "parley.reload.failed",
 	JobsEvicted:        "parley.queue.jobs.evicted",
+	JobsFailed:         "parley.jobs.failed",
 	QueueJobs:          "parley.queue.jobs",
 	WorkflowSteps:      "parley.workflow.steps",
 	JobDuration:        "parley.job.duration",

@@ -66,7 +66,7 @@ func everything(t *testing.T) *bundle {
 	b.Died(&broker.DeadAttempt{Queue: "orders", Message: m, Uncertain: true})
 	b.deliver(jobMessage("j1"), host.Result{}, broker.Committed)
 	b.deliver(jobMessage("j2"), host.Result{Workflow: &workflow.Report{
-		Kind: "step", Step: "charge", Outcome: broker.JobFailed,
+		Kind: "step", Step: "charge", Outcome: broker.JobFailed, Began: epoch,
 		Waits: []workflow.Wait{{Kind: "child", Status: "failed"}, {Kind: "signal", Status: "timed_out"}, {Kind: "sleep", Status: "cancelled"}},
 	}}, broker.Committed)
 	b.LeaseLost("orders", "r", 1)

@@ -16,7 +16,7 @@ import (
 // needsRoom matches the calls that a full Redis may reject, because they add data. Every other call frees memory, keeps readers working
 // or only reads.
 var needsRoom = regexp.MustCompile(`^> (` + strings.Join([]string{
-	`(activity|adopt|append|arrive|configure|define|job_append|job_pin|job_rerun|job_signal|job_supply|publish|resubmit|schedule|schedule_run|trial) `,
+	`(activity|adopt|append|arrive|configure|define|job_append|job_drop|job_pin|job_rerun|job_signal|job_supply|publish|resubmit|schedule|schedule_run|trial) `,
 	`plain `, // readers fall back on turn
 	`token .* send `,
 	`schedule_put .*" "" \d+ type `, `schedule_arm \S+ \S+ \d+ set \S+ \S+ \S+ \d`,

@@ -32,6 +32,11 @@ func (b *Broker) PinJob(ctx context.Context, queue, uid, position, digest string
 	return b.jobs.PinJob(ctx, queue, uid, position, digest)
 }
 
+// DropJobCalls asks the host of a workflow to move it to the deployed version without calls that never completed. Package admin plans the request.
+func (b *Broker) DropJobCalls(ctx context.Context, queue, uid, request string) error {
+	return b.jobs.DropJobCalls(ctx, queue, uid, request)
+}
+
 // HoldVersion implements broker.Workflows.
 func (b *Broker) HoldVersion(ctx context.Context, version broker.HeldVersion) error {
 	return b.deployments.HoldVersion(ctx, version)

@@ -27,7 +27,7 @@ type pinnedVersions struct {
 	mgr        *Manager // use only what a reload leaves unchanged: its stores, caches, verifier and log
 	plugin     *pluginState
 	deployment atomic.Pointer[broker.Deployment]
-	warnedFor  atomic.Value // the digest that ran at the last warnOfOtherVersions
+	warnedFor  atomic.Value // the versions of the last warnOfOtherVersions
 
 	largeLoads       context.Context
 	cancelLargeLoads context.CancelFunc
@@ -132,24 +132,33 @@ func (p *pinnedVersions) offer(ctx context.Context, held []broker.HeldVersion, d
 	}
 }
 
-// warnOfOtherVersions logs how many workflows do not run this host's version, once for each version that it runs.
+// warnOfOtherVersions logs how many workflows do not run this host's version, once for each set of versions. Only those on a withdrawn
+// version need an operator.
 func (p *pinnedVersions) warnOfOtherVersions(held []broker.HeldVersion, running string) {
 	var trial string
 	if d := p.deployment.Load(); d != nil {
 		trial = d.OnTrial()
 	}
-	var jobs int64
+	var jobs, stranded int64
+	versions := running
 	for _, v := range held {
-		if v.Queue == p.plugin.queue && v.Digest != running && v.Digest != trial {
-			jobs += v.Jobs
+		if v.Queue != p.plugin.queue || v.Digest == running || v.Digest == trial || v.Jobs == 0 {
+			continue
+		}
+		if jobs += v.Jobs; p.Withdrawn(v.Digest) {
+			stranded, versions = stranded+v.Jobs, versions+v.Digest
 		}
 	}
-	if jobs == 0 || p.warnedFor.Swap(running) == running {
+	if jobs == 0 || p.warnedFor.Swap(versions) == versions {
 		return
 	}
-	p.plugin.log.Warn("unfinished jobs are pinned to other versions of the plugin, and go on with that code",
-		slog.String("plugin", p.plugin.name), slog.String("version", broker.ShortDigest(running)), slog.Int64("jobs", jobs),
-		slog.String("remedy", "parley job upgrade "+english.ShellWord(p.plugin.queue)))
+	log := p.plugin.log.With(slog.String("plugin", p.plugin.name), slog.String("version", broker.ShortDigest(running)))
+	remedy := "parley job upgrade " + english.ShellWord(p.plugin.queue)
+	if stranded > 0 {
+		log.Warn("unfinished jobs are left on a withdrawn version of the plugin", slog.Int64("jobs", stranded), slog.String("remedy", remedy+" --recover"))
+		return
+	}
+	log.Info("unfinished jobs are pinned to other versions of the plugin, and go on with that code", slog.Int64("jobs", jobs), slog.String("remedy", remedy))
 }
 
 // warnOfPinnedJobs follows a start, a reload or a switch of versions.

@@ -40,6 +40,7 @@ type trial struct {
 	// Only run uses these.
 	reported   broker.TrialReport // by this host so far
 	unreported broker.Trial       // counters of a shadow
+	condemning *broker.Trial      // the counts that have stopped the canary; later ones may be better
 	known      int                // buckets of groups that any host has sent back to the stable version
 }
 
@@ -49,6 +50,7 @@ func newTrial(mgr *Manager, d *broker.Deployment, current, next *guest.Plugin) *
 	}
 	if d.Canary.Digest != "" {
 		t.canary = rollout.NewCanary(current, next, d.Canary.Share)
+		t.canary.JobTrial().Number = d.Trial
 	} else {
 		t.shadow = rollout.NewShadow(current, next)
 	}
@@ -131,8 +133,9 @@ func (t *trial) run(ctx context.Context) {
 func (t *trial) exchange(ctx context.Context) error {
 	own := broker.TrialReport{Known: t.known}
 	if t.canary != nil {
-		canary, current := t.canary.Counts()
-		own.Canary, own.Current = canary.Less(t.reported.Canary), current.Less(t.reported.Current)
+		counts := t.canary.Trial()
+		own.Canary, own.Current = counts.Canary.Less(t.reported.Canary), counts.Current.Less(t.reported.Current)
+		own.Waiting = counts.Waiting - t.reported.Waiting
 		own.WentBack = t.canary.WentBack(len(t.reported.WentBack))
 	} else {
 		counted := t.shadow.Take()
@@ -148,11 +151,14 @@ func (t *trial) exchange(ctx context.Context) error {
 		t.unreported = broker.Trial{}
 		return nil
 	}
-	t.reported.Canary, t.reported.Current = t.reported.Canary.Plus(own.Canary), t.reported.Current.Plus(own.Current)
+	t.reported.Add(&own.Trial)
 	t.reported.WentBack = append(t.reported.WentBack, own.WentBack...)
 	t.canary.SendBack(back)
 	if rollout.Worse(sum.Canary, sum.Current) {
-		return t.abort(ctx, &sum)
+		t.condemning = &sum
+	}
+	if t.condemning != nil {
+		return t.abort(ctx, t.condemning)
 	}
 	return nil
 }
@@ -177,6 +183,10 @@ func (t *trial) report(m *broker.MonitorReport) {
 	m.OnTrial = t.next.Digest()
 	if t.canary != nil {
 		m.Canary, m.Current = t.canary.Counts()
+		for _, own := range []*broker.Tally{&m.Canary, &m.Current} { // this host may have taken back the counts of others
+			own.Units = max(own.Units, 0)
+			own.Failed = min(max(own.Failed, 0), own.Units)
+		}
 	}
 }
 

@@ -1,8 +1,11 @@
 package rollout
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 
@@ -19,11 +22,13 @@ type Canary struct {
 	stopped atomic.Bool
 	alarm   chan struct{}
 
+	jobs            host.JobTrial
 	canary, current tally
 	back            [Parts / 64]atomic.Uint64 // bitmap of the group partitions that fell back to the current version
 
-	mu       sync.Mutex
-	backHere []uint16 // those that fell back because of this host, in order; protected by mu
+	mu        sync.Mutex
+	jobCounts broker.Trial // protected by mu
+	backHere  []uint16     // those that fell back because of this host, in order; protected by mu
 }
 
 // tally is a broker.Tally that is safe for concurrent use.
@@ -36,6 +41,13 @@ func (t *tally) add(failed bool) {
 	}
 }
 
+// addUnit leaves a job to countJob.
+func (t *tally) addUnit(u *broker.Unit, failed bool) {
+	if !isJob(u) {
+		t.add(failed)
+	}
+}
+
 func (t *tally) get() broker.Tally {
 	failed := t.failed.Load() // read first, so that failures never exceed units
 	return broker.Tally{Units: t.units.Load(), Failed: failed}
@@ -44,9 +56,11 @@ func (t *tally) get() broker.Tally {
 // NewCanary returns a Canary that gives the fraction of (0 to 1) of the units to canary. The caller must close both runners once the host
 // no longer uses them.
 func NewCanary(current, canary host.Runner, of float64) *Canary {
-	return &Canary{
+	c := &Canary{
 		versions: versions{current, canary}, share: Share{Digest: canary.Digest(), Of: of}, alarm: make(chan struct{}, 1),
 	}
+	c.jobs.Count = c.countJob
+	return c
 }
 
 // Version implements host.Versioned.
@@ -70,41 +84,27 @@ func (c *Canary) gets(inv *host.Invocation) bool {
 
 // Run implements host.Runner. If the canary fails to start, the call also takes the time to run the current version.
 func (c *Canary) Run(ctx context.Context, inv *host.Invocation) host.Result {
-	if inv.Workflow.IsPinned() {
-		return c.runPinned(ctx, inv)
+	if inv.Workflow.IsPinned() && c.Tries(inv.Digest) { // a workflow or its child cannot fall back to the other version
+		return c.versions[1].Run(ctx, inv)
 	}
 	if inv.Digest == c.share.Digest {
 		if res := c.versions[1].Run(ctx, inv); !errors.Is(res.Fault, host.ErrNotStarted) {
 			return c.onTrial(res, inv.Unit)
 		}
-		c.fails(inv.Unit) // its handler never ran, so the current version can take the unit at once
+		c.canary.add(true)
+		c.fallBack(inv.Unit) // its handler never ran, so the current version can take the unit at once
 		inv.Digest = c.versions[0].Digest()
 		return c.versions[0].Run(ctx, inv)
 	}
 	res := c.versions[0].Run(ctx, inv)
-	if res.Settlement.Verdict != broker.VerdictRelease && mayTry(inv.Queue, inv.Attempt) {
-		c.current.add(failed(&res.Settlement))
+	if res.Settlement.Verdict != broker.VerdictRelease && !inv.Workflow.IsPinned() && mayTry(inv.Queue, inv.Attempt) {
+		c.current.addUnit(inv.Unit, failed(&res.Settlement) || broker.DialogError(&res.Settlement) != nil)
 	}
 	return res
 }
 
 // Tries reports whether the version on trial has that digest.
 func (c *Canary) Tries(digest string) bool { return digest == c.share.Digest }
-
-// runPinned runs a workflow or its child in the workflow's version. It is counted like any attempt, but cannot fall back to the other version.
-func (c *Canary) runPinned(ctx context.Context, inv *host.Invocation) host.Result {
-	version, counts := c.versions[0], &c.current
-	if c.Tries(inv.Digest) {
-		version, counts = c.versions[1], &c.canary
-	}
-	res := version.Run(ctx, inv)
-	if res.Settlement.Verdict != broker.VerdictRelease && mayTry(inv.Queue, inv.Attempt) {
-		if counts.add(failed(&res.Settlement)); counts == &c.canary && failed(&res.Settlement) {
-			c.judge()
-		}
-	}
-	return res
-}
 
 // failed reports whether a handler failed, was postponed, or dead-lettered messages. Both versions are evaluated alike, so an outage that hits both aborts
 // nothing.
@@ -119,35 +119,48 @@ func (c *Canary) onTrial(res host.Result, u *broker.Unit) host.Result {
 		return res
 	}
 	if !failed(s) {
-		c.canary.add(false)
+		endsWithError := broker.DialogError(s) != nil // it commits, since that may be the right answer
+		if c.canary.addUnit(u, endsWithError); endsWithError {
+			c.judge(u)
+		}
 		s.Trial = true
 		return res
 	}
 	if s.Verdict == broker.VerdictPostpone { // the group stays with the canary, or an outage would leave it no traffic to recover with
-		c.canary.add(true)
-		c.judge()
+		c.canary.addUnit(u, true)
+		c.judge(u)
 		s.Trial = true
 		return res
 	}
-	c.fails(u)
+	c.canary.addUnit(u, true)
+	c.fallBack(u)
 	again := broker.Settlement{Unit: s.Unit, Verdict: broker.VerdictRollback, FailReason: s.FailReason, FailText: s.FailText, Trial: true}
 	if s.Verdict != broker.VerdictRollback {
-		again.FailReason, again.FailText = broker.ReasonHandlerError, "a canary makes no dead letters: the version that runs decides"
+		again.FailReason, again.FailText = broker.ReasonHandlerError, deadLetterText(s)+"; a canary makes no dead letters: the version that runs decides"
 	}
 	res.Settlement = again
 	return res
 }
 
-// Refused implements host.Versioned.
-func (c *Canary) Refused(u *broker.Unit) {
-	c.canary.units.Add(-1) // it was counted as a commit
-	c.fails(u)
+// deadLetterText is the reason and description of the first dead letter of s.
+func deadLetterText(s *broker.Settlement) string {
+	reason, description := s.Reason, s.Description
+	if i := slices.IndexFunc(s.Effects, func(e broker.Effect) bool { return e.Kind == broker.EffectDeadLetter }); i >= 0 {
+		reason, description = s.Effects[i].Reason, s.Effects[i].Text
+	}
+	return strings.TrimSuffix(cmp.Or(reason, broker.OutcomeDeadLettered)+": "+description, ": ")
 }
 
-// fails counts a canary failure, moves u's group back to the current version, and stops the canary if this host's
-// counts show that it is worse.
-func (c *Canary) fails(u *broker.Unit) {
-	c.canary.add(true)
+// Refused implements host.Versioned.
+func (c *Canary) Refused(u *broker.Unit) {
+	if !isJob(u) {
+		c.canary.failed.Add(1) // it was counted as a commit
+	}
+	c.fallBack(u)
+}
+
+// fallBack follows a failure of the canary, and moves u's group back to the current version.
+func (c *Canary) fallBack(u *broker.Unit) {
 	if u.Group != "" {
 		if part := c.share.Part(u.Group); c.goBack(part) {
 			c.mu.Lock()
@@ -155,14 +168,19 @@ func (c *Canary) fails(u *broker.Unit) {
 			c.mu.Unlock()
 		}
 	}
-	c.judge()
+	c.judge(u)
 }
 
-// judge stops the canary if this host's counts show that it is worse, and signals Alarm.
-func (c *Canary) judge() {
-	if Worse(c.canary.get(), c.current.get()) {
+// judge stops the canary if this host's counts show that it is worse, and signals Alarm. Jobs are judged only by the sum of all
+// hosts, because one host takes back what another has counted.
+func (c *Canary) judge(u *broker.Unit) {
+	if !isJob(u) && Worse(c.canary.get(), c.current.get()) {
 		c.stopped.Store(true)
 	}
+	c.raiseAlarm()
+}
+
+func (c *Canary) raiseAlarm() {
 	select {
 	case c.alarm <- struct{}{}:
 	default:
@@ -193,7 +211,10 @@ func (c *Canary) WentBack(n int) []uint16 {
 }
 
 // Counts returns what this host has counted of both versions.
-func (c *Canary) Counts() (canary, current broker.Tally) { return c.canary.get(), c.current.get() }
+func (c *Canary) Counts() (canary, current broker.Tally) {
+	counts := c.Trial()
+	return counts.Canary, counts.Current
+}
 
 // Alarm returns a channel that is signalled when the canary has failed since the last receive.
 func (c *Canary) Alarm() <-chan struct{} { return c.alarm }

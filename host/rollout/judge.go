@@ -14,13 +14,56 @@ const (
 	surprise  = 14   // the difference has a probability under one in a million (e^−14) of being chance
 )
 
-// Worse reports whether a canary fails so much more than the current version that it should be aborted. It may be called repeatedly: its threshold
-// allows for multiple testing.
+// doubt takes the place of surprise for a single decision: about one in a thousand.
+const doubt = 5
+
+// Verdict is what the counts of a trial say about its canary.
+type Verdict int
+
+// The verdicts, from the worst.
+const (
+	Abort       Verdict = iota // it fails more than the current version, beyond chance
+	Reject                     // it very likely does, so not even an operator promotes it
+	Failing                    // it fails more, perhaps by chance
+	TooFew                     // it lacks successes
+	Provisional                // it has enough only with its waiting workflows, which may still fail
+	Promote
+)
+
+// Judge is the rule for both the promotion and the abort of a canary. successes is how many a promotion needs. It may be called repeatedly: the
+// threshold of Abort allows for multiple testing.
+func Judge(counts *broker.Trial, successes int64) Verdict {
+	canary, current := counts.Canary, counts.Current
+	baseline := current
+	if current.Units < MinUnits { // a failure among a handful excuses nothing
+		baseline = broker.Tally{Units: MinUnits}
+	}
+	switch succeeded := canary.Units - canary.Failed; {
+	case canary.Units >= MinUnits && failsMore(canary, current, surprise):
+		return Abort
+	case failsMore(canary, baseline, doubt):
+		return Reject
+	case canary.FailureShare() > baseline.FailureShare()+Margin:
+		return Failing
+	case succeeded < successes:
+		return TooFew
+	case succeeded-counts.Waiting < successes:
+		return Provisional
+	}
+	return Promote
+}
+
+// Worse reports whether the verdict of Judge is Abort.
 func Worse(canary, current broker.Tally) bool {
-	if canary.Units < MinUnits || canary.Failed < MinFailed || canary.FailureShare() <= current.FailureShare()+Margin {
+	return Judge(&broker.Trial{Canary: canary, Current: current}, 0) == Abort
+}
+
+// failsMore reports whether the canary is beyond the margin, with a log-likelihood ratio above threshold.
+func failsMore(canary, current broker.Tally, threshold float64) bool {
+	if canary.Failed < MinFailed || canary.FailureShare() <= current.FailureShare()+Margin {
 		return false
 	}
-	return likelihood(canary)+likelihood(current)-likelihood(canary.Plus(current)) > surprise
+	return likelihood(canary)+likelihood(current)-likelihood(canary.Plus(current)) > threshold
 }
 
 // likelihood returns the log-likelihood of the counts at their own observed failure rate.

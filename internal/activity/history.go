@@ -94,7 +94,7 @@ func (v *Version) stats(over time.Duration) api.PluginStats {
 	return api.PluginStats{
 		// A refusal is counted a moment after its attempt, perhaps in the next point.
 		Attempts: v.Attempts, Failed: min(v.Failed, v.Attempts), Postponed: v.Postponed, PerSecond: float64(v.Attempts) / max(over, time.Second).Seconds(),
-		P50: v.percentile(0.50).Seconds(), P95: v.percentile(0.95).Seconds(), P99: v.percentile(0.99).Seconds(),
+		P50: v.percentile(0.50).Seconds(), P95: v.percentile(0.95).Seconds(), P99: v.percentile(0.99).Seconds(), FailedJobs: v.FailedJobs,
 	}
 }
 

@@ -143,8 +143,30 @@ func (p *plugin) Ended(inv *host.Invocation, res *host.Result) {
 		reason, text := causeOf(s)
 		p.failed(inv, res, reason, text)
 	} else if succeeded {
+		p.committed(inv, res, isSlow)
+	}
+}
+
+// committed keeps a commit among the failures if it fails a workflow, or counts against a canary.
+func (p *plugin) committed(inv *host.Invocation, res *host.Result, isSlow bool) {
+	switch s := &res.Settlement; {
+	case res.Workflow != nil && res.Workflow.Outcome == broker.JobFailed:
+		p.failed(inv, res, broker.ReasonWorkflowFailed, res.Workflow.Error)
+	case s.Trial && broker.DialogError(s) != nil:
+		end := broker.DialogError(s)
+		p.failed(inv, res, broker.ReasonHandlerError, fmt.Sprintf("the canary ended a conversation with error %d: %s", end.Code, end.Text))
+	default:
 		p.succeeded(inv, res, isSlow)
 	}
+}
+
+// JobFailed counts a job that has ended as failed, or was dead-lettered.
+func (p *plugin) JobFailed(u *broker.Unit, digest string) {
+	p.lock()
+	defer p.mu.Unlock()
+	messageType, _ := p.paceOf(u)
+	tallyIn(&p.pending.tallies, digest).FailedJobs++
+	tallyIn(&p.pending.types, messageType).FailedJobs++
 }
 
 func (s *Stats) called(c *host.HTTPCall) {

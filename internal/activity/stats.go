@@ -21,10 +21,11 @@ type Stats struct {
 
 // Version counts the attempts of one version, or at one message type.
 type Version struct {
-	Attempts  int64         `json:"attempts"`
-	Failed    int64         `json:"failed,omitempty"`
-	Postponed int64         `json:"postponed,omitempty"`
-	Durations map[int]int64 `json:"durations,omitempty"` // by bucket
+	Attempts   int64         `json:"attempts"`
+	Failed     int64         `json:"failed,omitempty"`
+	Postponed  int64         `json:"postponed,omitempty"`
+	FailedJobs int64         `json:"failed_jobs,omitempty"`
+	Durations  map[int]int64 `json:"durations,omitempty"` // by bucket
 }
 
 // Destination counts the HTTP calls to one origin.
@@ -119,6 +120,7 @@ func (s *Stats) add(more *Stats) {
 
 func (v *Version) add(more *Version) {
 	v.Attempts, v.Failed, v.Postponed = v.Attempts+more.Attempts, v.Failed+more.Failed, v.Postponed+more.Postponed
+	v.FailedJobs += more.FailedJobs
 	if v.Durations == nil {
 		v.Durations = map[int]int64{}
 	}

@@ -96,6 +96,7 @@ type UseCases struct {
 	PluginLogs       func(context.Context, api.PluginLogsRequest, func(api.PluginLogLine) bool) error `call:"follows"`
 	PluginVersions   func(context.Context, string) ([]api.PluginVersion, error)
 	PluginTrial      func(context.Context, string) (api.Trial, error)
+	RolloutStatus    func(context.Context, string, string) (api.Rollout, api.RolloutProgress, error)
 	CheckPluginName  func(context.Context, string) error
 	DeployPlugin     func(context.Context, api.DeployRequest, func(api.RolloutProgress)) (api.Rollout, error)   `call:"changes" upload:"deploy"`
 	PromotePlugin    func(context.Context, api.PromoteRequest, func(api.RolloutProgress)) (api.Rollout, error)  `call:"changes recorded"`

@@ -266,6 +266,7 @@ func (d *delivery) commitAt(ctx context.Context, effects []broker.Effect, behind
 			return broker.Settlement{Unit: d.Unit, Verdict: broker.VerdictPostpone, FailReason: broker.ReasonRemoteUnavailable, FailText: text}, nil
 		}
 	}
+	d.markStanding(ctx, behind)
 	c, requests := d.prepareCommit(behind, func(behind bool, wake int64) int64 {
 		if behind && d.journal.End == 0 {
 			return journal.AtOnce
@@ -321,11 +322,11 @@ func (d *delivery) prepareCommit(behind bool, schedule func(behind bool, wake in
 	if wake = schedule(behind, journal.Earlier(wake, j.NextDeadline(d.idle))); wake != 0 {
 		c.Wake = time.UnixMilli(wake)
 	}
-	if d.receiptNeedsHistory() {
+	if d.hasDroppedCalls || d.receiptNeedsHistory() {
 		j.ForgetPages()
 	}
 	c.Page = j.Seal(len(j.Entries))
-	d.position.Stamp, d.position.Behind = j.Stamp, behind
+	d.position.Stamp, d.position.Behind, d.position.TrialMark = j.Stamp, behind, d.trialMark
 	c.Pages, c.Bytes, c.Position, c.Signals, c.Children = j.Pages, j.Bytes, d.position.Encode(j.Journal), len(j.Unread), len(j.Children) > 0
 	_, trace := journal.CutTrace(d.head.Position)
 	c.Position += trace

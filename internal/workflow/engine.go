@@ -66,6 +66,7 @@ type Delivery struct {
 	Code             Code
 	Now              func() time.Time
 	Check            func(context.Context, *broker.Effect) error
+	Trial            *Trial // nil without a canary
 }
 
 // delivery is a Delivery while it runs.
@@ -88,6 +89,9 @@ type delivery struct {
 	stepKey  string       // of the step whose effects are to commit
 	idle     map[int]bool // as function.idle, from a worker's reply
 	report   *Report      // nil unless the job is a workflow
+
+	trialMark       string // of the commit
+	hasDroppedCalls bool   // so the commit replaces the journal
 }
 
 // now is never behind the broker's clock, which decides when a sleep ends. The host's clock covers the time that the unit waited here.
@@ -121,11 +125,15 @@ func (d *delivery) deliver(ctx context.Context) (broker.Settlement, error) {
 	j := d.journal
 	j.RestoreType(m)
 	d.report.Began = time.UnixMilli(j.Entries[j.Seed].At)
+	d.report.followsCrash = d.lastReason == broker.ReasonHostCrash || d.lastReason == broker.ReasonLeaseLost
 	if count := d.takeSuppliedResults(); count > 0 { // they commit alone, as a step does before a function that fails
 		d.mail = d.mail[:count]
 		if err := d.tryCurrentVersion(ctx); err != nil {
 			return d.release(), err
 		}
+		return d.commitAt(ctx, nil, true)
+	}
+	if d.dropRequestedCalls(ctx) {
 		return d.commitAt(ctx, nil, true)
 	}
 	call := new(Call)

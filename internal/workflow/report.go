@@ -22,6 +22,9 @@ type Report struct {
 	Signals    []string // the traceparents of those that the commit takes from the mail
 
 	Attempts []StepAttempt // of a worker's steps, which share a delivery
+
+	standing     Standing // in a trial, once the delivery has committed
+	followsCrash bool     // no host has counted the attempt before
 }
 
 // StepAttempt is one run of a step's body in a worker.

@@ -28,7 +28,7 @@ var commandRoles = map[string]string{
 		"ArchivedDialogs Transcript JobWithSteps SearchJobs PreviewBulkJobs PlanRerun SchedulePage Schedule AllDefinitions Plugin PluginLogs Events Trace Workers",
 	"operate":             "Resubmit PlanResubmit RunResubmit StartBulkAction ResumeBulkAction CancelBulkAction RetryJob RerunJob",
 	"read operate deploy": "Plugins PluginVersions PluginTrial",
-	"deploy":              "CheckPluginName DeployPlugin PromotePlugin RollBackPlugin",
+	"deploy":              "CheckPluginName DeployPlugin PromotePlugin RollBackPlugin RolloutStatus",
 }
 
 // commandArgument returns a value whose names are all name, and whose numbers are all n. A callback passes its arguments to seen.

@@ -82,7 +82,9 @@ func TestOneCommandFailsWithoutEvidence(t *testing.T) {
 }
 
 func TestAVersionHasTheCommitOfATrackedModule(t *testing.T) {
-	t.Parallel()
+	for _, name := range strings.Fields("GITHUB_SHA CI_COMMIT_SHA CIRCLE_SHA1 BUILDKITE_COMMIT BITBUCKET_COMMIT BUILD_SOURCEVERSION GIT_COMMIT") {
+		t.Setenv(name, "HEAD") // which names no commit
+	}
 	d := deployments(t)
 	git := func(args ...string) string {
 		out, err := exec.Command("git", append([]string{"-C", d.dir, "-c", "user.name=a", "-c", "user.email=a@example.com", "-c", "commit.gpgsign=false"}, args...)...).CombinedOutput()
@@ -110,4 +112,7 @@ func TestAVersionHasTheCommitOfATrackedModule(t *testing.T) {
 	wantCommit(module("untracked", "3"), "")
 	wantCommit(module("tracked", "4"), head+"-dirty")
 	wantCommit(module("copy", "2"), head) // the same bytes keep what is known of them
+	t.Setenv("CI_COMMIT_SHA", "0123abc")
+	wantCommit(module("untracked", "5"), "0123abc")
+	wantCommit(module("tracked", "6"), head+"-dirty")
 }

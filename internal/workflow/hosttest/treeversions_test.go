@@ -44,10 +44,12 @@ func TestAChildRunsItsParentsVersion(t *testing.T) {
 	for _, descendants := range []string{"plain", "deployed", "tree plain", "restart tree", "buggy"} {
 		waiting(x, descendants, "tree "+descendants)
 	}
+	waiting(x, "foreign", "children")
+	x.eventually("its children", func() bool { return x.jobs("kids", broker.JobQueued) > 0 })
 	a := admin.New(x.client)
 	deployed, err := a.DeployPlugin(x.ctx, api.DeployRequest{Plugin: "p", Module: module(x, 'B'), Wait: time.Minute}, nil)
 	x.check(err)
-	x.mentions(fmt.Sprint(deployed.Warnings), "5 unfinished jobs of queue in may start children on kids")
+	x.mentions(fmt.Sprint(deployed.Warnings), "6 unfinished jobs of queue in may start children on kids")
 
 	finish(x, "plain", `completed: "AA"`)
 	finish(x, "deployed", `completed: "AB"`)

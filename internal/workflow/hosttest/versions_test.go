@@ -108,17 +108,18 @@ func TestARestartADeployAndARollbackCountThePinnedJobs(t *testing.T) {
 	stop()
 	pluginHost(x, 'A')
 	const logged = `jobs=1 remedy="parley job upgrade in"`
-	x.eventually("the host's warning", func() bool { return strings.Contains(x.logged(), logged) })
+	x.eventually("the host's log line", func() bool { return strings.Contains(x.logged(), logged) })
 
 	a := admin.New(x.client)
 	deployed, err := a.DeployPlugin(x.ctx, api.DeployRequest{Plugin: "p", Module: module(x, 'R'), Wait: time.Minute}, nil)
 	x.check(err)
-	x.mentions(fmt.Sprint(deployed.Warnings), "pinned by 1 unfinished job; parley job upgrade in")
-	x.eventually("its warning after the switch", func() bool { return strings.Count(x.logged(), logged) == 2 })
+	x.equal("pinned jobs and warnings", fmt.Sprint(deployed.Deployed.Jobs, deployed.Warnings), "1 []")
+	x.eventually("its line after the switch", func() bool { return strings.Count(x.logged(), logged) == 2 })
 	waiting(x, "b", "")
 	rolledBack, err := a.RollBackPlugin(x.ctx, api.RollbackRequest{Plugin: "p", Wait: time.Minute}, nil)
 	x.check(err)
-	x.mentions(fmt.Sprint(rolledBack.Warnings), "pinned by 2 unfinished jobs")
+	x.equal("pinned jobs", rolledBack.Deployed.Jobs, int64(2))
+	x.mentions(fmt.Sprint(rolledBack.Warnings), "still has 1 unfinished job;")
 }
 
 func TestEndingACanaryMovesOnlyTheJobsThatReplayOnTheStableVersion(t *testing.T) {

@@ -69,7 +69,7 @@ func (j *Journal) undoing() bool { return j.Ending() == KindThrow || j.Ending() 
 // NextStep is the step or undo step that is to run now, or 0.
 func (j *Journal) NextStep() int {
 	switch {
-	case j.End == 0 && (j.Retries.current != 0 || j.Retries.hasAside()):
+	case j.End == 0 && (j.Retries.current != 0 || j.Retries.HasAside()):
 		return j.Retries.current
 	case j.End == 0 && len(j.Steps) > 0:
 		return j.Steps[0]

@@ -16,6 +16,8 @@ type Position struct {
 
 	// KeptVersion is the short digest of a withdrawn version from which the job could not move. Hosts of release 0.7 then keep its children there.
 	KeptVersion string
+	// TrialMark says how a canary's trial has counted the job, or is "".
+	TrialMark string
 }
 
 // StoredPosition is all that broker.JournalCommit.Position holds before its Trace. The text has the five numbers of Position, and then parts that
@@ -49,6 +51,7 @@ const (
 	partDeliveryCount   = 'D'
 	partMismatchSince   = 'M'
 	partKeptVersion     = 'K'
+	partTrialMark       = 'V'
 	partTrace           = 'T'
 )
 
@@ -104,6 +107,9 @@ func (p *StoredPosition) text() string {
 	if p.KeptVersion != "" {
 		b = append(append(append(b, partKeptVersion), p.KeptVersion...), '.')
 	}
+	if p.TrialMark != "" {
+		b = append(append(append(b, partTrialMark), p.TrialMark...), '.')
+	}
 	return string(b)
 }
 
@@ -154,6 +160,8 @@ func (p *StoredPosition) readPart(letter byte, value string) {
 		p.worker.DeliveryCount = int(number)
 	case partMismatchSince:
 		p.worker.MismatchSince = number
+	case partTrialMark:
+		p.TrialMark = value
 	case partKeptVersion:
 		p.KeptVersion = value
 	}

@@ -22,7 +22,8 @@ type pausedStep struct {
 	until int64
 }
 
-func (r *Retries) hasAside() bool { return r.aside != [retrySlots]pausedStep{} }
+// HasAside reports whether a step is set aside for its backoff.
+func (r *Retries) HasAside() bool { return r.aside != [retrySlots]pausedStep{} }
 
 // slotOf returns the index of a step, or -1. Step 0 finds a free slot.
 func (r *Retries) slotOf(step int) int {
@@ -73,7 +74,7 @@ func (j *Journal) ChooseStep(now, wake int64) int64 {
 	if *r = (Retries{aside: r.aside, Stored: r.Stored}); j.End != 0 {
 		*r = Retries{}
 	}
-	if r.hasAside() {
+	if r.HasAside() {
 		r.current = j.untriedStep(0)
 		if slot, at := r.nextRetry(); r.current == 0 && at <= now {
 			r.current, r.resumed, r.aside[slot] = r.aside[slot].step, slot+1, pausedStep{}

@@ -56,7 +56,7 @@ func (j *Journal) DueOutcome(seen int64, idle map[int]bool) (outcome Entry, foun
 // holdsBack reports whether a sleep that nothing awaits now is to end only after the open steps. A loop that races signals against one
 // deadline can then still take those that came in time. A step in backoff holds nothing back.
 func (j *Journal) holdsBack(sleep *Entry) bool {
-	stepsRun := len(j.Steps) > 0 && !j.Retries.hasAside() && len(j.Failures) == 0
+	stepsRun := len(j.Steps) > 0 && !j.Retries.HasAside() && len(j.Failures) == 0
 	cameInTime := len(j.Unread) > 0 && j.Entries[j.Unread[0]].At <= sleep.Deadline()
 	return sleep.Kind == KindSleep && stepsRun && cameInTime
 }

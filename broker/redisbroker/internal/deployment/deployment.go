@@ -124,6 +124,9 @@ func (ds *Deployments) sign(ctx context.Context, d *broker.Deployment, now time.
 		if v := &d.History[i]; v.Client == "" {
 			v.Client = ds.conn.Actor(ctx)
 		}
+		if v := &d.History[i]; v.Promotion != nil && v.Promotion.Client == "" {
+			v.Promotion = &broker.Promotion{Client: ds.conn.Actor(ctx)}
+		}
 	}
 }
 

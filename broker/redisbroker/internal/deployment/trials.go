@@ -16,6 +16,7 @@ const (
 	canaryUnits, canaryFailed   = "canary", "canary_failed"
 	currentUnits, currentFailed = "current", "current_failed"
 	compared, different         = "compared", "different"
+	canaryWaiting               = "canary_waiting"
 	leftOut                     = "left_out"
 	differs, seen               = "differs:", "seen:"
 )
@@ -77,6 +78,7 @@ func countsOf(t *broker.Trial) (counts []any) {
 	add(canaryFailed, t.Canary.Failed)
 	add(currentUnits, t.Current.Units)
 	add(currentFailed, t.Current.Failed)
+	add(canaryWaiting, t.Waiting)
 	add(compared, t.Compared)
 	add(different, t.Different)
 	add(leftOut, t.LeftOut)
@@ -91,11 +93,12 @@ func countsOf(t *broker.Trial) (counts []any) {
 func trialOf(stored map[string]string) broker.Trial {
 	number := func(name string) int64 {
 		n, _ := strconv.ParseInt(stored[name], 10, 64)
-		return n
+		return max(n, 0) // a host may take back a job's count before another has reported it
 	}
 	t := broker.Trial{
 		Canary:   broker.Tally{Units: number(canaryUnits), Failed: number(canaryFailed)},
 		Current:  broker.Tally{Units: number(currentUnits), Failed: number(currentFailed)},
+		Waiting:  number(canaryWaiting),
 		Compared: number(compared), Different: number(different), LeftOut: number(leftOut),
 		Differences: map[string]broker.FieldDifference{},
 	}

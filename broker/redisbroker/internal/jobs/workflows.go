@@ -115,3 +115,16 @@ func (js *Jobs) PinJob(ctx context.Context, queue, uid, position, digest string)
 	}
 	return answer == "MOVED", nil
 }
+
+// DropJobCalls mails a request of package workflow to the host of a job.
+func (js *Jobs) DropJobCalls(ctx context.Context, queue, uid, request string) error {
+	meta, err := js.metaOf(ctx, queue)
+	if err != nil {
+		return err
+	}
+	answer, err := js.conn.Repeat(ctx, "job_drop", meta, js.conn.Now(), uid, request)
+	if answer == "ENDED" {
+		return broker.ErrJobStatus.With("the job with the uid %q has ended", uid)
+	}
+	return js.conn.Fault("recover a job of "+queue, err)
+}

@@ -98,14 +98,19 @@ func (g commands) signal() *cobra.Command {
 func (g commands) upgrade() *cobra.Command {
 	var req api.UpgradeRequest
 	var source, configFile string
+	sure := cmdutil.Confirmation{Out: g.Out}
 	cmd := &cobra.Command{
-		Use:   "upgrade QUEUE [ID] [--dry-run [--module SOURCE]]",
+		Use:   "upgrade QUEUE [ID] [--recover [--yes]] [--dry-run [--module SOURCE]]",
 		Short: "Move workflows to the deployed version of their plugin",
 		Long: `Move unfinished workflows to the deployed version of their plugin, if their journals replay on it, and list the others.
 A workflow moves only together with its parent and children in the plugin, and only if the deployed version
 would have started each unfinished child with the same type and input.
 A replay runs in this process, or on the host of --remote, without steps. It has the plugin's config, args, env and secrets only with --config.
-It exits 3 if a job stays on its version.`,
+It exits 3 if a job stays on its version.
+
+--recover brings back the workflows that a rollback or an aborted canary has left. It drops their last calls if those never
+completed and the deployed version does not make them, and retries the jobs that are parked or in backoff. It never drops
+or repeats a completed step. It shows its plan and asks for confirmation, or takes --yes.`,
 		Args: cmdutil.Between(1, "QUEUE", "ID"),
 		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, args []string) error {
 			if req.Queue = args[0]; len(args) > 1 {
@@ -118,12 +123,24 @@ It exits 3 if a job stays on its version.`,
 				}
 				req.Module = module.Code
 			}
-			p, staying := g.Out.Rows(cmd, "JOB ID", "FROM", "TO", "OUTCOME", "ERROR"), 0
+			if req.Recover && !req.DryRun && !sure.Yes {
+				if err := g.confirmRecovery(cmd.Context(), c.Admin, &req, configFile, &sure); err != nil {
+					return err
+				}
+			}
+			lastColumn, versions := "ERROR", "another version"
+			if req.Recover {
+				lastColumn, versions = "DETAIL", "a withdrawn version"
+			}
+			p, staying := g.Out.Rows(cmd, "JOB ID", "FROM", "TO", "OUTCOME", lastColumn), 0
 			err := g.upgradeJobs(cmd.Context(), c.Admin, req, configFile, func(u api.JobUpgrade) error {
 				if u.Outcome == api.UpgradeStays {
 					staying++
 				}
 				why, _, _ := strings.Cut(term.FirstFrame(u.Error), "; ") // the remedy is for a job that has failed
+				if u.Dropped != "" {
+					why = "drops " + u.Dropped
+				}
 				p.Row(u, u.ID, broker.ShortDigest(u.From), broker.ShortDigest(u.To), u.Outcome, why)
 				return p.Err
 			})
@@ -131,12 +148,14 @@ It exits 3 if a job stays on its version.`,
 				_ = p.Flush()
 				return err
 			}
-			if err := p.End("no workflow of " + req.Queue + " is pinned to another version"); err != nil || staying == 0 {
+			if err := p.End("no workflow of " + req.Queue + " is pinned to " + versions); err != nil || staying == 0 {
 				return err
 			}
 			return broker.ErrJobStatus.With("%s cannot move, and will finish on the old code; to allow a move, put the change behind changed()", english.Plural(staying, "job"))
 		}),
 	}
+	cmd.Flags().BoolVar(&req.Recover, "recover", false, "bring back the workflows of withdrawn versions, if need be without calls that never completed")
+	cmd.Flags().BoolVar(&sure.Yes, "yes", false, "with --recover: skip the confirmation prompt")
 	cmd.Flags().BoolVar(&req.DryRun, "dry-run", false, "only replay the journals")
 	cmd.Flags().StringVar(&source, "module", "", "with --dry-run: a module, plugin folder or registry reference that is not deployed yet")
 	cmd.Flags().StringVar(&configFile, "config", "", "host config file that defines the plugin")

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/spf13/pflag"
@@ -15,13 +16,14 @@ import (
 	"parley/host/deploy"
 	"parley/host/rollout"
 	"parley/internal/english"
-	"parley/internal/remote"
 )
 
 const (
 	defaultMinAttempts  = 100
 	defaultTrialTimeout = 10 * time.Minute
 	trialPollInterval   = time.Second // as often as hosts report their counts
+	waitingGrace        = time.Minute // for the workflows whose signal comes soon, and that then fail
+	failurePolls        = 5           // hosts store their failures about once a second
 	endTrialTimeout     = 10 * time.Second
 )
 
@@ -35,7 +37,7 @@ type promotionFlags struct {
 func (f *promotionFlags) add(flags *pflag.FlagSet) {
 	f.timeout = defaultTrialTimeout
 	flags.BoolVar(&f.enabled, "promote", false, "wait for the canary's results, and promote it or else end its trial and fail")
-	flags.Int64Var(&f.minAttempts, "min-attempts", defaultMinAttempts, "with --promote, how many of the canary's attempts must succeed")
+	flags.Int64Var(&f.minAttempts, "min-attempts", defaultMinAttempts, "with --promote, how many of the canary's first attempts or workflows must succeed")
 	flags.Var(cmdutil.DurationFlag{To: &f.timeout}, "trial-timeout", "with --promote, how long to wait for those attempts")
 }
 
@@ -56,18 +58,17 @@ func (f *promotionFlags) check(flags *pflag.FlagSet, s *cmdutil.Settings, trial 
 	return nil
 }
 
-// shortfall says why the counts do not justify a promotion, or is "" if they do. That hosts have not aborted the canary is not enough:
-// they do so only when they are nearly certain.
-func (f *promotionFlags) shortfall(t *api.Trial) string {
+func (f *promotionFlags) verdict(t *api.Trial) rollout.Verdict {
 	canary, stable := broker.Tally{Units: t.Units, Failed: t.Failed}, broker.Tally{Units: t.KeptUnits, Failed: t.KeptFailed}
-	tolerated := rollout.Margin
-	if stable.Units >= rollout.MinUnits { // a failure among a handful excuses nothing
-		tolerated += stable.FailureShare()
-	}
+	return rollout.Judge(&broker.Trial{Canary: canary, Current: stable, Waiting: t.Waiting}, f.minAttempts)
+}
+
+// shortfall says why the counts do not justify a promotion, or is "" if they do.
+func (f *promotionFlags) shortfall(t *api.Trial) string {
 	switch succeeded := t.Units - t.Failed; {
-	case canary.FailureShare() > tolerated:
+	case f.verdict(t) <= rollout.Failing:
 		return "it failed " + failuresText(t)
-	case succeeded >= f.minAttempts:
+	case f.verdict(t) != rollout.TooFew:
 		return ""
 	case t.Failed > 0:
 		return fmt.Sprintf("only %d of the required %d attempts succeeded, and it failed %s", succeeded, f.minAttempts, failuresText(t))
@@ -82,14 +83,14 @@ func failuresText(t *api.Trial) string {
 
 // canaryRun takes a canary from its start to its promotion or its end. Only this process promotes, so nothing is promoted if it dies.
 type canaryRun struct {
-	admin *remote.UseCases
+	admin rollouts
 	out   *term.Console
 	promotionFlags
 }
 
 func (r canaryRun) deployAndPromote(ctx context.Context, req api.DeployRequest, progress func(api.RolloutProgress)) (api.Rollout, error) {
 	req.SkipTrialIfStable = true // a pipeline also runs for commits that leave the plugin as it is
-	started, err := r.admin.DeployPlugin(ctx, req, progress)
+	started, err := r.admin.deploy(ctx, req, progress)
 	mayHaveStarted := started.Trial != nil || started.Incomplete != "" || ctx.Err() != nil || isTemporary(err)
 	if started.Deployed != nil || err != nil && !mayHaveStarted {
 		return started, err
@@ -99,6 +100,9 @@ func (r canaryRun) deployAndPromote(ctx context.Context, req api.DeployRequest, 
 		err = errors.New(started.Incomplete)
 	}
 	var trial api.Trial
+	if started.Trial != nil {
+		trial = *started.Trial
+	}
 	if err == nil {
 		trial, err = r.awaitEvidence(ctx, req.Plugin, digest)
 	}
@@ -108,12 +112,12 @@ func (r canaryRun) deployAndPromote(ctx context.Context, req api.DeployRequest, 
 	if err != nil {
 		outcome, warnings := r.endTrial(ctx, req.Plugin, digest)
 		if trial.SHA256 == digest && trial.Failed > 0 {
-			outcome += "; with the role read, parley plugin logs " + english.ShellWord(req.Plugin) + " shows its errors"
+			outcome += r.latestFailure(ctx, req.Plugin, digest) + "; with the role read, parley plugin logs " + english.ShellWord(req.Plugin) + " shows its errors"
 		}
 		return api.Rollout{Warnings: append(started.Warnings, warnings...)}, fmt.Errorf("canary %s is not promoted: %w; %s", broker.ShortDigest(digest), err, outcome)
 	}
 	seen := &api.PluginState{SHA256: trial.Kept, Trial: digest}
-	promoted, err := r.admin.PromotePlugin(ctx, api.PromoteRequest{Plugin: req.Plugin, Seen: seen, Wait: req.Wait}, progress)
+	promoted, err := r.admin.promote(ctx, api.PromoteRequest{Plugin: req.Plugin, Seen: seen, Wait: req.Wait}, progress)
 	if err != nil && promoted.Deployed == nil {
 		outcome, warnings := r.endTrial(ctx, req.Plugin, digest)
 		promoted.Warnings, err = warnings, fmt.Errorf("promoting canary %s: %w; %s", broker.ShortDigest(digest), err, outcome)
@@ -123,6 +127,23 @@ func (r canaryRun) deployAndPromote(ctx context.Context, req api.DeployRequest, 
 	}
 	promoted.Warnings = append(started.Warnings, promoted.Warnings...)
 	return promoted, err
+}
+
+// latestFailure returns a clause with an error of that version, or "" if none is stored or the caller may not read it.
+func (r canaryRun) latestFailure(ctx context.Context, plugin, digest string) string {
+	for range failurePolls {
+		detail, err := r.admin.Plugin(ctx, api.PluginRequest{Plugin: plugin, Span: time.Minute})
+		for _, f := range detail.Failures {
+			if f.SHA256 == digest {
+				line, _, _ := strings.Cut(f.Text, "\n")
+				return fmt.Sprintf("; its latest error is %s: %s", f.Reason, line)
+			}
+		}
+		if err != nil || !pause(ctx, rolloutPollInterval) {
+			break
+		}
+	}
+	return ""
 }
 
 var errTrialTakenOver = errors.New("another command ended or replaced its trial")
@@ -135,8 +156,14 @@ func (r canaryRun) awaitEvidence(ctx context.Context, plugin, digest string) (ap
 	defer deadline.Stop()
 	poll := time.NewTicker(trialPollInterval)
 	defer poll.Stop()
+	var watched time.Duration // with a provisional verdict
 	for isLast := false; ; {
 		trial, err := r.admin.PluginTrial(ctx, plugin)
+		verdict := r.verdict(&trial)
+		if verdict == rollout.Provisional {
+			watched += trialPollInterval
+		}
+		isGraceOver := isLast || watched > waitingGrace
 		switch {
 		case isTemporary(err) && !isLast: // such as a host that restarts behind a proxy
 		case errors.Is(err, broker.ErrNoTrial):
@@ -149,10 +176,12 @@ func (r canaryRun) awaitEvidence(ctx context.Context, plugin, digest string) (ap
 			return trial, errors.New("it was aborted after it failed " + failuresText(&trial))
 		case trial.Status == api.RolloutRefused:
 			return trial, errors.New("every host rejects it (parley plugin list shows why)")
-		case r.shortfall(&trial) == "":
+		case verdict == rollout.Promote, verdict == rollout.Provisional && isGraceOver:
 			return trial, nil
 		case isLast:
 			return trial, fmt.Errorf("in %v, %s", r.timeout, r.shortfall(&trial))
+		case verdict == rollout.Provisional:
+			waiting.Describe(fmt.Sprintf("canary of %s: watching %s", plugin, english.Plural(trial.Waiting, "waiting workflow")))
 		default:
 			waiting.Describe(fmt.Sprintf("canary of %s: %d of %d attempts succeeded, %d failed", plugin, trial.Units-trial.Failed, r.minAttempts, trial.Failed))
 		}
@@ -177,12 +206,12 @@ func (r canaryRun) endTrial(ctx context.Context, plugin, digest string) (outcome
 	trial, err := r.admin.PluginTrial(ctx, plugin)
 	isOver := trial.SHA256 != digest || trial.Status == api.TrialAborted || trial.Status == api.TrialShadow
 	if errors.Is(err, broker.ErrNoTrial) || errors.Is(err, broker.ErrUnknownEntity) || err == nil && isOver {
-		return "it is not on trial", nil
+		return "it is not on trial", trial.Warnings
 	}
 	var ended api.Rollout
 	if err == nil {
 		seen := &api.PluginState{SHA256: trial.Kept, Trial: digest}
-		ended, err = r.admin.RollBackPlugin(ctx, api.RollbackRequest{Plugin: plugin, Seen: seen}, nil)
+		ended, err = r.admin.rollBack(ctx, api.RollbackRequest{Plugin: plugin, Seen: seen}, nil)
 	}
 	if ended.Deployed == nil {
 		return fmt.Sprintf("it may still be on trial (%v), so check parley plugin trial %s", err, plugin), nil

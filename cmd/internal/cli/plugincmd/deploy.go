@@ -40,12 +40,13 @@ workflow stays on the version that began it, also for its retries. With --shadow
 effects are discarded. Check the results with plugin trial, then run plugin promote or plugin rollback.
 
 With --canary and --promote, the command waits for the result. It promotes the canary once --min-attempts of its first
-attempts have succeeded, and its failure rate is at most 2 percentage points above the running version's. If a host
+attempts have succeeded, and its failure rate is at most 2 percentage points above the running version's. A workflow
+counts once, by how it ends; one in a long wait counts as a success. If a host
 rejects the canary, it is aborted, --trial-timeout passes or the command is interrupted, the trial ends and the exit
 code is 1. So too little traffic fails.
 
 plugin history shows who deployed a version, its --note, and its git commit: that of a --dir or --file that git tracks,
-with -dirty if there are uncommitted changes, or else --git-commit.`
+with -dirty if there are uncommitted changes, or else the one that CI names, as in GITHUB_SHA. --git-commit overrides both.`
 
 // deployFlags are what plugin deploy was asked for.
 type deployFlags struct {
@@ -80,7 +81,7 @@ func (g commands) deploy() *cobra.Command {
 	cmd.Flags().BoolVar(&f.allow, "allow", false, "allow capabilities that the running version does not have")
 	cmd.Flags().Var(cmdutil.DurationFlag{To: &f.wait}, "wait", "how long to wait for the hosts to run it")
 	cmd.Flags().StringVar(&f.note, "note", "", "a note for plugin history")
-	cmd.Flags().StringVar(&f.commit, "git-commit", "", "the commit that it was built from (default: HEAD, if git tracks --dir or --file)")
+	cmd.Flags().StringVar(&f.commit, "git-commit", "", "the commit that it was built from (default: HEAD, if git tracks --dir or --file, or else that of the CI run)")
 	f.trial.add(cmd.Flags())
 	f.promotion.add(cmd.Flags())
 	return cmd
@@ -94,7 +95,7 @@ func (g commands) runDeploy(cmd *cobra.Command, c *cmdutil.Link, f *deployFlags,
 	commit := f.commit
 	if commit == "" && f.from.ref == "" {
 		var err error
-		if commit, err = gitCommitOf(ctx, f.from.name()); err != nil { // before the build, which may write files
+		if commit, err = commitOf(ctx, f.from.name()); err != nil { // before the build, which may write files
 			g.Out.Warn("the version gets no git commit; pass one with --git-commit", "error", err)
 		}
 	}
@@ -107,9 +108,9 @@ func (g commands) runDeploy(cmd *cobra.Command, c *cmdutil.Link, f *deployFlags,
 		Allow: f.allow, Canary: f.trial.share, Shadow: f.trial.shadow, Wait: f.wait, Commit: commit, Note: f.note,
 	}
 	if f.promotion.enabled {
-		return runRollout(g, cmd, name, canaryRun{c.Admin, g.Out, f.promotion}.deployAndPromote, req)
+		return runRollout(g, cmd, name, canaryRun{rolloutsOf(c), g.Out, f.promotion}.deployAndPromote, req)
 	}
-	return runRollout(g, cmd, name, c.Admin.DeployPlugin, req)
+	return runRollout(g, cmd, name, rolloutsOf(c).deploy, req)
 }
 
 // moduleFlags say which module is meant.
@@ -190,7 +191,10 @@ func runRollout[R any](g commands, cmd *cobra.Command, plugin string, do func(co
 }
 
 func (g commands) printDeployed(cmd *cobra.Command, d *api.Deployed) error {
-	before, module := any(nil), any(nil)
+	var before, module, pinned any
+	if d.Jobs > 0 {
+		pinned = english.Plural(d.Jobs, "unfinished job")
+	}
 	if deploy.InRegistry(d.Module) { // its tag may mean another module tomorrow
 		module = d.Module
 	}
@@ -198,7 +202,8 @@ func (g commands) printDeployed(cmd *cobra.Command, d *api.Deployed) error {
 		before = broker.ShortDigest(d.Before)
 	}
 	return g.Out.Object(cmd, d, "plugin", d.Plugin, "module", module, "version", broker.ShortDigest(d.SHA256), "status", rolloutText[d.Status], "before", before,
-		"may now", orNone(d.Added), "may no more", orNone(d.Dropped), "runs on", cmp.Or(hostsText(d.Hosts, d.SHA256), "none; those that start run it"))
+		"may now", orNone(d.Added), "may no more", orNone(d.Dropped), "runs on", cmp.Or(hostsText(d.Hosts, d.SHA256), "none; those that start run it"),
+		"on other versions", pinned)
 }
 
 // rolloutText is the status of a deploy or a trial in a table.

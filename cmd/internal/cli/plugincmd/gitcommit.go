@@ -7,8 +7,28 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 )
+
+// ciCommitVariables name the commit of a run in GitHub Actions, GitLab, CircleCI, Buildkite, Bitbucket, Azure Pipelines and Jenkins.
+var ciCommitVariables = []string{"GITHUB_SHA", "CI_COMMIT_SHA", "CIRCLE_SHA1", "BUILDKITE_COMMIT", "BITBUCKET_COMMIT", "BUILD_SOURCEVERSION", "GIT_COMMIT"}
+
+var commitHash = regexp.MustCompile(`^[0-9a-f]{7,64}$`)
+
+// commitOf is gitCommitOf, or else the commit of the CI run.
+func commitOf(ctx context.Context, path string) (string, error) {
+	commit, err := gitCommitOf(ctx, path)
+	if commit != "" {
+		return commit, nil
+	}
+	for _, name := range ciCommitVariables {
+		if value := os.Getenv(name); commitHash.MatchString(value) { // Buildkite's may be HEAD
+			return value, nil
+		}
+	}
+	return "", err
+}
 
 // gitCommitOf returns the checked-out commit of the repository that tracks a file or folder, or "" if none does. An untracked module
 // may have been built from any commit.

@@ -65,6 +65,9 @@ func (g commands) printTable(cmd *cobra.Command, t table) error {
 
 func summaryOf(d *api.PluginDetail) []any {
 	pairs := []any{"plugin", d.Plugin, "since", d.Start.Time(), "attempts", d.Total.Attempts, "failed", api.Failures(d.Total.Attempts, d.Total.Failed)}
+	if d.Total.FailedJobs > 0 {
+		pairs = append(pairs, "failed jobs", d.Total.FailedJobs)
+	}
 	if len(d.Hosts) == 0 {
 		pairs = append(pairs, "hosts", "none serves it")
 	}
@@ -78,11 +81,11 @@ func summaryOf(d *api.PluginDetail) []any {
 }
 
 func versionsOf(d *api.PluginDetail) table {
-	t := table{head: []string{"VERSION", "ATTEMPTS", "FAILED", "POSTPONED", "P50", "P95", "P99", "PEAK RATE", "TREND"}}
+	t := table{head: []string{"VERSION", "ATTEMPTS", "FAILED", "FAILED JOBS", "POSTPONED", "P50", "P95", "P99", "PEAK RATE", "TREND"}}
 	for _, v := range d.Versions {
 		s := &v.Total
 		trend, peak := trendOf(v.Points)
-		t.add(broker.ShortDigest(v.SHA256), s.Attempts, api.Percent(s.FailureRate()), s.Postponed,
+		t.add(broker.ShortDigest(v.SHA256), s.Attempts, api.Percent(s.FailureRate()), s.FailedJobs, s.Postponed,
 			english.Seconds(s.P50), english.Seconds(s.P95), english.Seconds(s.P99), fmt.Sprintf("%.1f/s", peak), trend)
 	}
 	return t

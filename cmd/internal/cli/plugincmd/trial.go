@@ -38,10 +38,11 @@ func (g commands) promote() *cobra.Command {
 		Use:   "promote PLUGIN",
 		Short: "Promote a plugin's canary or shadow to handle all work",
 		Long: `Promote a plugin's canary or shadow to handle all work on all hosts, as plugin deploy does. Use plugin rollback to end a
-trial without promoting, or to undo a promotion. A version that every host rejects is not promoted.`,
+trial without promoting, or to undo a promotion. A version that every host rejects is not promoted, nor is a canary
+that clearly fails more than the stable version.`,
 		Args: cmdutil.Exactly("PLUGIN"),
 		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, args []string) error {
-			return runRollout(g, cmd, args[0], c.Admin.PromotePlugin, api.PromoteRequest{Plugin: args[0], Wait: wait})
+			return runRollout(g, cmd, args[0], rolloutsOf(c).promote, api.PromoteRequest{Plugin: args[0], Wait: wait})
 		}),
 	}
 	cmd.Flags().Var(cmdutil.DurationFlag{To: &wait}, "wait", "how long to wait for the hosts to run it")
@@ -54,7 +55,7 @@ func (g commands) trial() *cobra.Command {
 		Use:   "trial PLUGIN",
 		Short: "Show the results of a plugin's canary or shadow",
 		Long: `Show a canary's failure rate next to the running version's, or the fields in which a shadow's results differ, with an
-example message. For an aborted canary, shows the reason.`,
+example message. For an aborted canary, shows the reason and the jobs that it leaves.`,
 		Args: cmdutil.Exactly("PLUGIN"),
 		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, args []string) error {
 			trial, err := c.Admin.PluginTrial(cmd.Context(), args[0])
@@ -81,5 +82,11 @@ func (g commands) printTrial(cmd *cobra.Command, t *api.Trial) error {
 		pairs = append(pairs, "share", api.Percent(t.Share))
 	}
 	pairs = append(pairs, "failed", api.Failures(t.Units, t.Failed), "beside it", broker.ShortDigest(t.Kept), "of that failed", api.Failures(t.KeptUnits, t.KeptFailed))
+	if t.Waiting > 0 {
+		pairs = append(pairs, "still waiting", english.Plural(t.Waiting, "workflow"))
+	}
+	for _, warning := range t.Warnings {
+		pairs = append(pairs, "warning", warning)
+	}
 	return g.Out.Object(cmd, t, pairs...)
 }

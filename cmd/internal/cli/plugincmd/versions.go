@@ -50,7 +50,11 @@ func (g commands) history() *cobra.Command {
 			}
 			p := g.Out.Rows(cmd, "VERSION", "STATUS", "DEPLOYED", "BY", "BYTES", "JOBS", "MODULE", "COMMIT", "NOTE")
 			for _, v := range versions {
-				p.Row(v, broker.ShortDigest(v.SHA256), v.Status, v.Deployed.Time(), v.Client, v.Bytes, v.Jobs, v.Module, v.ShortCommit(), v.Note)
+				by := v.Client
+				if v.PromotedBy != "" && v.PromotedBy != by {
+					by += ", promoted by " + v.PromotedBy
+				}
+				p.Row(v, broker.ShortDigest(v.SHA256), v.Status, v.Deployed.Time(), by, v.Bytes, v.Jobs, v.Module, v.ShortCommit(), v.Note)
 			}
 			return p.End("")
 		}),
@@ -69,7 +73,7 @@ they do for plugin deploy. During a canary or shadow trial, rollback without --t
 was aborted automatically, it reports that and keeps the running version; use --to to go further back.`,
 		Args: cmdutil.Exactly("PLUGIN"),
 		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, args []string) error {
-			return runRollout(g, cmd, args[0], c.Admin.RollBackPlugin, api.RollbackRequest{Plugin: args[0], To: to, Wait: wait})
+			return runRollout(g, cmd, args[0], rolloutsOf(c).rollBack, api.RollbackRequest{Plugin: args[0], To: to, Wait: wait})
 		}),
 	}
 	cmd.Flags().StringVar(&to, "to", "", "version to restore, as a SHA-256 prefix (default: the previous version)")

@@ -120,6 +120,9 @@ func reserve(w *flow.Workflow, amount int) (string, error) {
 }
 
 func run(w *flow.Workflow, input string) (string, error) {
+	if how, isDetour := strings.CutPrefix(input, "detour "); isDetour {
+		return detour(w, how)
+	}
 	if order, isPayment := strings.CutPrefix(input, "pay "); isPayment {
 		return pay(w, strings.Fields(order))
 	}

@@ -57,7 +57,7 @@ var tones = map[string]string{
 	"receive_disabled": "warn", "dead_letters": "warn", "queue_filling": "warn", "history_gap": "warn", "conversation_parked": "warn", "circuit_opened": "warn",
 	"ended_with_error": "bad", "received_error": "bad",
 	"off": "bad", "dead": "bad", "dead_lettered": "bad", "error": "bad", "refused": "bad", "given_up": "bad", "lost": "bad", "ER": "bad",
-	"queue_disabled": "bad", "host_lost": "bad", "canary_given_up": "bad", "plugin_refused": "bad", "maintenance_blocked": "bad",
+	"queue_disabled": "bad", "host_lost": "bad", "aborted": "bad", "canary_given_up": "bad", "plugin_refused": "bad", "maintenance_blocked": "bad",
 	"entries_lost": "bad", "messages_lost": "bad", "stream_lost": "bad",
 	"running": "info", "completed": "ok", "failed": "bad", "timed_out": "warn",
 }

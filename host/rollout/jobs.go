@@ -1,0 +1,34 @@
+package rollout
+
+import (
+	"parley/broker"
+	"parley/host"
+)
+
+func isJob(u *broker.Unit) bool { return u.Messages[0].IsJob() }
+
+// JobTrial returns the counter of jobs, which the host calls.
+func (c *Canary) JobTrial() *host.JobTrial { return &c.jobs }
+
+// Trial is Counts with the canary's waiting workflows.
+func (c *Canary) Trial() broker.Trial {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	jobs := &c.jobCounts
+	return broker.Trial{Canary: c.canary.get().Plus(jobs.Canary), Current: c.current.get().Plus(jobs.Current), Waiting: jobs.Waiting}
+}
+
+func (c *Canary) countJob(digest string, change broker.Tally, waiting int64) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	jobs := &c.jobCounts
+	if !c.Tries(digest) {
+		jobs.Current = jobs.Current.Plus(change)
+		return
+	}
+	jobs.Canary = jobs.Canary.Plus(change)
+	jobs.Waiting += waiting
+	if change.Failed > 0 {
+		c.raiseAlarm()
+	}
+}

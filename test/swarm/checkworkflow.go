@@ -105,7 +105,8 @@ func (w *trace) readCommits() {
 			w.arrived = time.UnixMicro(mark.At)
 		}
 		isSameRound := before != nil && !w.restartsBetween(before.Call, i)
-		if before != nil && (!slices.Equal(mark.Outcomes[:len(before.Outcomes)], before.Outcomes) || isSameRound && mark.Version != before.Version) {
+		keepsVersion := isSameRound && !w.Detour
+		if before != nil && (!slices.Equal(mark.Outcomes[:len(before.Outcomes)], before.Outcomes) || keepsVersion && mark.Version != before.Version) {
 			w.fail(2, "calls %d and %d of %s saw different pasts: %v on version %q, and %v on %q", before.Call, i, w.ID, before.Outcomes, before.Version, mark.Outcomes, mark.Version)
 		}
 		if w.has["traces"] && mark.Trace == "" {

@@ -121,13 +121,15 @@ func (w *world) finishRollout(q *entity, latest string, change func()) {
 	if w.has["job-upgrade"] && q.is(workflowQueue) {
 		w.upgradeJobs(q)
 	}
+	w.recoverDetours(q)
 }
 
-func (w *world) upgradeJobs(q *entity) {
+func (w *world) upgradeJobs(q *entity, more ...string) {
 	ctx, cancel := context.WithTimeout(w.ctx, w.patience)
 	defer cancel()
 	e := event{verb: "upgrade the jobs of", subject: q.name, begin: time.Now()}
-	out, err := exec.CommandContext(ctx, w.tools.parley, "job", "upgrade", q.name, "--config", w.path(configFile), "--redis", w.url, "--namespace", w.namespace).CombinedOutput()
+	args := []string{"job", "upgrade", q.name, "--config", w.path(configFile), "--redis", w.url, "--namespace", w.namespace}
+	out, err := exec.CommandContext(ctx, w.tools.parley, append(args, more...)...).CombinedOutput()
 	e.answer, e.detail = answerOf(e.verb, err), string(out)
 	w.history.add(e)
 }

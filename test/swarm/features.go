@@ -131,6 +131,7 @@ var features = []feature{
 	{name: "revert-config", percent: 60, needs: needs("roll-back"), excludes: []string{"faults", "recreate"}},
 	{name: "canary", percent: 45, needs: needs("deploy"), excludes: []string{"revert-config"}},
 	{name: "job-upgrade", percent: 50, needs: needs("deploy"), excludes: []string{"revert-config"}},
+	{name: "detours", percent: 60, needs: needs("roll-back"), excludes: []string{"revert-config"}},
 	{name: "held-rollout", percent: 50, needs: needs("prices"), excludes: []string{"revert-config"}}, // see finishRollout
 	{name: "move", percent: 10, excludes: []string{"revert-config"}},
 

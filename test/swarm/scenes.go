@@ -42,6 +42,7 @@ var lateSceneDraws = []sceneDraw{
 	{"busy-cancels", func(p *plan) []*entity { return p.all(workflowQueue) }, 1, 1, (*plan).drawBusyCancel},
 	{"polls", func(p *plan) []*entity { return p.all(workflowQueue) }, 1, 1, (*plan).drawPolls},
 	{"prices", (*plan).deployedWorkflows, 1, 1, (*plan).drawPrices},
+	{"detours", (*plan).deployedWorkflows, 1, 1, (*plan).drawDetours},
 	{"handler-ends", (*plan).answeringQueues, 1, 1, (*plan).drawHandlerEnds},
 	{"uploads", (*plan).uploadingQueues, 2, 4, (*plan).drawUpload},
 }

@@ -13,6 +13,7 @@ type Program struct {
 	Pad    string  `json:",omitempty"`
 
 	Portable bool `json:",omitempty"` // its calls have the same names in each version, so its journal replays on all
+	Detour   bool `json:",omitempty"` // see takeDetour
 	Amount   int  `json:",omitempty"` // of a priced child, in the unit of the version that started it
 
 	Past []Outcome `json:",omitempty"` // of the calls up to a Restart, after which the workflow goes on

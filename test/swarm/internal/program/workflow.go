@@ -58,6 +58,7 @@ func (in Interpreter) Run(w *flow.Workflow, p Program) (Mark, error) {
 			}
 			continue
 		}
+		e.takeDetour()
 		code := calls[call.Kind]
 		if variant := variants[call.Kind]; call.Variant && variant != nil {
 			code = variant

@@ -113,6 +113,7 @@ func (a *Admin) findJob(ctx context.Context, ref api.JobRef, withSteps bool) (ap
 	job, err := read(ctx, ref)
 	if err == nil {
 		a.addChildren(ctx, &job)
+		a.explainDialogs(ctx, &job)
 		return a.withArchivedInput(ctx, job), nil
 	}
 	return a.jobFromHistory(ctx, ref, withSteps, err)

@@ -77,6 +77,7 @@ type Dialog struct {
 	Attempts  int         `json:"delivery_count"` // the highest count among waiting messages
 	LastError string      `json:"last_error"`
 	TraceID   string      `json:"trace_id"`
+	Job       *JobRef     `json:"job,omitempty"` // the workflow that began it
 
 	Sides []broker.DialogSide `json:"-"`
 }
@@ -115,6 +116,9 @@ type WaitingMessage struct {
 // NewDialog converts a conversation. The requested side comes first in sides.
 func NewDialog(sides []broker.DialogSide) Dialog {
 	j := Dialog{DialogSide: newDialogSide(&sides[0]), Sides: sides}
+	if near := &sides[0]; near.JobID != "" {
+		j.Job = &JobRef{Queue: near.JobQueue, ID: near.JobID, UID: near.JobUID}
+	}
 	if len(sides) > 1 {
 		far := newDialogSide(&sides[1])
 		j.FarSide = &far

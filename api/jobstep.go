@@ -8,7 +8,7 @@ import (
 
 // JobStep is one entry of a workflow's timeline.
 type JobStep struct {
-	Kind   string `json:"kind" enum:"step,undo,sleep,signal,child,cancel,rerun"`
+	Kind   string `json:"kind" enum:"step,undo,sleep,signal,child,cancel,rerun,send,receive,end"` // the last three are calls on a dialog
 	Name   string `json:"name"`
 	Status string `json:"status" enum:"queued,running,retrying,waiting,unread,completed,failed,timed_out,cancelled"` // unread: a signal that is not yet awaited
 
@@ -17,12 +17,29 @@ type JobStep struct {
 	Attempts int             `json:"attempts,omitempty"` // of a step
 	Child    *JobRef         `json:"child,omitempty"`    // without a uid
 
+	Conversation *JobConversation `json:"conversation,omitempty"` // of a call on a dialog that has begun
+
 	ChildStatus broker.JobStatus `json:"child_status,omitempty" enum:"scheduled,queued,running,retrying,waiting,completed,failed,cancelled"` // of the job of a child that the workflow waits for, if it can be read
 
 	StartedTime  Time `json:"started_time"`
 	DueTime      Time `json:"due_time"` // the end of a sleep, or a signal's timeout
 	FinishedTime Time `json:"finished_time"`
 }
+
+// JobConversation is a workflow's dialog with a service, as its journal has it now.
+type JobConversation struct {
+	ConversationID string `json:"conversation_id"`
+	Service        string `json:"service"`
+	Status         string `json:"status" enum:"open,ended,failed"`
+	Error          string `json:"last_error,omitempty"`
+}
+
+// The statuses of a JobConversation.
+const (
+	ConversationOpen   = "open"
+	ConversationEnded  = "ended"
+	ConversationFailed = "failed"
+)
 
 // maxStepResult keeps the timeline of a long workflow small.
 const maxStepResult = 1 << 10

@@ -292,6 +292,8 @@ type DialogSide struct {
 	Transit        []Message // that were sent from here and wait in the transmission queue, in order
 	TransmitStatus string    // why transmission to the far service is blocked; "": not blocked, or not tried yet
 	NextTry        time.Time // of that transmission; zero when nothing waits
+
+	JobQueue, JobID, JobUID string // of the workflow that began the conversation; only on the side that was asked for
 }
 
 // Retainer reads what retention keeps.

@@ -193,6 +193,9 @@ const (
 )
 
 // Effect is one staged effect. Each EffectKind lists the fields that it uses.
+//
+// An EffectBegin, EffectSend or EffectEnd with a Key is on a dialog of the unit's workflow, and only the host adds it. Conversation is then the
+// conversation id, To the service, and Key the name of the signals as which the workflow gets the replies.
 type Effect struct {
 	Kind         EffectKind
 	Conversation string

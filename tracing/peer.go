@@ -18,6 +18,9 @@ func peerOf(e *broker.Effect, u *broker.Unit, effects []broker.Effect) peer {
 	if e.Queue != "" {
 		return peer{destination: e.Queue}
 	}
+	if e.To != "" { // on a workflow's dialog
+		return peer{e.To, e.Conversation}
+	}
 	if u != nil {
 		for i := range u.Messages {
 			if m := &u.Messages[i]; m.Conversation == e.Conversation {

@@ -9,6 +9,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"parley/broker"
+	"parley/broker/redisbroker/internal/layout"
 	"parley/internal/pending"
 )
 
@@ -64,7 +65,7 @@ func readPendingWork(ctx context.Context, pipe redis.Pipeliner, prefix, path str
 	var rearming []*redis.IntCmd
 	if isMain {
 		rearming = append(rearming, pipe.HLen(ctx, prefix+"tmn"), pipe.HLen(ctx, prefix+"sdn"), pipe.HLen(ctx, prefix+"rsdn"))
-		sets = append(sets, "sch", "tm", "sd", "rsd", "lt")
+		sets = append(sets, "sch", "tm", "sd", "rsd", "lt", layout.KeyDialogChecks)
 	}
 	firsts := map[string]*redis.ZSliceCmd{}
 	for _, set := range sets {
@@ -91,7 +92,7 @@ func readPendingWork(ctx context.Context, pipe redis.Pipeliner, prefix, path str
 		for set, first := range firsts {
 			switch {
 			case len(first.Val()) == 0 || set != "retry" && !canSend:
-			case set == "lt":
+			case set == "lt" || set == layout.KeyDialogChecks:
 				keepEarlier(&w.NextExpiry, int64(first.Val()[0].Score))
 			default:
 				keepEarlier(&w.NextTimer, int64(first.Val()[0].Score))

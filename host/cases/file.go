@@ -61,6 +61,7 @@ type Step struct {
 	Messages []Message         `yaml:"messages,omitempty"` // all of one session or conversation group, or one plain message
 	Timer    string            `yaml:"timer,omitempty"`    // conversation whose timer fires now; the clock moves to when it is due
 	Signal   *Signal           `yaml:"signal,omitempty"`   // for the workflow
+	Reply    *Reply            `yaml:"reply,omitempty"`    // on a dialog of the workflow
 	Cancel   config.Switch     `yaml:"cancel,omitempty"`   // cancels the workflow
 	Refuse   map[string]string `yaml:"refuse,omitempty"`   // effects that the broker rejects: function, or function and name → error code
 	HTTP     []Call            `yaml:"http,omitempty"`     // all calls that the handler makes, with their answers

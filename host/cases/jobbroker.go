@@ -93,7 +93,9 @@ func (b *jobBroker) job(ctx context.Context) (broker.Job, error) {
 
 // ReadJournal implements journal.Store.
 func (b *jobBroker) ReadJournal(ctx context.Context, _, _ string, first int, mail bool) (broker.JournalPart, error) {
-	return b.broker.ReadJournal(ctx, workflowQueue, b.uid, first, mail)
+	part, err := b.broker.ReadJournal(ctx, workflowQueue, b.uid, first, mail)
+	unwrapReplies(part.Mail)
+	return part, err
 }
 
 func fetch(ctx context.Context, reader broker.Reader) (*broker.Unit, error) {

@@ -50,20 +50,22 @@ func checkJSON(key, text string) error {
 
 // forWorkflow reports whether only a workflow can make anything of s.
 func (s *Step) forWorkflow() bool {
-	return s.Signal != nil || bool(s.Cancel) || len(s.Messages) == 0 && s.Timer == ""
+	return s.Signal != nil || s.Reply != nil || bool(s.Cancel) || len(s.Messages) == 0 && s.Timer == ""
 }
 
 // checkEvent rejects a step that does several things, or nothing. Time can pass only once a workflow has begun.
 func (s *Step) checkEvent(first bool) error {
 	events := 0
-	for _, stated := range []bool{len(s.Messages) > 0, s.Timer != "", s.Signal != nil, bool(s.Cancel)} {
+	for _, stated := range []bool{len(s.Messages) > 0, s.Timer != "", s.Signal != nil, s.Reply != nil, bool(s.Cancel)} {
 		if stated {
 			events++
 		}
 	}
 	switch {
 	case events > 1 || events == 0 && (first || s.After == 0):
-		return errors.New("a step has either messages or the timer of a conversation; for a workflow also a signal, cancel or only after")
+		return errors.New("a step has either messages or the timer of a conversation; for a workflow also a signal, reply, cancel or only after")
+	case s.Reply != nil:
+		return s.Reply.check()
 	case s.Signal == nil:
 		return nil
 	case s.Signal.Name == "":

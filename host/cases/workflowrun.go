@@ -35,6 +35,7 @@ type workflowJob struct {
 	broker   *jobBroker     // nil until a handler turns out to be a workflow
 	message  broker.Message // as the case states it
 	children map[string]Mock
+	expiries map[string]time.Time // of its dialogs
 
 	last          *broker.JournalCommit // nil before the first commit
 	journal       *journal.Journal      // as of the last commit
@@ -69,7 +70,7 @@ func (j *workflowJob) play(ctx context.Context, s *Step) (Want, error) {
 	j.ran = host.Result{}
 	starts := len(s.Messages) > 0
 	if starts == (j.broker != nil) || s.Timer != "" {
-		return Want{}, errors.New("the first step of a workflow's case starts it with one message; the others have a signal, cancel or only after")
+		return Want{}, errors.New("the first step of a workflow's case starts it with one message; the others have a signal, reply, cancel or only after")
 	}
 	var err error
 	if starts {
@@ -94,7 +95,7 @@ func (j *workflowJob) start(ctx context.Context, step *Step) (plain *host.Result
 	if err := j.world.begin(step, true); err != nil {
 		return nil, err
 	}
-	j.message, j.children = j.world.unit.Messages[0], map[string]Mock{}
+	j.message, j.children, j.expiries = j.world.unit.Messages[0], map[string]Mock{}, map[string]time.Time{}
 	s, isWorkflow, err := j.attempt(ctx, j.message)
 	if !isWorkflow {
 		return &host.Result{Settlement: s, Logs: j.ran.Logs, Spans: j.ran.Spans, Attributes: j.ran.Attributes, Fault: j.ran.Fault}, nil
@@ -111,12 +112,14 @@ func (j *workflowJob) start(ctx context.Context, step *Step) (plain *host.Result
 
 func (j *workflowJob) hasEnded() bool { return j.job.Status.Done() && !j.job.DeadLettered }
 
-// sendEvent sends the signal or the cancel of a step, if it has one.
+// sendEvent sends the signal, reply or cancel of a step, if it has one.
 func (j *workflowJob) sendEvent(ctx context.Context, s *Step) (err error) {
 	switch b := j.broker.broker; {
-	case s.Signal == nil && !bool(s.Cancel):
+	case s.Signal == nil && s.Reply == nil && !bool(s.Cancel):
 	case j.hasEnded():
 		err = fmt.Errorf("the workflow has already ended as %s", j.job.Status)
+	case s.Reply != nil:
+		err = j.sendReply(ctx, s.Reply)
 	case s.Signal != nil:
 		j.job, err = b.SignalJob(ctx, workflowQueue, workflowID, "", broker.JobSignal{Name: s.Signal.Name, Body: []byte(s.Signal.Body)})
 	default:
@@ -159,10 +162,14 @@ func (j *workflowJob) runUntil(ctx context.Context, end time.Time, awaitsRetries
 		} else if err == nil {
 			j.job, err = j.broker.job(ctx)
 		}
+		hasExpired := false
+		if unit == nil && err == nil {
+			hasExpired, err = j.expireDialog(ctx, end)
+		}
 		if err != nil {
 			return err
 		}
-		if unit == nil && !j.jumpToDeadline(end, awaitsRetries) {
+		if unit == nil && !hasExpired && !j.jumpToDeadline(end, awaitsRetries) {
 			break
 		}
 	}
@@ -271,7 +278,7 @@ func (j *workflowJob) commit(ctx context.Context, s broker.Settlement) error {
 		case broker.EffectDeadLetter:
 			j.stopped = &broker.Settlement{Verdict: broker.VerdictDeadLetter, Reason: e.Reason, Description: e.Text}
 		default:
-			j.ran.Settlement.Effects = append(j.ran.Settlement.Effects, e)
+			j.ran.Settlement.Effects = append(j.ran.Settlement.Effects, j.noteDialogCall(e))
 			continue
 		}
 		own = append(own, e)

@@ -1,6 +1,8 @@
 package guest
 
 import (
+	"regexp"
+	"strings"
 	"time"
 
 	"parley/broker"
@@ -79,6 +81,17 @@ func (t *attempt) refused(call string, no abi.Errno) {
 		t.refusal = refusal{call, no, t.said}
 	}
 	t.said = ""
+}
+
+// unknownConversation matches what the SDKs say for that code.
+var unknownConversation = regexp.MustCompile(`ERR_UNKNOWN_CONVERSATION(: there is no such conversation|: the conversation handle is not found)?`)
+
+// nameForeignConversation puts the broker's text into a guest's error about another queue's service or conversation. That has no code of its own.
+func (r refusal) nameForeignConversation(text string) string {
+	if !strings.Contains(r.said, broker.ErrForeignConversation.Reason) || strings.Contains(text, r.said) {
+		return text
+	}
+	return unknownConversation.ReplaceAllLiteralString(text, r.no.Name()+": "+r.said)
 }
 
 // blame appends the last rejected call to text, since that is usually why a handler fails without a reason.

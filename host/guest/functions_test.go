@@ -144,6 +144,19 @@ func TestBrokerErrorCodes(t *testing.T) {
 	}
 }
 
+func TestAForeignServiceIsReportedInTheBrokersWords(t *testing.T) {
+	inv, foreign := dialogInvocation(), broker.ErrForeignConversation.With(`service "Checkout" belongs to queue "stock"`)
+	inv.Effects = effects{check: func(context.Context, *broker.Effect) error { return foreign }}
+	p := newProxy(t, Options{}, inv)
+	p.call("dialog_send", make([]uint64, 8)...)
+	for _, ofSDK := range []string{abi.ErrUnknownConversation.Error(), "ERR_UNKNOWN_CONVERSATION: there is no such conversation"} {
+		s := broker.Settlement{Verdict: broker.VerdictRollback, FailText: "cannot begin: " + ofSDK}
+		if p.in.nameExceededLimit(&s); s.FailText != "cannot begin: ERR_UNKNOWN_CONVERSATION: "+foreign.Error() {
+			t.Errorf("got %q", s.FailText)
+		}
+	}
+}
+
 // TestACopyOfThePropertiesCanBeSent: what the system added is read by its name and is not in the list, since a send with it is refused.
 func TestACopyOfThePropertiesCanBeSent(t *testing.T) {
 	inv := dialogInvocation()

@@ -113,6 +113,9 @@ func workflowDo(in *instance, mem api.Memory, stack []uint64) int64 {
 	case command.Kind == abi.DoChild && in.deny(ToQueue, command.Queue):
 		return int64(abi.ErrDenied)
 	}
+	if service, isDialog := workflow.DialogService(command); isDialog && in.deny(ToService, service) {
+		return int64(abi.ErrDenied)
+	}
 	in.held.journal += len(command.Data)
 	in.holdRecords(0)
 	n, err := in.inv.Workflow.Do(command, in.effects)

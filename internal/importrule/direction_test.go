@@ -60,7 +60,7 @@ var layers = append([]layer{
 	{"host/signature", uses(), "signatures of modules"},
 	{"host/registry", uses(hostParts()), "OCI registries"},
 	{"host/pluginbuild", uses(hostParts(), []string{"clients", "sdk"}), "compiles plugin folders"},
-	{"host/cases", uses(hostParts(), []string{"broker/redisbroker"}), "runs plugins against test cases, and workflows on the embedded broker"},
+	{"host/cases", uses(hostParts(), []string{"broker/redisbroker", "sdk"}), "runs plugins against test cases, and workflows on the embedded broker"},
 	{"host/deploy", uses(hostParts()), "chooses the version of each plugin, against the broker interfaces"},
 	{"api", uses(), "every front end shares these types, so they link no runtime and no Redis"},
 	{"client", uses([]string{"broker/redisbroker", "internal/optionnames", "internal/workernote"}), "a producer links neither wazero nor cobra"},

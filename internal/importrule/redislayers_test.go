@@ -32,7 +32,7 @@ var redisOrder = []struct{ name, imports, reason string }{
 	{"effect", "broker record server conn catalog promote", "an effect is checked and written the same way, whoever asks for it"},
 	{"receipts", "broker record server conn effect", "a receipt is a list of effects that a database has committed"},
 	{"send", "broker record server conn catalog publish effect", "a send is one effect without a handler"},
-	{"dialog", "broker record server conn catalog effect send", "a conversation from outside needs effects, and no reader"},
+	{"dialog", "broker layout record server conn catalog effect send", "a conversation from outside needs effects, and no reader"},
 	{"turn", "broker internal/workernote record server conn wake catalog promote effect", "a reader settles by effects; views are for people"},
 	{"inspect", "broker layout record server conn catalog promote dialog", "a view shows what is stored, and acts on none of it"},
 	{"deadletter", "broker record conn catalog publish inspect", "people choose dead letters by what a view shows, and none goes to a topic that nobody would get it from"},

@@ -120,7 +120,8 @@ func (d *delivery) givenOutcome(step *journal.Entry) *journal.Entry {
 // settle decides what becomes of a call whose handler ended with s.
 func (d *delivery) settle(ctx context.Context, call *Call, s broker.Settlement) (broker.Settlement, error) {
 	j := d.journal
-	if call.ended != nil && call.ended.outcome.Kind == journal.KindResolved && j.Command(call.step).Kind == journal.KindStep {
+	hasResult := call.ended != nil && call.ended.outcome.Kind == journal.KindResolved
+	if hasResult && j.Command(call.step).Kind == journal.KindStep && !j.Command(call.step).IsDialog() {
 		if err := d.checkResult(ctx, call.ended.outcome.Data); err != nil {
 			return d.rejectResult(call, err), unanswered(err)
 		}
@@ -290,6 +291,7 @@ func (d *delivery) prepareCommit(behind bool, schedule func(behind bool, wake in
 	}
 	requests, wake := d.requestChildren()
 	j := d.journal
+	requests = append(requests, j.dialogEffects()...)
 	c.Cause = j.thrown
 	d.reportWaits()
 	d.warnOfSharedName()
@@ -331,6 +333,7 @@ func (d *delivery) prepareCommit(behind bool, schedule func(behind bool, wake in
 	_, trace := journal.CutTrace(d.head.Position)
 	c.Position += trace
 	if c.Outcome != "" {
+		requests = append(requests, j.failDialogs(c.Outcome)...)
 		var drained []string
 		if c.Outcome != broker.JobCancelled { // a cancel must not start the next job
 			drained = j.Drained()

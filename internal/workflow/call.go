@@ -126,7 +126,7 @@ func (c *Call) StepName() string {
 	if c.over || c.step == 0 {
 		return ""
 	}
-	return c.journal.Command(c.step).Name
+	return c.journal.Command(c.step).Label()
 }
 
 // IsLastAttempt reports whether a failure could use up the step's own attempts. One without a limit gets the default if it has lost a race.

@@ -170,6 +170,8 @@ func (d *delivery) checkCommands(ctx context.Context) error {
 		switch {
 		case e.Kind == journal.KindChild && j.End == 0:
 			err = d.Check(ctx, new(d.request(n)))
+		case e.Kind == journal.KindStep && e.IsDialog() && j.End == 0:
+			_, err = d.checkDialogStep(ctx, n)
 		case e.Kind == journal.KindReturn || e.Kind == journal.KindRestart:
 			err = d.checkResult(ctx, e.Data)
 		}

@@ -33,6 +33,8 @@ func (c *Call) Do(command abi.Command, staged []broker.Effect) (uint32, error) {
 	case k == abi.DoStepFatal && c.inStep:
 		c.failure = fatalError
 		return 0, nil
+	case k == abi.DoDialog:
+		return 0, nil
 	case k == abi.DoOptions:
 		var err error
 		if c.options, err = parseOptions(command.Data); err != nil {
@@ -132,8 +134,13 @@ func (c *Call) record(e journal.Entry, o *options) error {
 		j.Add(e)
 		return nil
 	}
-	if err := broker.CheckID("name of a "+journal.KindNames[e.Kind], e.Name, broker.MaxIDChars); err != nil {
+	if err := broker.CheckID("name of a "+e.ShownKind(), e.Label(), broker.MaxIDChars); err != nil {
 		return c.breakRule(broker.ReasonInvalidWorkflow, "%s: %v", c.place(), err)
+	}
+	if e.IsDialog() {
+		if err := c.checkDialogOrder(&e); err != nil {
+			return err
+		}
 	}
 	if len(j.Commands) >= broker.MaxJournalEntries || j.Bytes+e.Size() > broker.MaxJournalBytes {
 		return c.breakRule(broker.ReasonJournalLimit, "%s does not fit in the journal, which has %d of %d entries and %d of %d bytes; deploy a version that calls restart "+

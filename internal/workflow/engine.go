@@ -140,7 +140,13 @@ func (d *delivery) deliver(ctx context.Context) (broker.Settlement, error) {
 	beginsUndo := d.head.Cancel != broker.NotCancelled && j.End == 0
 	catchesUp := d.position.Behind && j.End == 0 // its new commands are checked before a step could commit them
 	if step := j.NextStep(); step != 0 && !beginsUndo && !catchesUp && d.head.Cancel != broker.CancelAtOnce {
-		if call.given = d.givenOutcome(j.Command(step)); call.given != nil || !d.setAsideIfInterrupted(step) {
+		var err error
+		if !j.Command(step).IsDialog() {
+			call.given = d.givenOutcome(j.Command(step))
+		} else if call.given, _, err = d.dialogOutcome(ctx, step); err != nil {
+			return d.release(), err
+		}
+		if call.given != nil || !d.setAsideIfInterrupted(step) {
 			call.step = step
 		}
 	}

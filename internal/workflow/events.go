@@ -50,7 +50,7 @@ func (j *liveJournal) taskSince(stamp string, fed int) Task {
 // fingerprint returns a worker's checksum of what the step at an entry captures, or of that child's input. It is "" for other calls.
 func (j *liveJournal) fingerprint(index int) string {
 	call := &j.Entries[index]
-	if call.Kind == journal.KindStep || call.Kind == journal.KindUndo {
+	if call.Kind == journal.KindStep && !call.IsDialog() || call.Kind == journal.KindUndo {
 		return string(call.Data)
 	}
 	if call.Kind != journal.KindChild || index+1 == len(j.Entries) {

@@ -2,10 +2,12 @@ package workflow
 
 import (
 	"context"
+	"strings"
 	"time"
 
 	"parley/broker"
 	"parley/internal/workflow/journal"
+	"parley/sdk/abi"
 )
 
 // Between two steps in a row, a job is usually just as this host's last checkpoint left it. So the Dispatcher does not read it for such a reply,
@@ -42,6 +44,9 @@ func (r *TaskReply) onlyBeginsSteps() bool {
 	for i := range r.Calls {
 		switch r.Calls[i].Kind {
 		case journal.KindNames[journal.KindStep]:
+			if strings.HasPrefix(r.Calls[i].Name, abi.DialogPrefix) {
+				return false
+			}
 			hasStep = true
 		case journal.KindNames[journal.KindUndo], journal.KindNames[journal.KindChanged]:
 		default:

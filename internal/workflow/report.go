@@ -7,6 +7,7 @@ import (
 
 	"parley/broker"
 	"parley/internal/workflow/journal"
+	"parley/sdk/abi"
 )
 
 // Report describes a delivery of a workflow, for traces and metrics.
@@ -80,7 +81,7 @@ func (d *delivery) reportWaits() {
 			continue
 		}
 		wait := Wait{
-			Kind: journal.KindNames[command.Kind], Name: command.Name, Status: journal.StatusOf(e),
+			Kind: command.ShownKind(), Name: command.Label(), Status: journal.StatusOf(e),
 			Start: time.UnixMilli(command.At), End: time.UnixMilli(max(e.At, command.At)),
 		}
 		if command.Kind == journal.KindAwait && e.Kind == journal.KindResolved {
@@ -88,6 +89,11 @@ func (d *delivery) reportWaits() {
 		}
 		if wait.Status == string(broker.JobFailed) {
 			wait.Error = string(e.Data)
+		}
+		if command.IsDialog() {
+			if reply, _ := abi.DecodeReply(j.Result(e)); reply.Kind == abi.ReplyError {
+				wait.Status, wait.Error = string(broker.JobFailed), string(reply.Body)
+			}
 		}
 		d.report.Waits = append(d.report.Waits, wait)
 	}
@@ -101,7 +107,7 @@ func (d *delivery) reportCancelled(commands []int) {
 	for _, n := range commands {
 		command := d.journal.Command(n)
 		d.report.Waits = append(d.report.Waits, Wait{
-			Kind: journal.KindNames[command.Kind], Name: command.Name, Status: string(broker.JobCancelled),
+			Kind: command.ShownKind(), Name: command.Label(), Status: string(broker.JobCancelled),
 			Start: time.UnixMilli(command.At), End: time.UnixMilli(max(d.now(), command.At)),
 		})
 	}

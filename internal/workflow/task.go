@@ -97,6 +97,9 @@ func (e *Engine) Task(ctx context.Context, l Lease, parallel int) (Round, error)
 		t.behind = false // there is nothing to undo
 	}
 	t.addNews(0)
+	if err := t.runDialogStep(ctx); err != nil {
+		return Round{}, err
+	}
 	messageType := j.MessageType()
 	round := t.finish(false)
 	round.Task.ID, round.Task.UID, round.Task.Type = m.MessageID, m.JobUID, messageType
@@ -169,6 +172,9 @@ func (e *Engine) Complete(ctx context.Context, l Lease, reply *TaskReply) (Round
 			return Round{}, broker.ErrInvalid.With("%s", broken.text)
 		}
 		return Round{Task: Task{Time: t.now(), Done: true}, Settlement: new(t.deadLetter(broken))}, nil
+	}
+	if err == nil && reply.Failure == nil {
+		err = t.runDialogStep(ctx)
 	}
 	if err != nil {
 		return Round{}, err

@@ -22,6 +22,7 @@ type Workflow struct {
 	clock     int64
 	random    *rand.Rand
 	deadlines map[*abi.Command]int64 // of the sleeps that a Select has begun
+	dialogs   map[string]int         // how many have had each name
 
 	resumed chan abi.Instruction // has the awaited outcome; closed to end the function
 	blocked chan struct{}        // holds one when the function has stopped running

@@ -91,11 +91,14 @@ func (w *Workflow) setChildOptions(name string, input any, flags ChildOption) an
 	return m.Input
 }
 
-// leaveToNewerHost turns the rejection of a command that release 0.4 lacks into a postponement.
+// newerHostDelay does not grow, because the older host may get many deliveries in a row.
+const newerHostDelay = 500 * time.Millisecond
+
+// leaveToNewerHost turns the rejection of a command that an older release lacks into a postponement.
 func leaveToNewerHost(command abi.Command, err error) error {
-	isNew := command.Kind == abi.DoOptions || command.Kind == abi.DoLose
+	isNew := command.Kind == abi.DoOptions || command.Kind == abi.DoLose || command.Kind == abi.DoDialog
 	if isNew && errors.Is(err, abi.ErrInvalid) {
-		return fmt.Errorf("the workflow needs a newer version of Parley than this host has: %w", sdk.Postpone(0))
+		return fmt.Errorf("the workflow needs a newer version of Parley than this host has: %w", sdk.Postpone(newerHostDelay))
 	}
 	return err
 }

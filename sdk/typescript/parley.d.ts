@@ -53,10 +53,46 @@ declare module "parley" {
     signal<Value = unknown>(name: string, options?: { timeout?: number }): Promise<Value | undefined>;
     /** Starts a job on a job queue, and resolves with its result. */
     child<Result = unknown>(name: string, queue: string, input?: unknown, options?: ChildOptions): Promise<Result>;
+    /** Returns a new dialog with a service, which begins with its first message. If the workflow fails or is cancelled, the service gets an Error. */
+    dialog(name: string, service: string, options?: WorkflowDialogOptions): Dialog;
     /** False for a job that passed this point before the call was added, so that new code can replay its journal. */
     changed(label: string): boolean;
     /** Begins again with that input, an empty journal and the deployed version. Return it. */
     restart(input?: unknown): Promise<never>;
+  }
+
+  export interface WorkflowDialogOptions {
+    contract?: string;
+    /** After so many milliseconds both sides get an Error. Seven days if omitted; Infinity is allowed. */
+    lifetime?: number;
+  }
+
+  export interface Reply<Value = unknown> {
+    readonly type: string;
+    json(): Value;
+    text(): string;
+    bytes(): Uint8Array;
+  }
+
+  /** Once it has ended, send, request, and receive after the last message reject with a DialogError. */
+  export interface Dialog {
+    /** A string or bytes are sent as they are, and any other value as JSON. */
+    send(body?: unknown, options?: { type?: string }): Promise<void>;
+    /** Resolves with the next message, or with undefined after the timeout. If it loses a race, it takes none. */
+    receive<Value = unknown>(): Promise<Reply<Value>>;
+    receive<Value = unknown>(options: { timeout?: number }): Promise<Reply<Value> | undefined>;
+    /** Sends and then receives. The dialog stays open, so the service hears if the workflow fails later. */
+    request<Value = unknown>(body?: unknown, options?: { type?: string; timeout?: undefined }): Promise<Reply<Value>>;
+    request<Value = unknown>(body: unknown, options: { type?: string; timeout?: number }): Promise<Reply<Value> | undefined>;
+    /** Ends it before the workflow does, unless it has already ended. An error's code is above 0. */
+    end(error?: { code: number; description: string }): Promise<void>;
+  }
+
+  /** A workflow's dialog has ended. The code is 0 without an Error, 127 for a dead-lettered request, -8489 after its lifetime, or the service's own. */
+  export class DialogError extends Error {
+    constructor(dialog: string, code: number, description: string);
+    readonly code: number;
+    readonly description: string;
   }
 
   export interface StepOptions {

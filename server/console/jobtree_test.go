@@ -37,3 +37,24 @@ func CheckJobTree(t *testing.T, serve func(*testing.T, *client.Client)) {
 	scoped.get("jobs/search").want(http.StatusOK, "all 1scheduled", "1 unfinished").lacks("import.row.")
 	scoped.get(jobByID("import")).want(http.StatusOK, "Its steps cannot be read").lacks("step of the child")
 }
+
+// CheckJobConversation is like CheckJobTree, for a workflow that awaits a reply of the service Warehouse.
+func CheckJobConversation(t *testing.T, serve func(*testing.T, *client.Client)) {
+	s := withJobQueue(t)
+	serve(t, s.admin.Client())
+	ref, id := s.startJob(api.Outgoing{MessageID: "order-7"}).JobRef, ""
+	redistest.Eventually(t, "the request", func() bool {
+		if job, err := s.admin.JobWithSteps(s.ctx, ref); err == nil && len(job.Steps) == 2 {
+			id = job.Steps[0].Conversation.ConversationID
+		}
+		return id != ""
+	})
+	b := s.login(api.RoleManage)
+	page := b.get(jobByID("order-7")).want(http.StatusOK, `a reply on dialog "stock"`).lacks("Send signal")
+	page = b.get(page.target("stock")).want(http.StatusOK, "parley/workflow/reports → Warehouse")
+	b.get(page.target("order-7")).want(http.StatusOK, "Timeline")
+
+	dialog, err := s.admin.Dialog(s.ctx, id, 0)
+	s.ok(err)
+	s.login(api.RoleRead, "warehouse").get("conversation?handle="+dialog.FarHandle).want(http.StatusOK, "Warehouse").lacks("order-7")
+}

@@ -40,3 +40,18 @@ func serveImport(t *testing.T, c *client.Client) {
 	}
 	t.Cleanup(func() { _ = host.Shutdown(context.Background()) })
 }
+
+func TestAJobAndItsConversationLinkToEachOther(t *testing.T) {
+	t.Parallel()
+	console.CheckJobConversation(t, func(t *testing.T, c *client.Client) {
+		const config = "{queues: [{name: warehouse}], services: [{name: Warehouse, queue: warehouse, contracts: [DEFAULT]}]}"
+		host := parley.NewServer(c, parley.ServerOptions{Logger: slog.New(slog.DiscardHandler), Config: config})
+		host.Handle("reports", parley.Workflow(func(w *flow.Workflow, _ any) (any, error) {
+			return w.Dialog("stock", "Warehouse", flow.DialogOptions{}).Request("", nil, flow.Forever)
+		}))
+		if err := host.Start(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { _ = host.Shutdown(context.Background()) })
+	})
+}

@@ -22,6 +22,9 @@ type timeline struct {
 	Span         time.Duration // of the axis
 	ChildPager   pager         // while it lists only children
 	ChildFailure *childFailure
+
+	Conversations     []*jobview.Conversation
+	MoreConversations int
 }
 
 type timelineRow struct {
@@ -57,7 +60,7 @@ func (r timelineRow) IsWait() bool {
 	case "waiting", "queued", "scheduled", "retrying", jobview.Unfinished:
 		return true
 	}
-	return r.Kind == "sleep" || r.Kind == "signal"
+	return r.Kind == "sleep" || r.Kind == "signal" || r.Kind == "receive"
 }
 
 func newTimelineRow(row jobview.Row, failure int) timelineRow {
@@ -92,6 +95,7 @@ func (v *visit) timelineOf(job *api.Job) (t timeline, err error) {
 	if len(job.Steps) == 0 {
 		return t, nil
 	}
+	t.Conversations, t.MoreConversations = jobview.Conversations(job.Steps)
 	failure := jobview.Failure(job)
 	t.ChildFailure = v.followFailure(job, failure)
 	var rows []jobview.Row

@@ -47,7 +47,8 @@ func (p *plan) config(at site) []byte {
 		if e.service != "" {
 			sections["services"] = append(sections["services"], map[string]any{"name": e.service, "queue": e.name, "contracts": []string{"DEFAULT"}})
 		}
-		if e.is(worker) && (runsModule(p, e) || pushes(p, e)) {
+		servesOrders := e.is(orderQueue|warehouseQueue) && p.has["plugin"]
+		if servesOrders || e.is(worker) && (runsModule(p, e) || pushes(p, e)) {
 			sections["plugins"] = append(sections["plugins"], p.pluginConfig(e, i, at))
 		}
 	}
@@ -97,14 +98,14 @@ func (e *entity) config() map[string]any {
 	if e.topic != nil {
 		_, keys["name"], _ = strings.Cut(e.name, subscriptions)
 	}
-	if e.is(worker) {
+	if e.is(consumed) {
 		maps.Copy(keys, map[string]any{
 			"max_delivery_count": usualDeliveryLimit, "retry.initial": usualBackoff.String(), "retry.max": "400ms", "lock_duration": "2s", "poison_message_handling.status": "off",
 		})
 	}
 	maps.Copy(keys, e.settings)
 	nested := nest(keys)
-	if e.is(anyJobQueue) && nested["jobs"] == nil {
+	if e.is(anyJobQueue|orderQueue) && nested["jobs"] == nil {
 		nested["jobs"] = map[string]any{}
 	}
 	return nested
@@ -168,7 +169,7 @@ func (e *entity) variant(version string) string {
 	if e.packsFiles {
 		version += withFiles
 	}
-	if e.is(workflowQueue) {
+	if e.is(workflowQueue | orderQueue | warehouseQueue) {
 		return "W" + version
 	}
 	return "M" + version

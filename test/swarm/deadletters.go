@@ -37,6 +37,10 @@ func (w *world) handleDeadLetters(q *entity, faultsEnded bool) {
 		letters, _ := w.broker.List(w.ctx, path, 0, 1000)
 		for i := range letters {
 			m := &letters[i]
+			if q.is(warehouseQueue) && w.isWarehousesLetter(m) {
+				_ = w.broker.DeleteMessage(w.ctx, path, m.SequenceNumber) // the next round tries again
+				continue
+			}
 			if problem := w.explain(q, m); problem != "" {
 				w.reportFault(q, "the dead letter %q (%s: %.200s; %.200s) %s", m.MessageID, m.Dead.Reason, m.Dead.Description, m.Dead.LastError, problem)
 				continue

@@ -107,6 +107,8 @@ var features = []feature{
 	{name: "dialog-errors", percent: 75, needs: needs("dialogs")},
 	{name: "token-timers", percent: 60, needs: needs("dialog-timers")},
 
+	{name: "workflow-dialogs", percent: 45}, // see stockOrder
+
 	{name: "turns", percent: 25, excludes: []string{"slow"}}, // see checkTurns
 
 	{name: "faults", percent: 70},

@@ -3,13 +3,15 @@ package main
 import (
 	"fmt"
 	"log"
+	"strings"
 
 	"parley/internal/workflow"
+	"parley/sdk/abi"
 )
 
 // fingerprintOf stands for the checksum that a Python worker makes of what a step captures, or of a child's input. Other calls have none.
 func fingerprintOf(kind, name string, number int, isCorrected bool) string {
-	if kind != "step" && kind != "undo" && kind != "child" {
+	if kind != "step" && kind != "undo" && kind != "child" || strings.HasPrefix(name, abi.DialogPrefix) {
 		return ""
 	}
 	return fmt.Sprint(kind, " ", name, " ", number, " ", isCorrected)

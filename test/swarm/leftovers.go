@@ -25,7 +25,7 @@ func (w *world) checkLeftovers() []string {
 			return nil
 		})
 	}
-	for _, q := range w.all(sink) {
+	for _, q := range w.all(sink | ledgerQueue) {
 		w.insist("purge a sink", func() error {
 			_, err := w.broker.Purge(w.ctx, q.name)
 			return err
@@ -42,7 +42,7 @@ func (w *world) checkLeftovers() []string {
 		w.forgetJobs()
 	}
 	w.configMu.Lock()
-	for _, q := range w.all(anyJobQueue) {
+	for _, q := range w.all(anyJobQueue | orderQueue) {
 		q.settings["jobs.retention"] = "1s"
 	}
 	w.configMu.Unlock()
@@ -53,7 +53,7 @@ func (w *world) checkLeftovers() []string {
 
 // checkJournals reads the journal of each workflow, as job show does. A host that has one in memory would not notice that it is damaged.
 func (w *world) checkJournals() (problems []string) {
-	for _, q := range w.all(workflowQueue) {
+	for _, q := range w.all(workflowQueue | orderQueue) {
 		page, err := w.broker.ListJobs(w.ctx, q.name, broker.JobCompleted, "", broker.MaxJobPage)
 		w.must(err)
 		for _, j := range page.Jobs {
@@ -94,7 +94,7 @@ func (w *world) audit() (problems []string, err error) {
 var lastingKeys = regexp.MustCompile(`^\{[^}]*\}:(s/[^:]*:)?(d:|t:)?(` +
 	`meta|migration|s:\w+|rd|win|lr|sl|wt|svc|pr|tx:.*|txe|hw|skip|cursors|` +
 	`events|reasons|rl|archive(:\w+)?|st:s:.*|` +
-	`pc|rs|dd|ad|ap:\w+|ep|ed|cl)$`)
+	`pc|rs|dd|ad|ap:\w+|ep|ed|cl|jobs:dialogs|jobs:dialogchecks)$`)
 
 func (w *world) leftovers() (problems []string, err error) {
 	for _, e := range w.entities {

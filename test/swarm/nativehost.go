@@ -37,7 +37,7 @@ type nativeHandler struct {
 
 func (w *world) nativeHost() nativeHost {
 	host := nativeHost{URL: w.url, Namespace: w.namespace, ConfigFile: w.path(configFile), Tasks: w.has["tasks"]}
-	for _, q := range w.all(worker) {
+	for _, q := range w.all(consumed) {
 		if q.consumer == handler {
 			host.Handlers = append(host.Handlers, nativeHandler{
 				Queue: q.name, Kind: q.kind, Concurrency: w.readers(q), EndsDialogs: q.endsDialogs(),
@@ -69,7 +69,7 @@ func serveNatively(ctx context.Context, description string) error {
 		if h.Database {
 			options = append(options, parley.Database("app"))
 		}
-		if h.Kind != workflowQueue {
+		if h.Kind != workflowQueue && h.Kind != orderQueue {
 			server.HandleFunc(h.Queue, h.handle, options...)
 			continue
 		}
@@ -98,6 +98,9 @@ func serveNatively(ctx context.Context, description string) error {
 }
 
 func (h nativeHandler) handle(ctx context.Context, m *parley.Message) error {
+	if h.Kind == warehouseQueue {
+		return serveWarehouse(ctx, m)
+	}
 	if m.Kind != parley.Application {
 		if h.EndsDialogs {
 			return m.Conversation().End()
@@ -114,6 +117,18 @@ func (h nativeHandler) handle(ctx context.Context, m *parley.Message) error {
 		return parley.DeadLetter(rejectedReason, "on purpose")
 	case err == nil && h.Kind == jobQueue:
 		return m.SetResult(result)
+	}
+	return err
+}
+
+func serveWarehouse(ctx context.Context, m *parley.Message) error {
+	code, _, _ := m.Failure() // 0 unless it is an Error
+	err := program.WarehouseMessage{
+		Unit: nativeUnit{m, ctx}, Conversation: m.Conversation().Handle(), Body: m.Body, IsEnd: m.Kind == broker.KindEndDialog,
+		ErrorCode: code, EndWithError: m.Conversation().EndWithError,
+	}.Serve()
+	if errors.Is(err, program.ErrRejected) {
+		return parley.DeadLetter(rejectedReason, "on purpose")
 	}
 	return err
 }

@@ -22,6 +22,7 @@ type plan struct {
 	morgue    *entity             // gets forwarded dead letters; may be nil
 	clients   []*client
 	scenes    []*scene
+	orders    []*stockOrder
 	operator  []operation
 	faults    []fault
 
@@ -44,8 +45,14 @@ const (
 	forwarder // a queue or subscription
 	topic
 
+	// See stockOrder.
+	orderQueue
+	warehouseQueue
+	ledgerQueue
+
 	anyJobQueue = jobQueue | workflowQueue
 	worker      = messageQueue | anyJobQueue
+	consumed    = worker | orderQueue | warehouseQueue
 	anyQueue    = worker | sink | forwarder
 )
 
@@ -111,6 +118,7 @@ func drawPlan(seed uint64, forced narrowing) *plan {
 	p.drawOperations()
 	p.addAnsweringQueue()
 	p.addTurnQueues()
+	p.addOrders()
 	for _, e := range p.entities {
 		e.initial = maps.Clone(e.settings)
 	}
@@ -296,7 +304,10 @@ func (p *plan) print(out io.Writer) {
 			_, _ = fmt.Fprintln(out, "scene", s.name+",", c)
 		}
 	}
-	for _, q := range p.all(worker) {
+	for _, o := range p.orders {
+		_, _ = fmt.Fprintf(out, "%s of the job %q: %+v, forced %t\n", o.ID, o.job, *o.Order, o.isForced)
+	}
+	for _, q := range p.all(consumed) {
 		_, _ = fmt.Fprintf(out, "queue %q: database %t\n", q.name, q.database)
 	}
 	for _, o := range p.operator {

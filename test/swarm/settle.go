@@ -35,7 +35,7 @@ func (w *world) readBacklog(faultsEnded time.Time) (b backlog, err error) {
 		}
 		n := info.Counts
 		waiting := n.Ready + n.Locked + n.Scheduled + n.Retrying + n.Deferred
-		if e.is(sink) {
+		if e.is(sink | ledgerQueue) {
 			b.effects, waiting = b.effects+waiting, 0
 		}
 		b.note(waiting+n.Transmission+n.DeadLetter+n.TransferDeadLetter, "%q has %+v", e.name, n)
@@ -160,6 +160,9 @@ type evidence struct {
 	attempts []program.Mark            // see attemptLog
 	early    map[string]int64          // by queue: signals and cancels that wait for a job
 	garbage  []string
+
+	ledger        []program.Booking
+	openEndpoints []broker.Endpoint // of orders
 }
 
 func (w *world) collect() (*evidence, error) {
@@ -195,7 +198,10 @@ func (w *world) collect() (*evidence, error) {
 			return nil, err
 		}
 	}
-	var err error
+	err := w.collectOrders(found)
+	if err != nil {
+		return nil, err
+	}
 	if found.attempts, err = readAttemptLog(w.t.Dir); err != nil || w.sql == nil {
 		return found, err
 	}

@@ -5,6 +5,8 @@ export type { Message } from "./message.js";
 export { enqueue } from "./outbox.js";
 export type { MessageOptions } from "./outgoing.js";
 export { verifyPush } from "./push.js";
+export type { Dialog, Reply, WorkflowDialogOptions } from "./shared/dialog.js";
+export { DialogError } from "./shared/dialogerror.js";
 export type { JobOutput, Receipt, Schedule } from "./wire.js";
 export type { Worker, WorkflowOptions, WorkOptions } from "./worker.js";
 export type { ChildOptions, Step, StepOptions, Workflow } from "./workflow/types.js";

@@ -80,6 +80,13 @@ export interface Job {
   warnings?: Array<string> | null;
 }
 
+export interface JobConversation {
+  conversation_id: string;
+  last_error?: string;
+  service: string;
+  status: "open" | "ended" | "failed" | (string & {});
+}
+
 export interface JobError {
   code: string;
   message: string;
@@ -112,9 +119,10 @@ export interface JobStep {
   attempts?: number;
   child?: JobRef;
   child_status?: "scheduled" | "queued" | "running" | "retrying" | "waiting" | "completed" | "failed" | "cancelled" | (string & {});
+  conversation?: JobConversation;
   due_time: string | null;
   finished_time: string | null;
-  kind: "step" | "undo" | "sleep" | "signal" | "child" | "cancel" | "rerun" | (string & {});
+  kind: "step" | "undo" | "sleep" | "signal" | "child" | "cancel" | "rerun" | "send" | "receive" | "end" | (string & {});
   last_error?: string;
   name: string;
   result?: unknown;

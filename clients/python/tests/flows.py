@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from datetime import timedelta
 from typing import Any
 
-from parley_client import AsyncClient, ChildFailed, Client, Fatal, Step, StepFailed, Workflow
+from parley_client import AsyncClient, ChildFailed, Client, DialogError, Fatal, Step, StepFailed, Workflow
 
 
 class CardError(Fatal):
@@ -119,6 +119,26 @@ async def replay(w: Workflow) -> str:
     return drawn
 
 
+async def haggle(w: Workflow, last: str) -> list[str]:
+    seller, other = w.dialog("seller", "Seller", contract="Sale"), w.dialog("seller", "Seller", contract="Sale", lifetime=math.inf)
+    offer = await seller.request({"cents": 7}, type="a 100% offer")
+    heard = [f"{offer.type} {offer.json()['cents']}", str(await seller.receive(timeout=0.001) or "timeout")]
+    await asyncio.wait([seller.receive()], timeout=0.001)
+    binary = await seller.request(b"\xff\n")
+    heard.append(f"{binary.type} {binary.body.hex()}")
+    heard.append(" ".join(reply.text() for reply in await asyncio.gather(seller.request("a"), asyncio.create_task(other.request("b")))))
+    await other.end()
+    if last == "wait":
+        await w.step("note", note(w, "waits"))
+        await seller.receive()
+    for is_first in True, False:
+        try:
+            await (seller.request(last) if is_first else seller.send())
+        except DialogError as error:
+            heard.append(f"{error.code} {len(error.description)}")
+    return heard
+
+
 async def nested(w: Workflow) -> None:
     await w.step("outer", lambda: w.step("inner", lambda: 1))
 
@@ -137,7 +157,8 @@ async def nan(w: Workflow) -> None:
 
 logging.getLogger("parley_client").disabled = True
 flows: dict[str, Any] = {
-    flow.__name__: flow for flow in (echo, hex, count, retry, order, timers, review, steer, parent, countdown, digest, replay, nested, nan)
+    flow.__name__: flow
+    for flow in (echo, hex, count, retry, order, timers, review, steer, parent, countdown, digest, replay, nested, nan, haggle)
 }
 if sys.argv[1] == "asyncio":
     asyncio.run(AsyncClient().workflow("asyncio", flows, mismatch_grace=0))

@@ -6,8 +6,8 @@ queues:
   - {name: reports, default_message_time_to_live: 1h}
   - {name: hooks, max_delivery_count: 3, dead_letter_retention: 15m, default_message_time_to_live: 15m}
   - {name: triaged, default_message_time_to_live: 1h}
-  - {name: inventory, retention: on, dead_letter_retention: 1h}
-  - {name: workstations, retention: on}
+  - {name: inventory, retention: on, on_dead_letter: end, dead_letter_retention: 1h}
+  - {name: workstations, retention: on, on_dead_letter: end}
   - {name: checkouts, jobs: {retention: 1h}, max_delivery_count: 2, retry: {initial: 500ms}, dead_letter_retention: 1h}
   - {name: parcels, jobs: {retention: 1h}}
 services:

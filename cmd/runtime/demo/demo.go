@@ -170,7 +170,7 @@ func entities() broker.Definitions {
 	hooksQueue.Retry = broker.Retry{Multiplier: broker.DefaultMultiplier}
 	return broker.Definitions{
 		Queues: []broker.QueueSettings{
-			hooksQueue, broker.DefaultQueue(triaged, false), broker.DefaultQueue(inventory, true), broker.DefaultQueue(stationQ, true), notifyQueue(),
+			hooksQueue, broker.DefaultQueue(triaged, false), serviceQueue(inventory), serviceQueue(stationQ), notifyQueue(),
 			reportQueue(),
 		},
 		Services: []broker.Service{
@@ -216,4 +216,10 @@ func (d *demo) until(ctx context.Context, what string, holds func() (bool, error
 func (d *demo) counts(ctx context.Context, queue string) (broker.Counts, error) {
 	q, err := d.b.Queue(ctx, queue)
 	return q.Counts, err
+}
+
+func serviceQueue(name string) broker.QueueSettings {
+	q := broker.DefaultQueue(name, true)
+	q.OnDeadLetter = "end"
+	return q
 }

@@ -9,6 +9,7 @@ import (
 	"log/slog"
 	"net/url"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"syscall"
 	"testing"
@@ -34,9 +35,13 @@ func TestWorkflowScenarios(t *testing.T) {
 	buildNode("--alias:parley=parley-client", "--external:parley-client")
 	config := fmt.Sprintf(`host: {api: {listen: "127.0.0.1:0"}, cache: %q}
 plugins:
-  - {name: go, queue: go, source: %q, capabilities: [clock, random, "queue:*", "signal:go"]}
-  - {name: typescript, queue: typescript, source: %q, capabilities: [clock, random, "queue:*", "signal:typescript"]}
+  - {name: go, queue: go, source: %q, capabilities: [clock, random, "queue:*", "service:Seller", "signal:go"]}
+  - {name: typescript, queue: typescript, source: %q, capabilities: [clock, random, "queue:*", "service:Seller", "signal:typescript"]}
+message_types: [{name: "a 100%% offer"}]
+contracts: [{name: Sale, messages: {"a 100%% offer": any, DEFAULT: any}}]
+services: [{name: Seller, queue: seller, contracts: [Sale]}]
 queues:
+  - {name: seller}
   - {name: notes}
   - {name: latin1, jobs: {}}
 `, compiled.Dir(), compiled.PluginFile(t, "testdata/workflows/go"), typescript)
@@ -109,14 +114,32 @@ func startNative(t *testing.T, options parley.Options) {
 		"digest":    parley.Workflow(f.Digest),
 		"replay":    parley.Workflow(f.Replay),
 		"nested":    parley.Workflow(f.Nested),
+		"haggle":    parley.Workflow(f.Haggle),
 		"nan":       parley.Workflow(f.Nan),
 	})
 	server.HandleFunc("latin1", func(_ context.Context, m *parley.Message) error { return m.SetResult([]byte("\xfc")) })
+	server.HandleFunc("seller", sell)
 	must(t, server.Start(t.Context()))
 	t.Cleanup(func() {
 		_ = server.Shutdown(context.Background())
 		_ = c.Close()
 	})
+}
+
+// sell returns each message, unless that asks for an ending. It notes the Error of a cancelled job under the job's id.
+func sell(_ context.Context, m *parley.Message) error {
+	switch body := string(m.Body); {
+	case m.Kind != broker.KindApp:
+		if id := regexp.MustCompile(`job (\S+) was cancelled`).FindStringSubmatch(body); id != nil {
+			return m.Send("notes", parley.Outgoing{Body: []byte(id[1] + " compensated")})
+		}
+		return nil
+	case body == "error":
+		return m.Conversation().EndWithError(42, "<sold> & gone")
+	case body == "end":
+		return m.Conversation().End()
+	}
+	return m.Conversation().Send(parley.Outgoing{Type: m.Type, Body: m.Body})
 }
 
 // flowJob is a job of one scenario in one runtime.

@@ -73,6 +73,12 @@ var workflowScenarios = map[string]func(flowJob){
 		j.contains("without force", unconfirmed.Status, "409")
 		j.post("step-result?force=true", "0.5").awaitStatus("completed") // a step that ran again would park it again
 	},
+	"dialogs": func(j flowJob) {
+		const heard = `["a 100% offer 7","timeout","DEFAULT ff0a","a b",`
+		j.sub("error").start("haggle", `"error"`).returns(heard + `"42 13","42 13"]`)
+		j.sub("end").start("haggle", `"end"`).returns(heard + `"0 0","0 0"]`)
+		j.start("haggle", `"wait"`).noted("waits").post("cancel", "").ends("cancelled").noted("waits", "compensated")
+	},
 	"drained signals": drainedSignals,
 	"an unknown type": func(j flowJob) {
 		j.start("other", "null").ends("failed", "UnknownMessageType", "count, countdown, digest")

@@ -72,6 +72,10 @@ func (e *Entry) String() string {
 	switch {
 	case e.Kind == KindChild:
 		return fmt.Sprintf("child %q on queue %q", e.Name, e.Queue())
+	case e.IsDialog() && e.Kind == KindStep:
+		return fmt.Sprintf("the %s on dialog %q", e.ShownKind(), e.Label())
+	case e.IsDialog():
+		return fmt.Sprintf("a reply on dialog %q", e.Label())
 	case e.Name == "":
 		return KindNames[e.Kind]
 	}

@@ -36,6 +36,9 @@ type Journal struct {
 	Failures     map[int]StepFailures // failed attempts of a worker's open steps, by command number
 	Worker       WorkerState          // the state of the worker that runs the workflow, if any
 	keys         keyState
+
+	dialogs     map[string]*Dialog
+	OpenDialogs []*Dialog // those without a last reply, oldest first
 }
 
 // Command indexes one call of the function.
@@ -108,6 +111,9 @@ func (j *Journal) Add(e Entry) {
 	case KindRerun:
 		j.reseed(index)
 		j.forgetUnread()
+		for len(j.OpenDialogs) > 0 {
+			j.endDialog(j.OpenDialogs[0], index)
+		}
 		j.Failures = nil
 	case KindCancelChild:
 		put(&j.Cancelled, e.Command, true)
@@ -116,7 +122,9 @@ func (j *Journal) Add(e Entry) {
 	case KindFailed, KindPostponed:
 		j.countFailure(index)
 	case KindStep:
-		j.Steps = append(j.Steps, n)
+		if j.Steps = append(j.Steps, n); e.IsDialog() {
+			j.addDialogStep(n)
+		}
 	case KindUndo:
 		j.undos = append(j.undos, n)
 	case KindSleep, KindAwait:
@@ -125,7 +133,9 @@ func (j *Journal) Add(e Entry) {
 		put(&j.Children, j.ChildID(n), n)
 		j.LastChildAt = e.At
 	case KindSignal:
-		if e.Name != "" {
+		if e.IsDialog() {
+			j.addReply(index)
+		} else if e.Name != "" {
 			j.Unread = append(j.Unread, index)
 			j.noteSignal(e.SignalKey())
 		} else if j.Entries[index-1].Kind == KindChild {
@@ -154,7 +164,9 @@ func (j *Journal) close(outcome int) {
 	delete(j.Failures, e.Command)
 	switch k := j.Command(e.Command).Kind; k {
 	case KindStep:
-		j.Steps = without(j.Steps, e.Command)
+		if j.Steps = without(j.Steps, e.Command); j.Command(e.Command).IsDialog() {
+			j.closeDialogStep(outcome)
+		}
 	case KindUndo:
 		j.undos = without(j.undos, e.Command)
 	case KindSleep, KindAwait:
@@ -198,7 +210,7 @@ func (j *Journal) Restarted(now int64) *Journal {
 	messageType, signalKeys := j.splitStart()
 	keys := slices.DeleteFunc(strings.Fields(strings.Replace(signalKeys, NamedKeysMark, "", 1)), isDrainedMark)
 	for i := range j.Entries {
-		if j.Entries[i].Kind == KindSignal && j.Entries[i].Name != "" {
+		if j.Entries[i].Kind == KindSignal && j.Entries[i].Name != "" && !j.Entries[i].IsDialog() {
 			keys = append(keys, j.Entries[i].SignalKey())
 		}
 	}
@@ -212,7 +224,9 @@ func (j *Journal) Restarted(now int64) *Journal {
 		Text: broker.IdempotencyKey(j.Entries[j.Seed].KeySeed(), "restart", signalsText(j.keys.signals)), Data: j.Entries[j.End].Data,
 	})
 	for _, signal := range j.Unread {
-		next.Add(j.Entries[signal])
+		if !j.Entries[signal].IsDialog() {
+			next.Add(j.Entries[signal])
+		}
 	}
 	return next
 }

@@ -91,7 +91,7 @@ func withInput(entries []Entry, start broker.Message, input []byte) []Entry {
 	for i := range entries {
 		var childOptions map[string]json.RawMessage
 		switch e := &entries[i]; {
-		case e.Kind == KindStep || e.Kind == KindUndo:
+		case e.Kind == KindStep && !e.IsDialog() || e.Kind == KindUndo:
 			e.Data = nil
 		case e.Kind == KindSignal && e.Name == "" && json.Unmarshal(e.Data, &childOptions) == nil:
 			delete(childOptions, "fingerprint")
@@ -156,7 +156,7 @@ func (r *Rerun) Warnings() (warnings []string) {
 	names := r.old.callNames()
 	for n := 1; n <= len(r.old.Commands); n++ {
 		call := *r.old.Command(n)
-		wasSignalled := call.Kind == KindAwait && r.old.Entries[r.old.Commands[n-1].outcome].Kind == KindResolved
+		wasSignalled := call.Kind == KindAwait && !call.IsDialog() && r.old.Entries[r.old.Commands[n-1].outcome].Kind == KindResolved
 		signal := call.Name
 		call.Name = cmp.Or(names[n], call.Name)
 		switch {
@@ -174,7 +174,7 @@ func (r *Rerun) Warnings() (warnings []string) {
 	}
 	for _, index := range r.old.Unread {
 		name := r.old.Entries[index].Name
-		if unread[name]--; unread[name] < 0 {
+		if unread[name]--; unread[name] < 0 && !r.old.Entries[index].IsDialog() {
 			dropped = append(dropped, fmt.Sprintf("signal %q", name))
 		}
 	}

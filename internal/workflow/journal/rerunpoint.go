@@ -88,7 +88,7 @@ func (j *Journal) pointAt(name string) (at rerunPoint, err error) {
 	for i := range j.Entries[:at.cut] {
 		size += j.Entries[i].Size()
 	}
-	return at, checkKeptSize(name, size)
+	return at, cmp.Or(j.checkKeptDialogs(at), checkKeptSize(name, size))
 }
 
 // checkNothingToRepeat rejects afterLastCall for a function that had returned, or that a call had stopped before the entry end.
@@ -137,12 +137,13 @@ func (j *Journal) commandNamed(name string) (int, error) {
 			}
 			continue
 		}
-		numbers[e.Name] = append(numbers[e.Name], n)
-		if fmt.Sprintf("%s#%d", e.Name, len(numbers[e.Name])) == name {
+		label := e.Label()
+		numbers[label] = append(numbers[label], n)
+		if fmt.Sprintf("%s#%d", label, len(numbers[label])) == name {
 			return n, nil
 		}
-		if len(numbers[e.Name]) == 1 {
-			names = append(names, e.Name)
+		if len(numbers[label]) == 1 {
+			names = append(names, label)
 		}
 	}
 	if firstUndo != 0 && len(numbers[name]) <= 1 {
@@ -253,7 +254,7 @@ func (j *Journal) StartingPoints() []string {
 func (j *Journal) callNames() map[int]string {
 	numbers, names := map[string][]int{}, map[int]string{}
 	for n := 1; n <= len(j.Commands); n++ {
-		if name := j.Command(n).Name; j.isCall(n) && name != "" {
+		if name := j.Command(n).Label(); j.isCall(n) && name != "" {
 			numbers[name] = append(numbers[name], n)
 		}
 	}

@@ -50,17 +50,19 @@ func (r *Retries) nextRetry() (slot int, at int64) {
 }
 
 // untriedStep returns the first step that need not wait for one that is set aside, nor for the step failing, or 0. The steps of one round keep
-// their order.
+// their order, and so do those of dialogs.
 func (j *Journal) untriedStep(failing int) int {
-	blockedRound := -1
+	blockedRound, isDialogBlocked := -1, false
 	for _, n := range j.Steps {
 		switch round := j.Commands[n-1].round; {
 		case round == blockedRound:
 		case n == failing || j.Retries.slotOf(n) >= 0:
 			blockedRound = round
+		case isDialogBlocked && j.Command(n).IsDialog():
 		default:
 			return n
 		}
+		isDialogBlocked = isDialogBlocked || j.Command(n).IsDialog()
 		if blockedRound == j.round {
 			break
 		}

@@ -34,7 +34,12 @@ func (j *Journal) unreadSignals() (steps []api.JobStep) {
 	for _, index := range j.Unread {
 		signal := &j.Entries[index]
 		step := api.JobStep{Kind: "signal", Name: signal.Name, Status: "unread", StartedTime: timeOf(signal.At)}
-		step.SetResult(signal.Data)
+		body := signal.Data
+		if signal.IsDialog() {
+			reply, _ := abi.DecodeReply(body)
+			step.Kind, step.Name, body = signal.ShownKind(), signal.Label(), reply.Body
+		}
+		step.SetResult(body)
 		steps = append(steps, step)
 	}
 	return steps
@@ -49,7 +54,7 @@ func timeOf(ms int64) api.Time {
 
 func (j *Journal) describe(n int, job *broker.Job) api.JobStep {
 	e := j.Command(n)
-	step := api.JobStep{Kind: KindNames[e.Kind], Name: e.Name, StartedTime: timeOf(e.At)}
+	step := api.JobStep{Kind: e.ShownKind(), Name: e.Label(), StartedTime: timeOf(e.At)}
 	isStep := e.Kind == KindStep || e.Kind == KindUndo
 	switch e.Kind {
 	case KindUndo:
@@ -84,6 +89,9 @@ func (j *Journal) describe(n int, job *broker.Job) api.JobStep {
 		step.Status = "queued"
 	default:
 		step.Status = "waiting"
+	}
+	if e.IsDialog() {
+		j.describeDialogCall(&step, n, job)
 	}
 	return step
 }

@@ -41,7 +41,7 @@ func (j *Journal) Drained() (names []string) {
 		put(&isDecided, name, true)
 	}
 	for n := len(j.Commands); n >= 1; n-- {
-		if wait := j.Command(n); wait.Kind == KindAwait {
+		if wait := j.Command(n); wait.Kind == KindAwait && !wait.IsDialog() {
 			decide(wait.Name, j.IsOpen(n) || j.Entries[j.Commands[n-1].outcome].Kind == KindRejected)
 		}
 	}

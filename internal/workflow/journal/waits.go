@@ -71,7 +71,7 @@ func (j *Journal) firstSignal(wait *Entry) int {
 			return index
 		}
 	}
-	return 0
+	return j.lastReply(wait)
 }
 
 // UnawaitedStep returns a step that the function has asked for since it last blocked, or nil. A step that lost a race is older.
@@ -115,7 +115,7 @@ func Earlier(a, b int64) int64 {
 func (j *Journal) PendingWork() *broker.PendingWork {
 	var pending broker.PendingWork
 	if n := j.NextStep(); n != 0 {
-		pending.Step = broker.WorkflowStep{Kind: KindNames[j.Command(n).Kind], Name: j.Command(n).Name}
+		pending.Step = broker.WorkflowStep{Kind: KindNames[j.Command(n).Kind], Name: j.Command(n).Label()}
 	}
 	for _, n := range j.Waits {
 		if wait := j.Command(n); wait.Kind == KindAwait && j.End == 0 {

@@ -20,13 +20,13 @@ message_types: [{name: reserve}, {name: answer}]
 contracts:
   - {name: Reservation, messages: {reserve: initiator, answer: target}}
 services:
-  - {name: Checkout, queue: stock}
   - {name: Warehouse, queue: stock, contracts: [Reservation]}
 
 queues:
   - name: mail
   - name: digest
   - name: stock
+    on_dead_letter: end
   - name: shop
     jobs: {}
     max_delivery_count: 3
@@ -40,7 +40,7 @@ plugins:
     source: stock
     instances: warm
     queue: stock
-    capabilities: ["database:shop", "signal:shop"]
+    capabilities: ["database:shop"]
   - name: worker
     source: worker
     instances: warm # an error does not start its libraries again
@@ -49,7 +49,7 @@ plugins:
       - clock
       - random
       - queue:shop
-      - queue:stock
+      - service:Warehouse
       - queue:digest
       - database:shop
       - http:http://127.0.0.1:8492

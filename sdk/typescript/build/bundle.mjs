@@ -61,7 +61,7 @@ const sdkModule = {
   setup(bundler) {
     bundler.onResolve({ filter: /^parley$/ }, () => ({ path: "sdk", namespace: "parley" }));
     bundler.onLoad({ filter: /^/, namespace: "parley" }, () => ({
-      contents: `export const { byType, config, secret, DeadLetter, Fatal, Postpone, RetryAfter, HostError, SqlError } = ${BRIDGE}.api;
+      contents: `export const { byType, config, secret, DeadLetter, DialogError, Fatal, Postpone, RetryAfter, HostError, SqlError } = ${BRIDGE}.api;
         export const workflow = (...args) => ${BRIDGE}.api.workflow(...args);`,
     }));
     // intl/index.mjs finds the locale in the bundle, where this call does nothing.

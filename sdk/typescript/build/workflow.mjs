@@ -8,4 +8,4 @@ export const WORKFLOW_CALL = /\.api\.workflow\(/;
  * listener.
  * @param {string} bundle
  */
-export const mayRace = (bundle) => /\bPromise\b(?!\.(?:all|allSettled|resolve|reject)\()/.test(bundle) || (/\bPromise\b/.test(bundle) && /\bsignal\b/.test(bundle));
+export const mayRace = (bundle) => /\bPromise\b(?!\.(?:all|allSettled|resolve|reject)\()/.test(bundle) || (/\bPromise\b/.test(bundle) && /\b(?:signal|dialog)\b/.test(bundle));

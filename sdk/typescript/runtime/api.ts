@@ -3,6 +3,7 @@ import { optional, required } from "./errors";
 import { host } from "./host";
 
 export { byType } from "./bytype";
+export { DialogError } from "../../../clients/node/src/shared/dialogerror";
 export { DeadLetter, Fatal, HostError, Postpone, RetryAfter, SqlError } from "./errors";
 export { workflow } from "./workflow";
 

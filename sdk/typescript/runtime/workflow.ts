@@ -1,13 +1,14 @@
 // Suspends and resumes the functions of workflows as the host instructs. The host has the journal; docs/reference/abi.md has the protocol.
 import type * as api from "parley";
 import { isDetached } from "./attempt";
-import { decode, decodeStrictly } from "./bytes";
-import { type Command, checkNoOptions, childCommand, decodeInput, misencodedJson, NO_TIMEOUT, signalCommand, sleepCommand, sleepUntilCommand, stepCommand } from "../../../clients/node/src/shared/calls";
+import { decode, decodeStrictly, encode } from "./bytes";
+import { type Command, checkNoOptions, childCommand, decodeInput, misencodedJson, NEWER_HOST_DELAY, NO_TIMEOUT, signalCommand, sleepCommand, sleepUntilCommand, stepCommand } from "../../../clients/node/src/shared/calls";
+import { dialogsOf } from "../../../clients/node/src/shared/dialog";
 import { checked, DeadLetter, ERR_INVALID, Fatal, HostError, Postpone, required } from "./errors";
 import { collectGarbage } from "./garbage";
 import { host } from "./host";
 import type { Interest } from "../../../clients/node/src/shared/interest";
-import { NotJson } from "./json";
+import { NotJson, parse } from "./json";
 import { hasTimers } from "./loop";
 import { chainOf } from "./outcome";
 import { EnginePromise, interestIfTracked, observePromises, type RaceObserver } from "./promises";
@@ -21,7 +22,7 @@ import { Unit } from "./unit";
 import { decodeFailure, decodeValue, encodeFailure, encodeResult, encodeValue, requestTypes, watchRows, withOptionalResult } from "./values";
 
 const NEXT = { start: 1, resolve: 2, reject: 3, run: 4, drop: 5 };
-const DO = { step: 1, undo: 2, sleep: 3, signal: 4, child: 5, changed: 6, return: 7, throw: 8, restart: 9, stepResult: 10, stepFatal: 11, options: 12, lose: 13, invalid: 14 };
+const DO = { step: 1, undo: 2, sleep: 3, signal: 4, child: 5, changed: 6, return: 7, throw: 8, restart: 9, stepResult: 10, stepFatal: 11, options: 12, lose: 13, invalid: 14, dialog: 23 };
 const HEADER_BYTES = 24;
 
 interface Instruction {
@@ -90,6 +91,11 @@ function rejectName(name: unknown): never {
   throw new TypeError(`the first argument must be a name, but is of type ${typeof name}`);
 }
 
+function leaveToNewerHost(): never {
+  host.fail("the workflow needs a newer version of Parley than this host has");
+  throw new Postpone(NEWER_HOST_DELAY);
+}
+
 function rejectTimer(): never {
   throw new TypeError("a timer was set outside a step, where a replay cannot repeat it; use w.sleep");
 }
@@ -98,6 +104,7 @@ function rejectTimer(): never {
 class Run implements Timeline {
   now = 0;
   random: (() => number) | undefined;
+  dialogs: api.Workflow["dialog"] | undefined;
   readonly bodies = new Map<number, Body>();
   readonly pending = new Map<number, Pending>();
   /** Calls that have lost a race or are awaited again, since the function last blocked. */
@@ -132,11 +139,10 @@ class Run implements Timeline {
     try {
       if (current !== this || isDetached()) throw new TypeError(SHARED_STATE);
       const { queue, data, number = 0, options } = typeof name === "string" ? this.valid(describe, name) : this.valid<Command>(() => rejectName(name));
-      if (options && host.workflow_do(DO.options, undefined, undefined, JSON.stringify(options), 0) === ERR_INVALID) {
-        host.fail("the workflow needs a newer version of Parley than this host has");
-        throw new Postpone();
-      }
-      return checked(host.workflow_do(kind, name, queue, data, number), queue ? `start a child on ${queue}` : "continue the workflow");
+      if (options && host.workflow_do(DO.options, undefined, undefined, JSON.stringify(options), 0) === ERR_INVALID) leaveToNewerHost();
+      const command = host.workflow_do(kind, name, queue, data, number);
+      if (kind === DO.dialog && command === ERR_INVALID) leaveToNewerHost();
+      return checked(command, queue ? `start a child on ${queue}` : "continue the workflow");
     } catch (thrown) {
       this.bug ??= { thrown };
       throw thrown;
@@ -174,6 +180,11 @@ class Run implements Timeline {
       sleepUntil: (name, date, extra?: unknown) => call("sleep", name, () => sleepUntilCommand(name, date, extra)),
       signal: (name, options) => call("signal", name, () => signalCommand(name, options)),
       child: (name, queue, input, options) => call("child", name, () => childCommand(name, queue, encodeValue(input), options)),
+      dialog: (name, service, options) => {
+        this.issue(DO.dialog, "", () => ({}));
+        this.dialogs ??= dialogsOf(this.seed, { valid: (check) => this.valid(check), call, stringify: encodeValue, parse, encode, decode, toBase64: (bytes) => bytes.toBase64() });
+        return this.dialogs(name, service, options);
+      },
       changed: (label) => this.issue(DO.changed, label, () => ({})) !== 0,
       restart: (input, extra?: unknown) => {
         this.issue(DO.restart, "", () => {

@@ -23,6 +23,9 @@ type Retirer struct {
 	queues      *inspect.Queues
 	deadletters *deadletter.DeadLetters
 	status      *Status
+
+	// Transmit moves what waits in the transmission queue at a key prefix, as far as its targets take it. It is set after NewRetirer.
+	Transmit func(ctx context.Context, prefix string, isAwaited func(queue string) bool) error
 }
 
 // NewRetirer returns a Retirer for the queues of a server.
@@ -102,6 +105,23 @@ func (rt *Retirer) retire(ctx context.Context, p *plan, retired map[string]broke
 		}
 		p.tell("queue_deleted", r, "messages", q.Counts.Total)
 		p.weigh(r, q.Counts.Total)
+	}
+	return rt.endWorkflowDialogs(ctx, p)
+}
+
+// endWorkflowDialogs gives an Error to the services of the workflows that are about to be deleted with their queues.
+func (rt *Retirer) endWorkflowDialogs(ctx context.Context, p *plan) error {
+	for _, r := range p.gone {
+		if q, _ := p.was.Queue(r.Name); r.Kind != broker.KindQueue || !q.Settings.Jobs.On() {
+			continue
+		}
+		if err := rt.endService(ctx, record.WorkflowService+r.Name, r.Name); err != nil {
+			return err
+		}
+		services := p.was.ServicesByQueue()
+		if err := rt.Transmit(ctx, rt.conn.Keys().Prefix(r.Name), func(queue string) bool { return len(services[queue]) > 0 }); err != nil {
+			return err
+		}
 	}
 	return nil
 }

@@ -39,6 +39,9 @@ func (ds *Dialogs) Work(ctx context.Context, queue string, effects ...broker.Eff
 
 func (ds *Dialogs) work(ctx context.Context, queue string, c *effect.List, effects []broker.Effect) ([]int64, error) {
 	for i := range effects {
+		if err := ds.checkOutsider(queue, &effects[i]); err != nil {
+			return nil, err
+		}
 		if effects[i].Kind == broker.EffectBegin {
 			c.Ids = append(c.Ids, effects[i].Conversation)
 		}

@@ -56,6 +56,9 @@ func (en *Encoder) EncodeEffects(ctx context.Context, c *List, u int, queue stri
 	var handles []string
 	var lastBegun string
 	for i := range effects {
+		if IsDialogCall(&effects[i]) {
+			continue
+		}
 		if e := &effects[i]; e.Kind == broker.EffectBegin {
 			lastBegun = e.Conversation
 			en.endpoints.NoteBegin(lastBegun)
@@ -125,6 +128,9 @@ func (en *Encoder) encodeEffect(ctx context.Context, prefix string, e *broker.Ef
 	group := ""
 	if unit != nil {
 		group = unit.Group
+	}
+	if IsDialogCall(e) {
+		return en.encodeDialogCall(ctx, ids.queue, &unit.Messages[0], e)
 	}
 	switch e.Kind {
 	case broker.EffectSend:

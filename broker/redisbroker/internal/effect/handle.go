@@ -11,6 +11,9 @@ import (
 
 // CheckEffect implements broker.Readers.
 func (en *Encoder) CheckEffect(ctx context.Context, unit *broker.Unit, eff *broker.Effect) error {
+	if IsDialogCall(eff) {
+		return en.checkDialogCall(ctx, eff)
+	}
 	switch eff.Kind {
 	case broker.EffectSendTo:
 		e, err := en.dir.Sendable(ctx, eff.Queue)

@@ -50,6 +50,9 @@ func (c *Conversations) InspectDialog(ctx context.Context, handle string, limit 
 		}
 		return nil, err
 	}
+	if err := c.dialogs.FindJob(ctx, &near); err != nil {
+		return nil, err
+	}
 	sides := []broker.DialogSide{near}
 	if near.FarHandle == "" {
 		return sides, nil

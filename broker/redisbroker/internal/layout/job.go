@@ -14,6 +14,8 @@ const (
 	KeyUnjoined       = "jobs:unjoined"       // final jobs, by when the chunks of their output are joined
 	KeyAnswers        = "jobs:answers"        // outcomes of children that their parents have not confirmed
 	KeyUnheard        = "jobs:unheard"        // when each outcome in KeyAnswers is sent again
+	KeyDialogs        = "jobs:dialogs"        // the job of each endpoint that a workflow has begun
+	KeyDialogChecks   = "jobs:dialogchecks"   // those endpoints, by when maintenance looks at them
 	KeyQuota          = "jobs:signals"        // the bytes of each job's signals and output that count towards max_size
 	KeyArrivals       = "jobs:arrivals"       // uids that other queues have transmitted
 	KeyUsed           = "jobs:used"           // uids of messages that commits had consumed before Redis lost those commits
@@ -93,6 +95,7 @@ const (
 	FieldUpgrade    = "upgrade"   // its next delivery is to try the current version
 	FieldMail       = "mail"      // the bytes in its mail
 	FieldSignals    = "signals"   // the number of signals in its mail
+	FieldDialogs    = "dialogs"   // the handles of its open dialogs, each followed by a space
 	FieldLastSignal = "signal"    // the key of the last signal from a client
 	FieldSender     = "sender:"   // before a signal's key: its traceparent
 	FieldParent     = "parent"    // of a child: the request, and the queue and id of its parent

@@ -34,3 +34,7 @@ func ConversationID(handle string) string {
 	}
 	return Handle("00000000", handle, Initiator)
 }
+
+// WorkflowService precedes the name of a job queue in the service name of its workflows. Older hosts find no queue for that service, so
+// they leave its messages in transmission.
+const WorkflowService = "parley/workflow/"

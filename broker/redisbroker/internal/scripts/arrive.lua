@@ -25,7 +25,7 @@ local function message(i)
     forwarded = find(ARGV[i + 11], '&parley.hops=', 1, true)}
 end
 
-local function needs_no_room(i) return c.jobs and ARGV[i + 2] == 'Q' and helps_job_end(c, message(i)) end
+local function needs_no_room(i) return c.jobs and (ARGV[i + 2] ~= 'Q' or helps_job_end(c, message(i))) end
 local is_move = find(ARGV[5], 'm', 1, true)
 local is_despite_full = not is_move and needs_no_room(FIRST) and redis_is_full(c)
 if is_move or is_despite_full then call('HDEL', P .. 'meta', '_') end

@@ -1,6 +1,6 @@
 -- due: end what has expired; delete dead letters that are kept no longer; promote what is due: retries, timers, scheduled messages, lifetimes, closed endpoints; clean up ended conversations; call for a reader where that is due
 -- (external activation); name the readers whose lease ended.
--- lib: names base history entry lock stored foreign waits notify park attempt dead giveback lists dialog transmit instant lapse gate scheduled forget reach cleanup fairlimits fairrepair runtimeschedule configschedule jobcancel
+-- lib: names base history entry lock stored foreign waits notify park attempt dead giveback lists dialog transmit instant lapse gate scheduled forget reach cleanup fairlimits fairrepair runtimeschedule configschedule jobcancel jobdialogcalls
 -- KEYS 1: meta of the queue.
 -- ARGV 1: now in ms, '' for the server's  2: flags (d direct writes)  3: how many of each kind at most
 -- RETURNS next due ms (0: none), number promoted, 1 when more of it is due (2 when only run-time schedules are), number of expired readers, now, 1 when the clock was set
@@ -176,6 +176,8 @@ for h in each_due('cl') do
 end
 next_task()
 if call('EXISTS', P .. 'gc') == 1 then more = clean_ended(c) or more end
+-- A mark of drop_waiting outlasts its messages if the stream's last entry was another conversation's.
+if call('EXISTS', P .. 'txd') == 1 and call('EXISTS', P .. 'txs') == 0 then call('UNLINK', P .. 'txd') end
 
 -- flow_control wakes the readers that a limit no longer holds back, and maintains the index of a fair queue. It returns when to look again, 0 for never.
 local function flow_control()
@@ -201,6 +203,11 @@ if c.gate and find(c.gate, 'd', 1, true) then ids_go, more_ids = forget_ids(c, n
 local letters_go, more_letters = 0, false
 next_task()
 if c.kind == 'q' and c.keep > 0 then letters_go, more_letters = forget_dead(c, now) end
+if c.jobs and not apply_kept_calls(c) then
+  more = true
+else
+  for handle in each_due(JOB_KEY.dialog_checks) do check_dialog(c, handle) end
+end
 for number in each_due(JOB_KEY.early_due) do check_early_signal(c, number) end
 if c.jobs then
   for number in each_due(JOB_KEY.cancelling) do resume_cancelling(c, number) end
@@ -216,7 +223,8 @@ local dead = dead_readers()
 if c.ready <= 0 then unblock(c, 'fan-out') end -- what waited at a topic may have expired or been purged
 flush_endpoints(c)
 local blocked, next_due = blocked_tasks(c)
-for _, k in ipairs({'retry', 'sch', 'tm', 'sd', 'lt', 'cl', 'rd', JOB_KEY.early_due, JOB_KEY.unjoined, c.jobs and JOB_KEY.cancelling or nil, c.jobs and JOB_KEY.unheard or nil}) do
+for _, k in ipairs({'retry', 'sch', 'tm', 'sd', 'lt', 'cl', 'rd', JOB_KEY.early_due, JOB_KEY.unjoined, JOB_KEY.dialog_checks,
+  c.jobs and JOB_KEY.cancelling or nil, c.jobs and JOB_KEY.unheard or nil}) do
   if can_send(c) or k == 'retry' or sub(k, 1, 5) == JOB_KEY.index or k == 'cl' or k == 'rd' or k == JOB_KEY.early_due then
     local r = call('ZRANGE', P .. k, 0, 0, 'WITHSCORES')
     if r[2] then

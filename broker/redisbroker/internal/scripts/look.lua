@@ -42,10 +42,10 @@ local due, ghosts = tonumber(meta[2] or 0), held('s:sys') or held('s:5')
 if meta[6] or meta[5] ~= '5' then
   for lane in string.gmatch((meta[6] and 'back,' or '') .. meta[5], '[^,]+') do ghosts = ghosts or held('s:' .. lane) end
 end
-if moved or calls or not none(meta[14]) or call('EXISTS', P .. 'gc', P .. 'blocked') > 0 then due = 1 end
+if moved or calls or not none(meta[14]) or call('EXISTS', P .. 'gc', P .. 'blocked', P .. 'txd') > 0 then due = 1 end
 
 -- On an idle queue none of these keys is there.
-if call('EXISTS', P .. 'retry', P .. 'sch', P .. 'tm', P .. 'sd', P .. 'rsd', P .. 'lt', P .. 'ex', P .. 'xd', P .. 'cl', P .. 'rd', P .. 'txs', P .. 'win', P .. 'lock', P .. 'sl', P .. 'dd', P .. JOB_KEY.finished,
+if call('EXISTS', P .. 'retry', P .. 'sch', P .. 'tm', P .. 'sd', P .. 'rsd', P .. 'lt', P .. 'ex', P .. 'xd', P .. 'cl', P .. 'rd', P .. 'txs', P .. 'win', P .. 'lock', P .. 'sl', P .. 'dd', P .. JOB_KEY.finished, P .. JOB_KEY.dialog_checks,
   P .. JOB_KEY.inputs, P .. JOB_KEY.unjoined, P .. JOB_KEY.unheard, P .. JOB_KEY.early_due, P .. 'd:rd', P .. 'd:retry', P .. 'd:win', P .. 'd:lock', P .. 'd:sl', P .. 't:rd', P .. 't:retry', P .. 't:win', P .. 't:lock', P .. 't:sl') == 0 then
   if due == 0 and not ghosts then return 'IDLE' end
   return string.format('%d 0 0 0 %d', due, ghosts and 1 or 0)
@@ -60,7 +60,7 @@ end
 if meta[1] == 'active' or meta[1] == 'receive_disabled' then due = when(due, P .. 'sch', P .. 'tm', P .. 'sd', P .. 'rsd', P .. 'lt') end
 due = when(due, P .. 'retry', P .. 'ex', P .. 'xd', P .. 'cl', P .. 'rd', P .. 'dd', P .. JOB_KEY.finished, P .. JOB_KEY.cancelling, P .. JOB_KEY.unheard)
 if call('EXISTS', P .. JOB_KEY.inputs) > call('EXISTS', P .. JOB_KEY.finished) then due = 1 end -- see due
-for _, key in ipairs({JOB_KEY.early_due, JOB_KEY.unjoined}) do -- older hosts leave these out of nextdue
+for _, key in ipairs({JOB_KEY.early_due, JOB_KEY.unjoined, JOB_KEY.dialog_checks}) do -- older hosts leave these out of nextdue
   local at = tonumber(call('ZRANGE', P .. key, '0', '0', 'WITHSCORES')[2] or '')
   if at and (due == 0 or at < due) then due = at end
 end
@@ -71,6 +71,7 @@ local try, all = 0, call('HGETALL', P .. 'txs')
 for i = 2, #all, 2 do
   local at = tonumber(string.match(all[i], '^%d+') or 1)
   if at > now + 64000 then at = 1 end -- no pause is longer: it was noted before the clock was set back
+  if string.find(all[i], '|no%20queue%20serves%20parley/workflow/', 1, true) then at = 1 end -- see txhead
   if try == 0 or at < try then try = at end
 end
 return string.format('%d %d %d %d %d', due, dead, transfer, try, ghosts and 1 or 0)

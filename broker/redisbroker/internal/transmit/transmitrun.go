@@ -44,6 +44,9 @@ func (t *Transmitter) transmitSome(ctx context.Context, prefix, target string, r
 			gone := wanted(run)
 			return len(gone), 0, t.TransmitDone(ctx, prefix, target, "bury", broker.ReasonForwardNotFound, record.Escape(why), gone...)
 		}
+		if t.isDeletedWorkflow(target) {
+			return 1, 0, t.TransmitDone(ctx, prefix, target, "lost", "-8470", "The queue of the workflow has been deleted.", run[0])
+		}
 		next, err = t.transmitFail(ctx, prefix, target, why, "")
 		return 0, next, err
 	}

@@ -58,7 +58,7 @@ func (t *Transmitter) Targets(ctx context.Context, prefix string) ([]string, err
 
 // queueBehind resolves a target to its queue from the cached definitions, or returns "".
 func (t *Transmitter) queueBehind(target string) string {
-	for _, kind := range []string{"queue:", "command:"} {
+	for _, kind := range []string{"queue:", "command:", record.WorkflowService} {
 		if q, ok := strings.CutPrefix(target, kind); ok {
 			return record.Unescape(q)
 		}
@@ -173,8 +173,17 @@ func (t *Transmitter) arrived(ctx context.Context, prefix, target, queue string,
 	return 0, t.TransmitDone(ctx, prefix, target, what, code, text, *e)
 }
 
+// isDeletedWorkflow reports whether a target that has no queue stands for the workflows of a deleted one.
+func (t *Transmitter) isDeletedWorkflow(target string) bool {
+	queue, isWorkflow := strings.CutPrefix(record.Unescape(target), record.WorkflowService)
+	return isWorkflow && t.dir.Now().Mark(broker.Ref{Kind: broker.KindQueue, Name: queue}).Removed != 0
+}
+
 // transmitTo resolves a target to its current queue; "" with a status text when there is none.
 func (t *Transmitter) transmitTo(ctx context.Context, target string) (queue, why string, err error) {
+	if q, ok := strings.CutPrefix(target, record.WorkflowService); ok {
+		target = "queue:" + q
+	}
 	if q, ok := strings.CutPrefix(target, "queue:"); ok {
 		_, err := t.dir.QueueEntry(ctx, record.Unescape(q))
 		if broker.ExitCode(err) == broker.ExitNotFound {

@@ -100,7 +100,7 @@ func CheckChanges(s *broker.Settlement) error {
 }
 
 func isOfWorkflow(e broker.Effect) bool {
-	return e.Kind == broker.EffectJournal || e.Kind == broker.EffectChild
+	return e.Kind == broker.EffectJournal || e.Kind == broker.EffectChild || effect.IsDialogCall(&e)
 }
 
 // settleTokens calls the settle script once. After a lost reply it repeats the call, which then returns the earlier result.

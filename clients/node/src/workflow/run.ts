@@ -1,7 +1,9 @@
 // One job's function: it is fed the events of tasks, and collects the calls that the host does not have yet.
-import { errorText } from "../errors.js";
+import { errorText, Postpone } from "../errors.js";
+import { parse } from "../json.js";
 import { withCallersStores } from "../scope.js";
 import * as calls from "../shared/calls.js";
+import { type DialogRuntime, dialogsOf } from "../shared/dialog.js";
 import type { Interest } from "../shared/interest.js";
 import { seededRandom, uuidFrom } from "../shared/random.js";
 import { activeTrace } from "../trace.js";
@@ -51,6 +53,11 @@ function describe({ kind, name, queue }: Pick<wire.TaskEvent, "kind" | "name" | 
 
 /** Node would read a time without an offset in the machine's zone, where a plugin has UTC. */
 const inUtc = (date: unknown) => (typeof date === "string" && /[T ][\d:.]+$/.test(date) ? `${date}Z` : date);
+
+/** The body of a dialog's step, which a host with dialogs runs itself. */
+function leaveToNewerHost(): never {
+  throw new Postpone(calls.NEWER_HOST_DELAY, "a dialog needs a newer version of Parley than this host has");
+}
 
 export class Run {
   /** Of the last task that it was fed. */
@@ -167,7 +174,7 @@ export class Run {
     this.#traceAtStart = activeTrace();
     try {
       const result = await definition(
-        this.#methods(seededRandom(seed)),
+        this.#methods(seed),
         this.#valid(() => calls.decodeInput(data, bytesIn(event), decodeValue)),
       );
       this.#issue("return", "", () => ({ data: encodeValue(result) }));
@@ -251,8 +258,25 @@ export class Run {
     return promise;
   }
 
+  #dialogRuntime(): DialogRuntime {
+    return {
+      valid: (check) => this.#valid(check),
+      call: (kind, name, command) => {
+        const call = this.#issue(kind, name, command);
+        if (kind === "step") this.bodies.set(call, { name, run: leaveToNewerHost, isUndo: false });
+        return this.#outcomeOf(kind, name, call);
+      },
+      stringify: encodeValue,
+      parse,
+      encode: (text) => new TextEncoder().encode(text),
+      decode: (bytes) => new TextDecoder().decode(bytes),
+      toBase64: (bytes) => Buffer.from(bytes).toString("base64"),
+    };
+  }
+
   /** They are closures, so that they may be destructured. */
-  #methods(seeded: () => number): Workflow {
+  #methods(seed: string): Workflow {
+    const seeded = seededRandom(seed);
     const call = <Value>(kind: Kind, name: string, command: () => calls.Command) =>
       this.#outcomeOf<Value>(kind, name, this.#issue(kind, name, command));
     // A replay skips the steps, so they must not draw from the function's sequence.
@@ -273,6 +297,7 @@ export class Run {
       sleepUntil: (name, date, extra?: unknown) => call("sleep", name, () => calls.sleepUntilCommand(name, inUtc(date), extra)),
       signal: (name, options) => call("signal", name, () => calls.signalCommand(name, options)),
       child: (name, queue, input, options) => call("child", name, () => calls.childCommand(name, queue, encodeValue(input), options)),
+      dialog: dialogsOf(seed, this.#dialogRuntime()),
       changed: (label) => this.#issue("changed", label, () => ({})) !== 0,
       restart: (input, extra?: unknown) =>
         call("restart", "", () => {

@@ -1,5 +1,6 @@
 import type { MessageOptions } from "../outgoing.js";
 import type { ChildOptions, StepOptions } from "../shared/calls.js";
+import type { Dialog, WorkflowDialogOptions } from "../shared/dialog.js";
 
 export type { ChildOptions, StepOptions };
 
@@ -35,6 +36,8 @@ export interface Workflow {
   signal<Value = unknown>(name: string, options?: { timeout?: number }): Promise<Value | undefined>;
   /** Starts a job on a job queue, and resolves with its result. */
   child<Result = unknown>(name: string, queue: string, input?: unknown, options?: ChildOptions): Promise<Result>;
+  /** Returns a new dialog with a service, which begins with its first message. If the workflow fails or is cancelled, the service gets an Error. */
+  dialog(name: string, service: string, options?: WorkflowDialogOptions): Dialog;
   /** False for a job that passed this point before the call was added. */
   changed(label: string): boolean;
   /** Begins again with that input and an empty journal. Return it. */

@@ -11,6 +11,7 @@ from ._sync import Client, Job
 from ._wire import Job as JobState
 from ._wire import JobOutput, Receipt, Schedule
 from ._workflow.api import Workflow
+from ._workflow.dialog import Dialog, DialogError, Reply
 from ._workflow.recorded import ChildCancelled, ChildFailed, StepFailed
 from ._workflow.step import Step
 
@@ -22,6 +23,8 @@ __all__ = [
     "ChildFailed",
     "Client",
     "DeadLetter",
+    "Dialog",
+    "DialogError",
     "Fatal",
     "Job",
     "JobOutput",
@@ -30,6 +33,7 @@ __all__ = [
     "ParleyError",
     "Postpone",
     "Receipt",
+    "Reply",
     "RetryAfter",
     "Schedule",
     "Step",

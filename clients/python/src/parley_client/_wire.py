@@ -83,6 +83,13 @@ Job = TypedDict("Job", {
     "warnings": NotRequired['list[str] | None'],
 })
 
+JobConversation = TypedDict("JobConversation", {
+    "conversation_id": 'str',
+    "last_error": NotRequired['str'],
+    "service": 'str',
+    "status": 'str',
+})
+
 JobError = TypedDict("JobError", {
     "code": 'str',
     "message": 'str',
@@ -115,6 +122,7 @@ JobStep = TypedDict("JobStep", {
     "attempts": NotRequired['int'],
     "child": NotRequired['JobRef'],
     "child_status": NotRequired['str'],
+    "conversation": NotRequired['JobConversation'],
     "due_time": 'str | None',
     "finished_time": 'str | None',
     "kind": 'str',

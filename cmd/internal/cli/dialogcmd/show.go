@@ -34,6 +34,9 @@ HANDLE is the handle of either side, or the conversation id that both sides shar
 			sides := j.Sides
 			near := &sides[0]
 			pairs := []any{"conversation id", near.ConversationID, "contract", near.Contract, "created", near.CreatedAt, "expires", term.OrNever(near.ExpiresAt)}
+			if j.Job != nil {
+				pairs = append(pairs, "job", j.Job.ID+" of queue "+j.Job.Queue)
+			}
 			for i := range sides {
 				pairs = append(pairs, sidePairs([]string{"THIS SIDE", "FAR SIDE"}[i], &sides[i])...)
 			}

@@ -29,6 +29,9 @@ func stagedTexts(s *broker.Settlement) []string {
 func stagedText(u *broker.Unit, e *broker.Effect) string {
 	switch e.Kind {
 	case broker.EffectSend:
+		if e.To != "" {
+			return "sent " + cmp.Or(e.Message.Type, broker.TypeDefault) + " to " + e.To
+		}
 		return "answered with " + e.Message.Type
 	case broker.EffectBegin:
 		return "began a dialog with " + e.To

@@ -77,6 +77,7 @@ func (g commands) print(cmd *cobra.Command, job *api.Job) error {
 	} else {
 		pairs = append(pairs, "waits for", job.WaitsFor)
 	}
+	pairs = append(pairs, conversationPairs(job)...)
 	if job.Duplicate {
 		pairs = append(pairs, "duplicate", "nothing was started: this job already has the id")
 	}

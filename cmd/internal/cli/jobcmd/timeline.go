@@ -63,3 +63,19 @@ func stepDetail(step *api.JobStep) string {
 	}
 	return strings.Join(parts, ": ")
 }
+
+// conversationPairs has a line for each dialog of a workflow, beginning with the id that dialog show takes.
+func conversationPairs(job *api.Job) (pairs []any) {
+	conversations, more := jobview.Conversations(job.Steps)
+	for _, c := range conversations {
+		line := fmt.Sprintf("%s %q with %s, %s", c.ConversationID, c.Name, c.Service, c.Status)
+		if c.Error != "" {
+			line += ": " + c.Error
+		}
+		pairs = append(pairs, "conversation", line)
+	}
+	if more > 0 {
+		pairs = append(pairs, "conversations", fmt.Sprintf("%d more; -o json has all", more))
+	}
+	return pairs
+}

@@ -39,3 +39,12 @@ test("an unpaid order frees its lamp after 30 minutes", async () => {
   await expect(job.result()).rejects.toThrow("not paid in time");
   expect(psql("SELECT count(order_id) FROM stock")).toBe("0");
 });
+
+test("the warehouse releases the reservation of a cancelled order", async () => {
+  const job = await dev.startJob("shop", order, { type: "checkout" });
+  await dev.advance(60_000);
+  expect(psql("SELECT count(reservation) FROM stock")).toBe("1");
+  await job.cancel();
+  await dev.advance(60_000);
+  expect(psql("SELECT count(reservation) FROM stock")).toBe("0");
+});

@@ -12,10 +12,11 @@ export const checkout = workflow(async (w, order: Order) => {
   w.undo("delete", (s) => s.sql`DELETE FROM orders WHERE id = ${w.id}`);
 
   if (!order.item) throw new Error("nothing was ordered");
-  await w.step("reserve", (s) => s.send("stock", { order: w.id, item: order.item }, { type: "begin" }));
-  if ((await w.signal("stock")) !== "reserved") throw new Error("sold out");
+  const stock = w.dialog("stock", "Warehouse", { contract: "Reservation" });
+  const answer = await stock.request({ order: w.id, item: order.item }, { type: "reserve" });
+  if (answer.text() !== "reserved") throw new Error("sold out");
 
-  const expired = w.signal("stock").then(() => false);
+  const expired = stock.receive().then(() => false);
   const paid = await Promise.race([w.signal("paid"), expired]);
   if (!paid) throw new Error("not paid in time");
   await w.step("book", (s) => s.sql`UPDATE orders SET paid = true WHERE id = ${w.id}`);

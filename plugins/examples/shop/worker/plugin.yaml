@@ -5,7 +5,7 @@ capabilities:
   - random
   - queue:shop
   - queue:digest
-  - queue:stock
+  - service:Warehouse
   - database:shop
   - http # the origins that the host grants; http:https://api.example.com requires that one
   - secret:SHIPPING_KEY

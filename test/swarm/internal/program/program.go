@@ -9,6 +9,7 @@ type Program struct {
 	Type   string  `json:",omitempty"` // of a workflow's message; one of Types
 	Action *Action `json:",omitempty"`
 	Calls  []Call  `json:",omitempty"` // the last is a step
+	Order  *Order  `json:",omitempty"` // in place of Calls
 	From   string  `json:",omitempty"` // the attempt that sent it, if a handler did
 	Pad    string  `json:",omitempty"`
 

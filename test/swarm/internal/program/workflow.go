@@ -44,6 +44,9 @@ var calls = map[Kind]func(*execution, *Call) (Outcome, error){
 
 // Run is the workflow's function. Its result is the mark of the last step.
 func (in Interpreter) Run(w *flow.Workflow, p Program) (Mark, error) {
+	if p.Order != nil {
+		return Mark{}, in.runOrder(w, p)
+	}
 	e := &execution{Interpreter: in, Workflow: w, program: &p, began: w.Now(), outcomes: p.Past, children: map[int]flow.Future[Mark]{}}
 	for len(e.outcomes) < len(p.Calls) {
 		i := len(e.outcomes)

@@ -34,7 +34,24 @@ func init() {
 	for _, messageType := range program.Types {
 		workflows[messageType] = flow.Handler(program.Interpreter{Version: version, Delivery: ofStep}.Function(messageType))
 	}
-	sdk.Handle(workflows.Handle)
+	sdk.Handle(func(u *sdk.Unit) error {
+		if m := u.Message(0); m.Conversation().Handle() != "" {
+			return serveWarehouse(u, m)
+		}
+		return workflows.Handle(u)
+	})
+}
+
+func serveWarehouse(u *sdk.Unit, m sdk.Message) error {
+	failure, _ := m.Failure() // zero unless it is an Error
+	err := program.WarehouseMessage{
+		Unit: unit{u, m}, Conversation: m.Conversation().Handle(), Body: m.Body(), IsEnd: m.Kind() == sdk.EndDialog,
+		ErrorCode: failure.Code, EndWithError: m.Conversation().EndWithError,
+	}.Serve()
+	if errors.Is(err, program.ErrRejected) {
+		return sdk.DeadLetter("Rejected", "on purpose")
+	}
+	return err
 }
 
 func main() {}

@@ -4,7 +4,7 @@
 -- completed, failed or cancelled. All may be repeated, and the parent repeats its requests until it has an answer.
 -- A repeated start must not run a child again whose record was evicted. So the parent's queue sends no request once it has the outcome, and says
 -- heard, which travels behind all earlier requests. Until then the child's queue keeps the answer in jobs:answers.
--- lib: reach gate workflow jobsignal jobuid used
+-- lib: reach gate workflow jobsignal jobuid used jobdialog
 local REQUESTS = {start = true, wait = true, cancel = true}
 local PERMANENT = {ForwardDestinationNotFound = true, NotAJobQueue = true}
 local SMALL_OUTCOME = 256 -- bytes that a full journal still takes, so that every child can end

@@ -24,10 +24,11 @@ function is_large_header(bytes) return bytes > 1024 end
 
 -- The fields that a job without a journal does not need in order to complete are read when the first of them is asked for.
 local further_fields = {__index = function(job, field)
-  local v = read_fields(job, FIELD.started, FIELD.inbox, FIELD.digest, FIELD.force, FIELD.upgrade, FIELD.restored, FIELD.filed, FIELD.backoff, FIELD.priority)
+  local v = read_fields(job, FIELD.started, FIELD.inbox, FIELD.digest, FIELD.force, FIELD.upgrade, FIELD.restored, FIELD.filed, FIELD.backoff, FIELD.priority,
+    FIELD.dialogs)
   local further = {
     started = v[1], inbox = present(v[2]), digest = v[3], force = v[4], upgrade = present(v[5]), restored = v[6],
-    filed = present(v[7]), backoff = present(v[8]), priority = present(v[9]),
+    filed = present(v[7]), backoff = present(v[8]), priority = present(v[9]), dialogs = present(v[10]),
   }
   setmetatable(job, {__index = further})
   return further[field]
@@ -192,6 +193,7 @@ function end_job(c, job, state, ...)
   if job.cancel then call('ZREM', c.P .. JOB_KEY.cancelling, job.number) end
   if job.flow and job.digest then lazy.count_pin(c, job.digest, '-1') end
   if job.mail or job.output then lazy.release_signals(c, job.number) end
+  if job.flow and job.dialogs then lazy.end_dialogs(c, job, state) end
   if job.parent then lazy.report_to_parent(c, job) end
   local earlier, follower = job.after and job_numbered(c, job.after), job.next and job_numbered(c, job.next)
   if earlier then update_job(c, earlier, FIELD.next, '') end

@@ -35,6 +35,9 @@ function knows_conversation(c, h) return cached_field(c, 'ep', h) or cached_fiel
 
 function far_handle(t, h) return t.qn .. sub(h, 9, 14) .. '8' .. sub(h, 16) end
 
+-- workflow_queue returns the queue whose workflows have that service name (record.WorkflowService), or nil.
+function workflow_queue(service) return string.match(service, '^parley/workflow/(.*)') end
+
 -- lane_for rates an endpoint once, at its creation (PR-2, PR-3): the rules stand in pr as contract|local|remote → level.
 function lane_for(c, contract, loc, rem)
   if rawget(c, 'has_priorities') == nil then c.has_priorities = call('EXISTS', c.P .. 'pr') == 1 end
@@ -82,7 +85,7 @@ function create_endpoint(c, now, h, role, svc, far, farh, contract, expires, gro
   c.cv[h] = {g = group, lane = lane, st = state, snd = 0, rcv = 0, txn = 0, w = 0, tp = 0}
   c.cvd[h] = true
   group_join(c, group, svc, h)
-  if expires ~= '' then
+  if expires ~= '' and not c.jobs then -- an older host would put the Error among the jobs
     stage_field(c, 'lt', h, expires)
     setdue(c, tonumber(expires))
   end
@@ -91,6 +94,7 @@ end
 
 -- append_system files a timer or an Error at arrival: the system lane never has an unread entry.
 function append_system(c, now, h, conv, k, rest, body, cseq)
+  if c.jobs then return k == 'E' and lazy.hear_error(c, h, conv, rest, body) end
   if k == 'T' and conv.tp > 0 then return end
   charge(SINGLY, 0)
   local header = header_of(h, #body, cseq or '', '', int(now), k, rest)
@@ -238,7 +242,8 @@ end
 -- is not known here any more, though nobody ended it.
 function arrive(t, now, m)
   if not can_send(t) then return 'refused', 'the queue ' .. t.name .. ' is off' end
-  local full = t.gate and m.k == 'S' and not m.system and lazy.no_room_for_dialog and lazy.no_room_for_dialog(t, now, m.rest, m.body)
+  local needs_room = t.gate and m.k == 'S' and not m.system and not t.jobs -- a workflow frees its room only after the reply
+  local full = needs_room and lazy.no_room_for_dialog and lazy.no_room_for_dialog(t, now, m.rest, m.body)
   if full then return 'refused', 'the queue ' .. full end
   local h = m.role == 'I' and far_handle(t, m.from) or m.toh
   local conv = conv_get(t, h)
@@ -258,7 +263,7 @@ function arrive(t, now, m)
     end
     if over(m, now) then return 'dropped' end
     local how, why, what = refused_by(t, m)
-    if how == 'refused' then return how, why end
+    if how == 'refused' and not workflow_queue(m.to) then return how, why end
     if m.seq ~= 0 or m.role ~= 'I' then return 'lost', '-8426', 'The conversation is not known at its far side any more.' end
     if how then return how, why, what end
     if m.code then return 'bounce' end
@@ -287,6 +292,7 @@ function arrive(t, now, m)
   if conv.unanswered_since then conv.unanswered_since = nil end
   t.cvd[h] = true
   if m.k == 'D' and conv.st ~= 'ER' then conv.st = 'DI' end
+  if t.jobs then return lazy.hear_reply(t, h, conv, m) end
   put(t, conv.lane, header_of(h, #m.body, int(m.seq), '', int(now), m.k, m.rest), m.body)
   t.ready = t.ready + 1
   wake(t)

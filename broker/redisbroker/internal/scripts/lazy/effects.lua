@@ -16,7 +16,7 @@
 -- H the dialog messages that a swept receipt has handled (see handled)
 -- J the result of a job: its uid, or '' for the unit's own; the result
 -- W a commit of a workflow, as record.JournalArgs writes it: the job, its field flow, a page of its journal, the mail that was read, the result
--- lib: lists
+-- lib: lists jobdialogcalls
 local ARITY = {H = 1, W = 5, J = 2, A = 5, R = 4, S = 5, Q = 6, q = 3, B = 7, E = 5, T = 4, X = 1, M = 2, P = 3, Z = 2, D = 3, F = 1, C = 6, N = 0, L = 1}
 
 -- Checking works on shadows: the state each handle would have after the effects before.
@@ -320,6 +320,7 @@ function apply.S(c, X, h, rest, body, code, text)
   return send_on(c, X.now, X.ns, X.direct, h, conv, 'S', rest, body, code, text)
 end
 function apply.Q(c, X, q, owner, ttl, delay, rest, body)
+  if c.jobs and take_dialog_call(c, X.job, ttl, rest, body) then return end
   send_to(c, X.now, X.ns, X.direct, q, {owner = owner, ttl = ttl, delay = delay, rest = rest, body = body})
 end
 -- Most sends of a call go to the same queue, which is on and asks nothing of them: these skip the questions of send_to.
@@ -348,6 +349,7 @@ function apply.E(c, X, h, code, text, cleanup, context)
     cleaned(c, X.now, h, ep)
     return
   end
+  if c.jobs then ended_by_operator(c, h, code, text) end
   conv.keeps_unread = cleanup == 'keep'
   end_conversation(c, X.now, X.ns, X.direct, h, conv, code, text, cleanup == '1', context)
 end

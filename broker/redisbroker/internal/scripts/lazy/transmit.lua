@@ -10,8 +10,9 @@ local function route(c, ns, direct, svc)
   if cached_field(c, 'svc', svc) then
     r = c
   elseif direct then
-    local q = call('HGET', '{' .. ns .. '}:services', svc)
+    local q = workflow_queue(svc) or call('HGET', '{' .. ns .. '}:services', svc)
     r = q and open('{' .. ns .. '/' .. q .. '}:') or false
+    if r and r.jobs and lazy.awaits_receipts(r) then r = false end
   else
     r = false
   end
@@ -141,12 +142,21 @@ function drop_waiting(c, h, conv, ep)
   c.cvd[h] = true
 end
 
+-- cannot_continue reports whether a dead letter ends its conversation despite on_dead_letter: continue. A workflow would wait for a reply that
+-- never comes, and after an Error that has no handler, nothing would ever end this side.
+local function cannot_continue(queue, handle, conversation, header, reason)
+  if queue.odl ~= 'continue' then return false end
+  if conversation.st == 'CO' then return workflow_queue(ep_get(queue, handle).far) end
+  return reason == 'UnknownMessageType' and fields(header)[6] == 'E'
+end
+
 -- after_bury does what the queue says about a conversation h one of whose messages, with that header, was dead-lettered.
-function after_bury(c, now, h, header)
+function after_bury(c, now, h, header, reason)
   if fields(header)[6] == 'S' then count_skipped(c, h, 1) end
-  if c.odl ~= 'end' then return end
   local conv = conv_get(c, h)
   if not conv then return end
+  if c.odl ~= 'end' and not cannot_continue(c, h, conv, header, reason) then return end
+  conv.keeps_unread = c.odl ~= 'end'
   local text, cleanup, keeps_sent = 'a message of the conversation was dead-lettered', false, true
   end_conversation(c, now, namespace(c.P), c.direct, h, conv, '127', text, cleanup, context_in(header), keeps_sent)
 end

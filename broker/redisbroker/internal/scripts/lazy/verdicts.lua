@@ -38,11 +38,11 @@ function release_group(settlement, group)
 end
 
 -- follow_dead_letter does what on_dead_letter asks for after a dead letter of a session, or of a conversation that has not ended.
-local function follow_dead_letter(settlement, group, ref, header)
+local function follow_dead_letter(settlement, group, ref, header, reason)
   local queue, owner = settlement.queue, owner_of(header)
   if owner == '' or group == '' then return end -- a deferred message has left its group
   local of_dialog = sub(owner, 1, 2) ~= 's:'
-  if of_dialog then after_bury(queue, settlement.now, owner, header) end
+  if of_dialog then after_bury(queue, settlement.now, owner, header, reason) end
   if queue.odl == 'park' and (not of_dialog or conv_get(queue, owner)) then park().hold(queue, settlement.now, group, owner, ref) end
 end
 
@@ -54,7 +54,7 @@ function dead_letter_singles(settlement)
       local unit = settlement.units and settlement.units[message.unit]
       bury(settlement.queue, now, message.ref, message.h, message.b, message.reason, message.desc, message.d, message.p,
         buried(message.last, now, committer(unit), message.reason), message.g)
-      follow_dead_letter(settlement, message.g, message.ref, message.h)
+      follow_dead_letter(settlement, message.g, message.ref, message.h, message.reason)
     end
   end
 end
@@ -86,7 +86,7 @@ local function dead_letter_unit(settlement, unit)
     end
   end
   for i, ref in ipairs(refs) do -- only now, since ending a conversation counts the messages that still wait
-    if entries[i].header and not malformed then follow_dead_letter(settlement, unit.group, ref, entries[i].header) end
+    if entries[i].header and not malformed then follow_dead_letter(settlement, unit.group, ref, entries[i].header, unit.reason) end
   end
   forget_counts(queue, refs)
   if unit.group ~= '' then release_group(settlement, unit.group) end

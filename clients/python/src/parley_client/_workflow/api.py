@@ -22,9 +22,10 @@ from .._time import Duration
 from .advice import advise
 from .captures import Program
 from .closures import Closures, variables_of
+from .dialog import Dialog
 from .failures import milliseconds
 from .interest import Outcome
-from .run import NO_TIMEOUT, Run, describe
+from .run import Run, describe, timeout_of, wait_of
 from .step import Body, Step
 from .values import signature_of, type_of
 
@@ -64,12 +65,6 @@ def _check_names(options: Mapping[str, object], allowed: Any) -> None:
     known = allowed.__required_keys__ | allowed.__optional_keys__
     if unknown := options.keys() - known:
         raise TypeError(f"there is no option {min(unknown)}, only {', '.join(sorted(known))}")
-
-
-def _wait(name: str, duration: Duration) -> int:
-    """The time until a date that has passed is no error."""
-    number = duration.total_seconds() if isinstance(duration, timedelta) else duration
-    return 0 if isinstance(number, int | float) and number < 0 else milliseconds(name, number)
 
 
 def _backoff(backoff: Any) -> dict[str, float]:
@@ -165,6 +160,7 @@ class Workflow:
         self.logger.run = self._run = run
         self._closures = Closures()
         self._program = program
+        self._dialogs: dict[str, int] = {}
 
     @overload
     def step(self, name: str, body: _Body[Awaitable[_Value]], **options: Unpack[StepOptions]) -> Outcome[_Value]: ...
@@ -184,7 +180,7 @@ class Workflow:
 
     def sleep(self, name: str, duration: Duration) -> Outcome[None]:
         with self._checking({"kind": "sleep", "name": name}) as call:
-            call["number"] = _wait("duration", duration)
+            call["number"] = wait_of("duration", duration)
         return self._run.issue(call)
 
     def sleep_until(self, name: str, time: datetime) -> Outcome[None]:
@@ -202,7 +198,7 @@ class Workflow:
     def signal(self, name: str, *, timeout: Duration | None = None, returns: object = None) -> Outcome[Any]:
         """Awaits the next signal of that name, which is True if it has no value, or None after the timeout. returns is the value's type."""
         with self._checking({"kind": "signal", "name": name}) as call:
-            call["number"] = NO_TIMEOUT if timeout is None or timeout == math.inf else _wait("timeout", timeout)
+            call["number"] = timeout_of(timeout)
         return self._run.issue(call, returns)
 
     def child(
@@ -229,6 +225,17 @@ class Workflow:
         call["data"] = self._run.encode(input, is_input=True)
         call["cause"] = self._program.fingerprint(input, self.id)  # data is taken, and earlier hosts reject a new member
         return self._run.issue(call, returns)
+
+    def dialog(self, name: str, service: str, *, contract: str | None = None, lifetime: Duration = 0) -> Dialog:
+        """Returns a new dialog with a service, which begins with its first message.
+
+        If the workflow fails or is cancelled, the service gets an Error. So do both sides after lifetime: 7 days by default, or math.inf.
+        """
+        with self._checking({"kind": "step", "name": name}) as call:
+            lasts = -1 if lifetime == math.inf else milliseconds("lifetime", lifetime)
+        name = call["name"]
+        self._dialogs[name] = self._dialogs.get(name, 0) + 1
+        return Dialog(self._run, self._checking, name, self._dialogs[name], {"service": service, "contract": contract, "lifetime": lasts})
 
     def changed(self, label: str) -> bool:
         """False for a job that passed this point before the call was added, so that new code can replay its journal."""

@@ -8,6 +8,7 @@ import random
 import traceback
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass
+from datetime import timedelta
 from pathlib import Path
 from typing import Any
 
@@ -16,6 +17,7 @@ from .._cause import leaves
 from .._exceptions import DeadLetter
 from .._json import JsonDefault
 from .._locks import clip, log
+from .._time import Duration
 from . import captures, inputs, losses, rebuilt, results, values
 from .classes import MissingClass
 from .failures import encode_thrown, failure_of, is_bug, milliseconds
@@ -38,6 +40,18 @@ class Pending:
     call: _wire.TaskCall
     outcome: Outcome[Any]
     returns: Any
+    read: Callable[[bytes], object] | None = None
+    """Of a call on a dialog: returns its result, or raises its error."""
+
+
+def wait_of(name: str, duration: Duration) -> int:
+    """The time until a date that has passed is no error."""
+    number = duration.total_seconds() if isinstance(duration, timedelta) else duration
+    return 0 if isinstance(number, int | float) and number < 0 else milliseconds(name, number)
+
+
+def timeout_of(timeout: Duration | None) -> int:
+    return NO_TIMEOUT if timeout is None or timeout == math.inf else wait_of("timeout", timeout)
 
 
 def describe(call: _wire.TaskCall | _wire.TaskEvent) -> str:
@@ -63,6 +77,7 @@ class Run:
     ) -> None:
         self.json_default = json_default
         self.stamp = ""
+        self.seed = ""
         self.clock = 0
         self.broker_time: Callable[[], int] = lambda: self.clock  # a worker knows better; a replay runs no step
         self.random = random.Random(0)
@@ -148,9 +163,11 @@ class Run:
             raise other._owner.invalid(SHARED_STATE)
         raise DeadLetter("InvalidWorkflow", "w was used inside a step or a thread; only the workflow's function may use it")
 
-    def issue(self, call: _wire.TaskCall, returns: Any = Any, body: Body | None = None) -> Outcome[Any]:
+    def issue(
+        self, call: _wire.TaskCall, returns: Any = Any, body: Body | None = None, read: Callable[[bytes], object] | None = None
+    ) -> Outcome[Any]:
         outcome: Outcome[Any] = ChildOutcome(loop=self._loop) if call["kind"] == "child" else Outcome(loop=self._loop)
-        self._add(Pending(call, outcome, returns), body)
+        self._add(Pending(call, outcome, returns, read), body)
         return outcome
 
     def changed(self, label: str) -> bool:
@@ -230,7 +247,8 @@ class Run:
                 self.fail({"kind": "mismatch", "message": message + "; outside steps, sort a set, and use w.uuid() and w.random()"})
 
     def _begin(self, event: _wire.TaskEvent) -> None:
-        self.random.seed(event["seed"])
+        self.seed = event["seed"]
+        self.random.seed(self.seed)
         self._context.run(self._loop.create_task, self._main(_data_of(event)))
 
     async def _main(self, data: str | bytes) -> None:
@@ -251,7 +269,13 @@ class Run:
         pending = self._pending.pop(event["call"], None)
         if not pending or pending.outcome.done():
             return
-        if event["type"] == "resolved":
+        if event["type"] == "resolved" and pending.read:
+            data = _data_of(event)
+            try:
+                pending.outcome.set_result(pending.read(data.encode() if isinstance(data, str) else data))
+            except Exception as error:
+                pending.outcome.set_exception(error)
+        elif event["type"] == "resolved":
             self._resolve(pending, event)
         elif event["reason"] == "Lost":
             self._closed_waits[pending] = int(event.get("data") or 0)

@@ -179,3 +179,37 @@ func (f Flows) Digest(w *flow.Workflow, queue string) (any, error) {
 	}
 	return nil, w.Restart(queue)
 }
+
+// Haggle makes each call of a dialog. Its last request asks for an ending.
+func (f Flows) Haggle(w *flow.Workflow, last string) ([]string, error) {
+	seller := w.Dialog("seller", "Seller", flow.DialogOptions{Contract: "Sale"})
+	other := w.Dialog("seller", "Seller", flow.DialogOptions{Contract: "Sale", Lifetime: flow.Forever})
+	var price struct{ Cents int }
+	offer, _ := seller.Request("a 100% offer", map[string]int{"cents": 7}, flow.Forever) // an error shows in the result
+	_ = offer.JSON(&price)
+	heard := []string{fmt.Sprint(offer.Type, " ", price.Cents)}
+	if _, err := seller.Receive(time.Millisecond); errors.Is(err, flow.ErrTimeout) {
+		heard = append(heard, "timeout")
+	}
+	_ = w.Select(flow.OnReply(seller, nil), flow.OnSleep("wins", time.Millisecond, nil))
+	bytes, _ := seller.Request("", []byte{255, 10}, flow.Forever)
+	_ = seller.Send("", "a")
+	b, _ := other.Request("", "b", flow.Forever)
+	_ = w.Select(flow.OnReply(seller, func(a flow.Reply, err error) error {
+		heard = append(heard, fmt.Sprintf("%s %x", bytes.Type, bytes.Body), fmt.Sprintf("%s %s", a.Body, b.Body))
+		return err
+	}))
+	if other.End(); last == "wait" {
+		_ = do(w, "note", f.note(w, "waits"))
+		_, _ = seller.Receive(flow.Forever)
+	}
+	_, err := seller.Request("", last, flow.Forever)
+	for _, err := range []error{err, seller.Send("", nil)} {
+		if failure, failed := errors.AsType[*flow.DialogError](err); failed {
+			heard = append(heard, fmt.Sprint(failure.Code, len(failure.Description)))
+		} else if errors.Is(err, flow.ErrDialogEnded) {
+			heard = append(heard, "0 0")
+		}
+	}
+	return heard, nil
+}

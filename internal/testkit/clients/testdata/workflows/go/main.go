@@ -29,6 +29,7 @@ func init() {
 		"digest":    flow.Handler(f.Digest),
 		"replay":    flow.Handler(f.Replay),
 		"nested":    flow.Handler(f.Nested),
+		"haggle":    flow.Handler(f.Haggle),
 		"nan":       flow.Handler(f.Nan),
 	}.Handle)
 }

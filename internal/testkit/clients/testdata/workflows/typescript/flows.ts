@@ -1,5 +1,5 @@
 // The workflows of workflows_test.go. The plugin and the Node worker both run this file.
-import { Fatal, type Step, type Workflow } from "parley";
+import { DialogError, Fatal, type Step, type Workflow } from "parley";
 
 const DAY = 86_400_000;
 
@@ -82,6 +82,24 @@ export const flows = {
     await w.step("before", note(w, drawn));
     await w.signal("go");
     return drawn;
+  },
+  async haggle(w: Workflow, last: string) {
+    const [seller, other] = [w.dialog("seller", "Seller", { contract: "Sale" }), w.dialog("seller", "Seller", { contract: "Sale", lifetime: Infinity })];
+    const offer = await seller.request<{ cents: number }>({ cents: 7 }, { type: "a 100% offer" });
+    const heard = [`${offer.type} ${offer.json().cents}`, (await seller.receive({ timeout: 1 }))?.text() ?? "timeout"];
+    await Promise.race([seller.receive(), w.sleep("wins", 1)]);
+    const bytes = await seller.request(new Uint8Array([255, 10]));
+    heard.push(`${bytes.type} ${[...bytes.bytes()].map((byte) => byte.toString(16).padStart(2, "0")).join("")}`);
+    heard.push((await Promise.all([seller.request("a"), other.request("b")])).map((reply) => reply.text()).join(" "));
+    await other.end();
+    if (last === "wait") {
+      await w.step("note", note(w, "waits"));
+      await seller.receive();
+    }
+    for (const call of [() => seller.request(last), () => seller.send()]) {
+      await call().catch((error) => heard.push(error instanceof DialogError ? `${error.code} ${error.description.length}` : String(error)));
+    }
+    return heard;
   },
   async nested(w: Workflow) {
     await w.step("outer", () => w.step("inner", () => 1));

@@ -1,0 +1,83 @@
+package effect
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"parley/broker"
+	"parley/broker/redisbroker/internal/record"
+)
+
+// callsID stands in the place of a job's id, whose "=" would be escaped. See job/jobdialogcalls.lua.
+const callsID = "=dialogs"
+
+// IsDialogCall reports whether e acts on a dialog of the unit's workflow.
+func IsDialogCall(e *broker.Effect) bool {
+	return e.Key != "" && (e.Kind == broker.EffectBegin || e.Kind == broker.EffectSend || e.Kind == broker.EffectEnd)
+}
+
+// checkDialogCall also sets e.Queue to the service's queue, by which a worker's token is authorized.
+func (en *Encoder) checkDialogCall(ctx context.Context, e *broker.Effect) error {
+	if e.Kind == broker.EffectEnd {
+		return broker.CheckEnding(broker.Ending{Code: e.Code, Text: e.Text})
+	}
+	service, found, err := en.dir.Service(ctx, e.To)
+	if err != nil || !found {
+		return cmp.Or[error](err, en.dir.NotFound(broker.ErrUnknownService, broker.KindService, e.To))
+	}
+	if e.Queue = service.Queue; e.Kind == broker.EffectBegin {
+		if !slices.Contains(service.Contracts, e.Contract) {
+			return broker.ErrUnknownContract.With("service %q does not list the contract %q, only %q; name one of those in the dialog's options, or add it to the service",
+				e.To, e.Contract, service.Contracts)
+		}
+		return broker.CheckLifetime(e.Lifetime)
+	}
+	target, err := en.dir.QueueEntry(ctx, service.Queue)
+	if err != nil {
+		return err
+	}
+	if broker.SystemType(e.Message.Type) {
+		return broker.ErrTypeNotInContract.With("type %q belongs to the system", e.Message.Type)
+	}
+	return cmp.Or(broker.CheckOutgoing(&e.Message, target.Settings.MaxMessageSize), en.dir.CheckContract(ctx, e.Contract, true, e.Message.Type))
+}
+
+// encodeDialogCall writes a line of fields, a line with the rest of the message's header, and its body.
+func (en *Encoder) encodeDialogCall(ctx context.Context, queue string, job *broker.Message, e *broker.Effect) ([]any, error) {
+	var verb, rest string
+	var own []string
+	var body record.Body
+	switch e.Kind {
+	case broker.EffectBegin:
+		lifetime := ""
+		if e.Lifetime != broker.Forever {
+			lifetime = record.Duration(cmp.Or(e.Lifetime, broker.DefaultLifetime))
+		}
+		mayMeetOlderHosts := !en.conn.Emulated() // and a clock that jumps would stop at each check
+		verb, own = "begin", []string{record.WorkflowService + queue, e.To, e.Contract, lifetime, record.Flag(mayMeetOlderHosts)}
+	case broker.EffectSend:
+		known := en.dir.Now()
+		code, text, err := known.Arrival(ctx, &record.Endpoint{Role: "I"}, &e.Message)
+		if err != nil {
+			return nil, err
+		}
+		body = known.StoredBody(known.QueueServing(e.To), e.Message.Body)
+		verb, own, rest = "send", []string{code, text}, body.Mark(record.WithUID(record.RestOf(&e.Message, ""), e.UID))
+	default:
+		verb, own, rest, body.Bytes = "end", []string{""}, record.Context(&e.Message), []byte(strings.ToValidUTF8(e.Text, "\uFFFD"))
+		if e.Code != 0 {
+			own[0] = strconv.Itoa(e.Code)
+		}
+	}
+	values := append([]string{verb, e.Conversation, job.MessageID, job.JobUID, e.Key}, own...)
+	for i := range values {
+		values[i] = record.Escape(values[i])
+	}
+	encoded := fmt.Appendf(nil, "%s\n%s\n%s", strings.Join(values, "|"), rest, body.Bytes)
+	signal := record.WithUID(record.WithSignal(callsID+"||", verb), record.NewUID())
+	return []any{"Q", record.Escape(queue), "", record.Duration(broker.MaxLifetime), "", signal, encoded}, nil
+}

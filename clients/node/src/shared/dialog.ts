@@ -1,0 +1,120 @@
+// A workflow's dialog with a service. Its sends are steps that the host runs, and its replies are signals; docs/reference/abi.md has their form.
+import { integer, milliseconds, optionalText } from "./arguments.js";
+import { type Command, checkKeys, signalCommand } from "./calls.js";
+import { DialogError } from "./dialogerror.js";
+
+export interface WorkflowDialogOptions {
+  contract?: string;
+  /** After so many milliseconds both sides get an Error. Seven days if omitted; Infinity is allowed. */
+  lifetime?: number;
+}
+
+export interface Reply<Value = unknown> {
+  readonly type: string;
+  json(): Value;
+  text(): string;
+  bytes(): Uint8Array;
+}
+
+/** Once it has ended, send, request, and receive after the last message reject with a DialogError. */
+export interface Dialog {
+  /** A string or bytes are sent as they are, and any other value as JSON. */
+  send(body?: unknown, options?: { type?: string }): Promise<void>;
+  /** Resolves with the next message, or with undefined after the timeout. If it loses a race, it takes none. */
+  receive<Value = unknown>(): Promise<Reply<Value>>;
+  receive<Value = unknown>(options: { timeout?: number }): Promise<Reply<Value> | undefined>;
+  /** Sends and then receives. The dialog stays open, so the service hears if the workflow fails later. */
+  request<Value = unknown>(body?: unknown, options?: { type?: string; timeout?: undefined }): Promise<Reply<Value>>;
+  request<Value = unknown>(body: unknown, options: { type?: string; timeout?: number }): Promise<Reply<Value> | undefined>;
+  /** Ends it before the workflow does, unless it has already ended. An error's code is above 0. */
+  end(error?: { code: number; description: string }): Promise<void>;
+}
+
+/** Bytes if the data is not UTF-8, and undefined for a send that was made or a wait that timed out. */
+type Outcome = string | Uint8Array | undefined;
+
+/** What differs between a plugin and a worker. */
+export interface DialogRuntime {
+  /** Returns what check does. If that throws, the job becomes a dead letter. */
+  valid<Value>(check: () => Value): Value;
+  call(kind: "step" | "signal", name: string, describe: () => Command): Promise<Outcome>;
+  stringify(value: unknown): string | undefined;
+  parse(json: string): unknown;
+  encode(text: string): Uint8Array;
+  decode(bytes: Uint8Array): string;
+  toBase64(bytes: Uint8Array): string;
+}
+
+const LINE_FEED = 10;
+const FOREVER = -1;
+
+function replyOf(runtime: DialogRuntime, name: string, outcome: Outcome): Reply | undefined {
+  if (outcome === undefined) return undefined;
+  const textOf = (part: string | Uint8Array) => (typeof part === "string" ? part : runtime.decode(part));
+  const lineEnd = typeof outcome === "string" ? outcome.indexOf("\n") : outcome.indexOf(LINE_FEED);
+  const [kind, detail = ""] = textOf(outcome.slice(0, lineEnd)).split(" ");
+  const body = outcome.slice(lineEnd + 1);
+  if (kind !== "message") throw new DialogError(name, Number(detail), textOf(body));
+  return {
+    type: decodeURIComponent(detail) || "DEFAULT",
+    text: () => textOf(body),
+    bytes: () => (typeof body === "string" ? runtime.encode(body) : body.slice()),
+    json() {
+      if (typeof body !== "string") throw new SyntaxError(`the reply on dialog "${name}" is not in UTF-8; read it with bytes()`);
+      return runtime.parse(body);
+    },
+  };
+}
+
+function bodyOf(runtime: DialogRuntime, body: unknown): object {
+  const view = body instanceof ArrayBuffer ? new Uint8Array(body) : body;
+  if (ArrayBuffer.isView(view)) return { body_base64: runtime.toBase64(new Uint8Array(view.buffer, view.byteOffset, view.byteLength)) };
+  return { body: typeof body === "string" ? body : runtime.stringify(body) };
+}
+
+function settingsOf(name: string, service: string, options: WorkflowDialogOptions): object {
+  if (typeof name !== "string" || typeof service !== "string") throw new TypeError("dialog takes a name, and then the name of a service");
+  checkKeys(options, `dialog "${name}"`, "contract", "lifetime");
+  const { contract, lifetime = 0 } = options;
+  return { service, contract: optionalText(contract, "contract"), lifetime: lifetime === Infinity ? FOREVER : milliseconds(lifetime) };
+}
+
+function endingOf(name: string, error: { code: number; description: string } | undefined): object {
+  if (error === undefined) return { end: true };
+  checkKeys(error, `the end of dialog "${name}"`, "code", "description");
+  if (integer(error.code, "an error's code") === 0) throw new RangeError("an error's code must be above 0");
+  return { end: true, code: error.code, description: optionalText(error.description, "description") };
+}
+
+/** Returns the method dialog of one job's function. It chains with then, because a plugin cannot see who awaits the SDK's async functions. */
+export function dialogsOf(seed: string, runtime: DialogRuntime) {
+  const counts = new Map<string, number>();
+  return (name: string, service: string, dialogOptions: WorkflowDialogOptions = {}): Dialog => {
+    const settings = runtime.valid(() => settingsOf(name, service, dialogOptions));
+    counts.set(name, (counts.get(name) ?? 0) + 1);
+    const calls = `parley.dialog:${seed.slice(0, 8)}.${counts.get(name)}:${name}`;
+    const read = (outcome: Outcome) => replyOf(runtime, name, outcome);
+    const step = (own: () => object) => runtime.call("step", calls, () => ({ data: JSON.stringify({ ...settings, ...own() }) }));
+    const wait = (command: Command) => runtime.call("signal", calls, () => command).then(read);
+    const post = (body: unknown, type: unknown) =>
+      step(() => ({ type: optionalText(type, "type"), ...bodyOf(runtime, body) })).then((outcome) => void read(outcome));
+    /** Returns the wait that the options ask for. */
+    const check = (method: string, options: { type?: string; timeout?: number }, ...known: string[]) =>
+      runtime.valid(() => {
+        checkKeys(options, `${method} of dialog "${name}"`, ...known);
+        return signalCommand(name, options.timeout === undefined ? {} : { timeout: options.timeout });
+      });
+    return {
+      send(body, options = {}) {
+        check("send", options, "type");
+        return post(body, options.type);
+      },
+      receive: (options: { timeout?: number } = {}) => wait(check("receive", options, "timeout")),
+      request(body: unknown, options: { type?: string } = {}) {
+        const command = check("request", options, "type", "timeout");
+        return post(body, options.type).then(() => wait(command));
+      },
+      end: (error) => step(() => endingOf(name, error)).then(() => undefined),
+    } as Dialog;
+  };
+}

@@ -73,10 +73,10 @@ func (a *attempts) endTransaction(ctx context.Context, p *plugin, tx Transaction
 	}
 }
 
-// commitFailed corrects a canary's count if the database turned its commit into a rollback.
+// commitFailed corrects a trial's count if the database turned a commit into a rollback.
 func (p *plugin) commitFailed(s *broker.Settlement) {
-	if countedAsSuccess(s) && s.Verdict == broker.VerdictRollback && p.versions != nil {
-		p.versions.Refused(s.Unit)
+	if s.Verdict == broker.VerdictRollback {
+		p.commitRejected(s)
 	}
 }
 

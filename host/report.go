@@ -12,7 +12,7 @@ import (
 // reporter passes on what the deliveries of one plugin report: to the observer, the counters, the log and the host's timers.
 type reporter struct {
 	name, queue string
-	plugin      *currentPlugin // told when the commit of a canary is rejected
+	plugin      *currentPlugin // told when a commit is rejected
 	observer    Observer       // may be nil, like failures and recorder
 	failures    Failures
 	recorder    Recorder
@@ -114,13 +114,10 @@ func (r *reporter) leaseLost(rd broker.Reader, units int) {
 	}
 }
 
-// refused reports a canary's rejected commit to the plugin, unless the cause was only a conflict with another reader.
+// refused reports a rejected commit to the plugin, unless the cause was only a conflict with another reader.
 func (r *reporter) refused(s *broker.Settlement, res *broker.SettleResult) {
-	if !countedAsSuccess(s) || res.Consequence != broker.Refused || errors.Is(res.Err, broker.ErrGroupLocked) {
-		return
-	}
-	if v := r.plugin.Load().versions; v != nil {
-		v.Refused(s.Unit)
+	if res.Consequence == broker.Refused && !errors.Is(res.Err, broker.ErrGroupLocked) {
+		r.plugin.Load().commitRejected(s)
 	}
 }
 

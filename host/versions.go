@@ -62,5 +62,16 @@ func (p *plugin) digestFor(inv *Invocation) string {
 	return p.versions.Version(inv)
 }
 
-// countedAsSuccess reports whether s is a canary's commit that its trial has taken for a success.
-func countedAsSuccess(s *broker.Settlement) bool { return s.Trial && broker.DialogError(s) == nil }
+// commitRejected corrects a trial that has counted s as a success. It treats both versions alike, or a fault that hits both would abort the canary.
+func (p *plugin) commitRejected(s *broker.Settlement) {
+	m := &s.Unit.Messages[0]
+	wasFailure := broker.Buries(s) || broker.DialogError(s) != nil
+	wasCountedAsUnit := attemptNumber(s.Unit) == 1 && !m.IsJob() && m.Dead == nil
+	switch {
+	case wasFailure:
+	case s.Trial && p.versions != nil:
+		p.versions.Refused(s.Unit)
+	case p.trial != nil && wasCountedAsUnit:
+		p.trial.Count(p.digest, broker.Tally{Failed: 1}, 0)
+	}
+}

@@ -92,6 +92,7 @@ func (w *world) rollOut(q *entity, o operation) {
 	_ = w.deployB(q)
 	w.awaitSwitch(q)
 	w.sleep(time.Second + millis(o.millis))
+	w.awaitDetour(q)
 	w.finishRollout(q, "B", func() {
 		if w.has["roll-back"] {
 			_ = w.changeDeployment("roll back", q, w.withdraw)

@@ -5,7 +5,9 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"net/http/cookiejar"
 	"net/http/httptest"
+	"os"
 	"regexp"
 	"strings"
 	"testing"
@@ -20,6 +22,31 @@ func (s *site) wantText(text string, parts ...string) {
 			s.Errorf("%q is missing from: %s", part, text)
 		}
 	}
+}
+
+// consolePage returns the HTML of the plugin's page.
+func (s *site) consolePage() string {
+	output, err := os.Create(s.write("console.log", nil))
+	s.check(err)
+	defer output.Close()
+	console := s.command("console", "--port", "0")
+	console.Stdout, console.Stderr = output, output
+	s.check(console.Start())
+	s.Cleanup(func() { _ = console.Wait() })
+	var login []string // the link, and its base
+	s.await("the console's link", func() bool {
+		login = regexp.MustCompile(`(http://\S+)/login\S+`).FindStringSubmatch(string(s.read(output.Name())))
+		return login != nil
+	})
+	jar, _ := cookiejar.New(nil)
+	var page []byte
+	for _, url := range []string{login[0], login[1] + "/plugin?name=shop"} {
+		response, err := (&http.Client{Jar: jar}).Get(url)
+		s.check(err)
+		page, _ = io.ReadAll(response.Body)
+		s.check(response.Body.Close())
+	}
+	return string(page)
 }
 
 func TestHealthyReleasesPrintNoWarning(t *testing.T) {
@@ -58,6 +85,7 @@ func TestAnAbortSaysWhatItLeavesAndOneCommandBringsItBack(t *testing.T) {
 	s.wantText(s.canary(s.release("new step"), workflows).stderr, left)
 	s.wantText(s.must("plugin", "trial", "shop"), left)
 	s.wantText(s.must("plugin", "history", "shop"), "aborted")
+	s.wantText(s.consolePage(), left, `>aborted<`)
 	s.awaitLog("unfinished jobs are left on a withdrawn version")
 	s.await("all jobs to begin", func() bool { return s.must("job", "list", "jobs", "--status", "queued", "-o", "json") == "" })
 
@@ -78,6 +106,7 @@ func TestFailedJobsAreShownByVersion(t *testing.T) {
 		s.send(traffic{"jobs", messageType, "1", "3"})
 		row := regexp.MustCompile(s.digest(bad)[:12] + ` +\d+ +\d+ % +3 `)
 		s.await("the row of "+bug, func() bool { return row.MatchString(s.must("plugin", "show", "shop")) })
+		s.wantText(s.consolePage(), s.digest(bad)[:12]+`</td>.*text-bad">3</td>`)
 	}
 }
 

@@ -1,6 +1,10 @@
 package journal
 
-import "testing"
+import (
+	"testing"
+
+	"parley/sdk/abi"
+)
 
 func TestDroppingCommandsKeepsSignalsResultsAndKeys(t *testing.T) {
 	j := New("job")
@@ -25,5 +29,23 @@ func TestDroppingCommandsKeepsSignalsResultsAndKeys(t *testing.T) {
 	}
 	if j.Add(Entry{Kind: KindCancel}); j.FixedCommands() != 3 {
 		t.Error("a workflow that is being undone may lose a command")
+	}
+}
+
+func TestDroppingCommandsKeepsADialogThatHasBegun(t *testing.T) {
+	const stock, fraud = abi.DialogPrefix + "1:stock", abi.DialogPrefix + "2:fraud"
+	j := New("job")
+	for _, e := range []Entry{
+		{Kind: KindStart, Name: NamedKeysMark},
+		{Kind: KindStep, Name: stock, Data: []byte(`{"service": "Stock"}`)},
+		{Kind: KindResolved, Command: 1},
+		{Kind: KindStep, Name: fraud, Data: []byte(`{"service": "Fraud"}`)},
+		{Kind: KindSignal, Name: stock, Text: "1", Data: []byte("message answer\nreserved")},
+	} {
+		j.Add(e)
+	}
+	short := j.FirstCommands(j.FixedCommands())
+	if len(short.OpenDialogs) != 1 || short.OpenDialogs[0].ID == "" || short.OpenDialogs[0].ID != j.Dialog(stock).ID || len(short.Unread) != 1 {
+		t.Errorf("the entries are %+v", short.Entries)
 	}
 }

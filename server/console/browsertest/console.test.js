@@ -542,6 +542,29 @@ test("three clicks from the overview show the one slow SQL statement among 1,000
   await link("Refund", page.locator("#types")).waitFor();
 });
 
+test("three clicks from the overview show the one unanswered conversation among 10,000, and one from its job", async () => {
+  await stack.serveQuotes();
+  stack.parley("send", "quotes", "--count", "99", "--type", "askMany");
+  stack.parley("job", "start", "tenders", "--id", "tender-1", "--type", "tender", "--body", "{}");
+  await eventually("the request", () => stack.parley("dialog", "list", "--queue", "tenders").length === 1);
+  await eventually("all replies", () => stack.queue("quotes").oldest_enqueued_time === null, 180_000);
+  await page.goto("/");
+  await link("Conversations", page.getByRole("navigation")).click();
+  await checkPage("many-conversations");
+  await link(/^unanswered$/i).click();
+  await link("parley/workflow/tenders → Quotes").waitFor();
+  assert.equal(await page.locator("tbody tr", { hasText: "Quotes" }).count(), 1);
+  await checkPage("unanswered");
+  await link("→ Quotes").click();
+  await link("tender-1").click();
+  await link("quote", page.locator("#job-conversations")).click();
+  await shows("Unanswered since");
+  await checkPage("unanswered-conversation");
+  await page.goto("/trace?id=tender-1");
+  await link(/^job$/).click();
+  await page.locator("#job-conversations").waitFor();
+});
+
 test("seven tabs all stay live", async () => {
   const tabs = await Promise.all(Array.from({ length: 7 }, () => page.context().newPage()));
   await Promise.all(tabs.map((tab) => tab.goto("/queues?q=payments")));

@@ -58,8 +58,8 @@ function plugin(status, label) {
   ]);
 }
 
-export async function eventually(what, check) {
-  for (const deadline = Date.now() + 60_000; Date.now() < deadline; await sleep(100)) {
+export async function eventually(what, check, timeout = 60_000) {
+  for (const deadline = Date.now() + timeout; Date.now() < deadline; await sleep(100)) {
     const result = await check();
     if (result) return result;
   }
@@ -138,6 +138,18 @@ export class Stack {
   async serveLedger() {
     const databases = [{ name: "shop", url: "file:database-url" }];
     await this.#servePlugin("ledger", { name: "entries", jobs: {} }, { capabilities: ["database:shop"] }, { databases });
+  }
+
+  /** Starts a host with default sampling, whose plugin in the folder quotes serves the service Quotes and the job queue tenders. */
+  async serveQuotes() {
+    const queues = [{ name: "quotes" }, { name: "tenders", jobs: {} }];
+    const services = [
+      { name: "Quotes", queue: "quotes", contracts: ["DEFAULT"] },
+      { name: "Buyers", queue: "quotes" },
+    ];
+    const plugins = queues.map(({ name }) => ({ name, source: "quotes.wasm", queue: name, capabilities: ["service:Quotes"] }));
+    delete this.#env.OTEL_TRACES_SAMPLER;
+    await this.#servePlugin("quotes", queues[0], {}, { queues, services, plugins });
   }
 
   async #startPostgres() {

@@ -291,7 +291,7 @@ func (d *delivery) prepareCommit(behind bool, schedule func(behind bool, wake in
 	}
 	requests, wake := d.requestChildren()
 	j := d.journal
-	requests = append(requests, j.dialogEffects()...)
+	requests = append(requests, d.dialogEffects()...)
 	c.Cause = j.thrown
 	d.reportWaits()
 	d.warnOfSharedName()

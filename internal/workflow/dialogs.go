@@ -119,22 +119,25 @@ func (t *taskRound) runDialogStep(ctx context.Context) error {
 }
 
 // dialogEffects returns the effects of the entries that are about to be committed. A function that returns or restarts ends its dialogs.
-func (j *liveJournal) dialogEffects() (effects []broker.Effect) {
+func (d *delivery) dialogEffects() (effects []broker.Effect) {
+	j := d.journal
+	var ended []*journal.Dialog
 	for i := j.Stored; i < len(j.Entries); i++ {
 		outcome := &j.Entries[i]
-		if outcome.Kind != journal.KindResolved {
+		if outcome.Kind != journal.KindResolved || !j.Command(outcome.Command).IsDialog() {
 			continue
 		}
-		step := j.Command(outcome.Command)
-		if step.Kind != journal.KindStep || !step.IsDialog() {
-			continue
-		}
-		if dialog := j.Dialog(step.Name); len(outcome.Data) == 0 {
+		dialog := j.Dialog(j.Command(outcome.Command).Name)
+		reply, isReply := abi.DecodeReply(j.Result(outcome))
+		// An Error that the function has read is repeated, without effect unless Redis loses the original. The receipt of this
+		// commit then keeps the service from handling a request that the workflow has given up.
+		repeatsError := reply.Kind == abi.ReplyError && d.engine.Test == nil
+		switch {
+		case !isReply:
 			sent, _ := j.effectsOfDialogStep(outcome.Command) // dialogOutcome has checked it
 			effects = append(effects, sent...)
-		} else if dialog.Last == i && dialog.ID != "" {
-			reply, _ := abi.DecodeReply(outcome.Data)
-			effects = append(effects, endOf(dialog, reply.Code, string(reply.Body)))
+		case dialog.ID != "" && (dialog.Last == i || repeatsError) && !slices.Contains(ended, dialog):
+			effects, ended = append(effects, endOf(dialog, reply.Code, string(reply.Body))), append(ended, dialog)
 		}
 	}
 	if j.End >= j.Stored && j.hasSucceeded() {

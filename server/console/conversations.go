@@ -74,6 +74,9 @@ type conversationPage struct {
 
 func showConversation(v *visit) error {
 	dialog, err := v.admin.Dialog(v.ctx, strings.TrimSpace(v.Param("handle")), maxSideMessages)
+	if err == nil && dialog.Job != nil && dialog.IsInitiator && dialog.FarSide != nil { // only the service's side retains messages
+		dialog, err = v.admin.Dialog(v.ctx, dialog.FarHandle, maxSideMessages)
+	}
 	if err != nil {
 		return err
 	}

@@ -51,7 +51,7 @@ func CheckJobConversation(t *testing.T, serve func(*testing.T, *client.Client)) 
 	})
 	b := s.login(api.RoleManage)
 	page := b.get(jobByID("order-7")).want(http.StatusOK, `a reply on dialog "stock"`).lacks("Send signal")
-	page = b.get(page.target("stock")).want(http.StatusOK, "parley/workflow/reports → Warehouse")
+	page = b.get(page.target("stock")).want(http.StatusOK, "parley/workflow/reports → Warehouse", "Retained by Warehouse")
 	b.get(page.target("order-7")).want(http.StatusOK, "Timeline")
 
 	dialog, err := s.admin.Dialog(s.ctx, id, 0)

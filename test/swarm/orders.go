@@ -208,8 +208,13 @@ func (c *checker) checkBookings(o *stockOrder, workflow string, service []string
 	if leftNothing := workflow == "" && len(service) == 0; leftNothing && (started == never || started != surely && c.excused(c.doubtOf(&start), o.ID)) {
 		return
 	}
+	metLoss := c.lostBetween(start.begin, time.Now())
+	gotErrorBack := o.Order.Ending == program.IsDeadLettered && workflow == ending.workflow && slices.Equal(service, append(want, workflow))
+	if gotErrorBack && c.excused(lostError.onlyIf(metLoss && c.entity(program.Orders).database), o.ID) {
+		return
+	}
 	hasOneDatabase := c.entity(program.Orders).database != c.entity(program.Warehouse).database
-	if !c.excused(lostSide.onlyIf(hasOneDatabase && c.lostBetween(start.begin, time.Now())), o.ID) {
+	if !c.excused(lostSide.onlyIf(hasOneDatabase && metLoss), o.ID) {
 		c.fail(2, "%s, which %s, has booked %q and its service %q; want %q and %q", o.ID, o.Order.Ending, workflow, service, ending.workflow, want)
 	}
 }

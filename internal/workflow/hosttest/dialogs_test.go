@@ -381,3 +381,21 @@ func TestDroppedRepliesLeaveNoMark(t *testing.T) {
 	x.check(x.SetStatus(x.ctx, "in", broker.QueueActive))
 	x.eventually("one failed job, and no mark", func() bool { return x.jobs("in", broker.JobFailed) == 1 && marks() == 0 })
 }
+
+func TestCallsThatAnOlderHostKeptPrecedeTheEndOfTheirJob(t *testing.T) {
+	t.Parallel()
+	server := redistest.Borrow(t)
+	x, redis := rigOn(t, parley.Options{URL: server.URL()}), server.Client(t)
+	x.hostWithWarehouse(func(w *flow.Workflow, _ string) (string, error) {
+		dialog := stock(w)
+		_, _ = dialog.Request("", "lamp", flow.Forever)
+		_, _ = flow.Step(w, "leave a kept call", func(*flow.Context) (any, error) {
+			return nil, redis.Do(x.ctx, "ZADD", "{default/in}:early:job:=dialogs", 0, 0).Err()
+		})
+		dialog.End()
+		return "", errors.New("too late for the service")
+	})
+	x.start("o", `""`)
+	x.await("o", "too late")
+	x.dialogsEnd("ended")
+}

@@ -49,7 +49,7 @@ func (st *Status) Enable(ctx context.Context, name string, s broker.QueueStatus,
 	if !s.CanSend() {
 		return nil
 	}
-	targets := []string{"queue:" + record.Escape(name)}
+	targets := []string{"queue:" + record.Escape(name), record.WorkflowService + record.Escape(name)}
 	for _, svc := range st.dir.Now().ServicesByQueue()[name] {
 		targets = append(targets, record.Escape(svc))
 	}

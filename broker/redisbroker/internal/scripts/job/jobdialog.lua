@@ -99,12 +99,19 @@ function ending_for(id, state)
   return JOB_FAILED, 'job ' .. plain_text(id) .. (state and ' has failed' or ' is no longer known')
 end
 
+-- first_kept_call returns the number of the oldest call that waits as an early signal (job/jobdialogcalls.lua), or nil.
+function first_kept_call(queue) return call('ZRANGE', queue.P .. JOB_KEY.early_of_job .. '=dialogs', '0', '0')[1] end
+
 -- end_dialogs is for a job that ends without a last commit, as by a purge. A job has at most journal.MaxOpenDialogs.
 function end_dialogs(queue, job, state)
-  local handles = job.dialogs
+  local handles, has_kept_calls = job.dialogs, first_kept_call(queue)
   write_job(job, FIELD.dialogs, '')
   for handle in string.gmatch(handles, '%S+') do
     local link = open_link(queue, handle)
-    if link then end_soon(queue, link, ending_for(job.id, state)) end
+    if link and has_kept_calls then
+      save_link(queue, link, the_time) -- its check follows those calls, which may be its own
+    elseif link then
+      end_soon(queue, link, ending_for(job.id, state))
+    end
   end
 end

@@ -68,8 +68,6 @@ local function apply_call(queue, encoded, receipts_job)
   end
 end
 
-local function first_kept_call(queue) return call('ZRANGE', queue.P .. JOB_KEY.early_of_job .. CALLS_ID, '0', '0')[1] end
-
 -- take_dialog_call reports whether the effect Q with these arguments is a call, and if so applies it, or keeps it behind earlier ones.
 function take_dialog_call(queue, receipts_job, ttl, rest, body)
   if sub(rest, 1, #CALLS_ID) ~= CALLS_ID then return false end

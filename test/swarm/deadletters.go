@@ -38,7 +38,9 @@ func (w *world) handleDeadLetters(q *entity, faultsEnded bool) {
 		for i := range letters {
 			m := &letters[i]
 			if q.is(warehouseQueue) && w.isWarehousesLetter(m) {
-				_ = w.broker.DeleteMessage(w.ctx, path, m.SequenceNumber) // the next round tries again
+				if !w.clearWarehousesLetter(path, m) {
+					break // they must be resubmitted in order
+				}
 				continue
 			}
 			if problem := w.explain(q, m); problem != "" {

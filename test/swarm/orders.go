@@ -140,6 +140,20 @@ func (w *world) isWarehousesLetter(m *broker.Message) bool {
 	return false
 }
 
+// clearWarehousesLetter resubmits an effect on a lost dialog, as the manual asks, and deletes a dead letter that no dialog can take any more.
+// It reports whether the dead letter is gone.
+func (w *world) clearWarehousesLetter(path string, m *broker.Message) bool {
+	if m.Dead.Reason == broker.ReasonNoConversation {
+		orders, err := w.broker.Queue(w.ctx, program.Orders)
+		n := orders.Counts
+		mayComeBack := err != nil || n.Ready+n.Locked+n.Retrying+n.Transmission+n.EarlySignals > 0
+		if err := w.resubmit(path, m); err == nil || mayComeBack || broker.Unanswered(err) {
+			return err == nil
+		}
+	}
+	return w.broker.DeleteMessage(w.ctx, path, m.SequenceNumber) == nil
+}
+
 func (w *world) collectOrders(found *evidence) error {
 	for _, q := range w.all(orderQueue | warehouseQueue) {
 		err := w.broker.Endpoints(w.ctx, q.name, "", func(e broker.Endpoint) bool {

@@ -124,6 +124,8 @@ async def haggle(w: Workflow, last: str) -> list[str]:
     offer = await seller.request({"cents": 7}, type="a 100% offer")
     heard = [f"{offer.type} {offer.json()['cents']}", str(await seller.receive(timeout=0.001) or "timeout")]
     await asyncio.wait([seller.receive()], timeout=0.001)
+    for patience in 0.001, 0.5:
+        await asyncio.wait([seller.request("quiet")], timeout=patience)
     binary = await seller.request(b"\xff\n")
     heard.append(f"{binary.type} {binary.body.hex()}")
     heard.append(" ".join(reply.text() for reply in await asyncio.gather(seller.request("a"), asyncio.create_task(other.request("b")))))

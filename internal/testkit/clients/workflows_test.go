@@ -126,13 +126,15 @@ func startNative(t *testing.T, options parley.Options) {
 	})
 }
 
-// sell returns each message, unless that asks for an ending. It notes the Error of a cancelled job under the job's id.
+// sell returns each message, unless that asks for quiet or an ending. It notes the Error of a cancelled job under the job's id.
 func sell(_ context.Context, m *parley.Message) error {
 	switch body := string(m.Body); {
 	case m.Kind != broker.KindApp:
 		if id := regexp.MustCompile(`job (\S+) was cancelled`).FindStringSubmatch(body); id != nil {
 			return m.Send("notes", parley.Outgoing{Body: []byte(id[1] + " compensated")})
 		}
+		return nil
+	case body == "quiet":
 		return nil
 	case body == "error":
 		return m.Conversation().EndWithError(42, "<sold> & gone")

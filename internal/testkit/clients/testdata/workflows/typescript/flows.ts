@@ -88,6 +88,7 @@ export const flows = {
     const offer = await seller.request<{ cents: number }>({ cents: 7 }, { type: "a 100% offer" });
     const heard = [`${offer.type} ${offer.json().cents}`, (await seller.receive({ timeout: 1 }))?.text() ?? "timeout"];
     await Promise.race([seller.receive(), w.sleep("wins", 1)]);
+    for (const patience of [0, 500]) await Promise.race([seller.request("quiet"), w.sleep("wins", patience)]);
     const bytes = await seller.request(new Uint8Array([255, 10]));
     heard.push(`${bytes.type} ${[...bytes.bytes()].map((byte) => byte.toString(16).padStart(2, "0")).join("")}`);
     heard.push((await Promise.all([seller.request("a"), other.request("b")])).map((reply) => reply.text()).join(" "));

@@ -548,6 +548,8 @@ test("three clicks from the overview show the one unanswered conversation among 
   stack.parley("job", "start", "tenders", "--id", "tender-1", "--type", "tender", "--body", "{}");
   await eventually("the request", () => stack.parley("dialog", "list", "--queue", "tenders").length === 1);
   await eventually("all replies", () => stack.queue("quotes").oldest_enqueued_time === null, 180_000);
+  await page.goto("/queue?name=quotes");
+  await shows(/19,?999 open conversations/); // both sides, but for the workflow's
   await page.goto("/");
   await link("Conversations", page.getByRole("navigation")).click();
   await checkPage("many-conversations");
@@ -560,7 +562,7 @@ test("three clicks from the overview show the one unanswered conversation among 
   await link("quote", page.locator("#job-conversations")).click();
   await shows("Unanswered since");
   await checkPage("unanswered-conversation");
-  await page.goto("/trace?id=tender-1");
+  await link("its trace").click();
   await link(/^job$/).click();
   await page.locator("#job-conversations").waitFor();
 });

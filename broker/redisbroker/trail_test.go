@@ -2,6 +2,7 @@ package redisbroker
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 	"time"
 
@@ -38,7 +39,7 @@ func TestTheTrailIsBounded(t *testing.T) {
 			}
 			now := time.Now().UTC().Truncate(time.Millisecond)
 			want := []broker.Step{
-				{Kind: broker.StepAttempt, At: now, Queue: "a", MessageID: "m 1", Number: 7, Attempt: 2, Outcome: "rolled_back", Text: "no | 100%\n"},
+				{Kind: broker.StepAttempt, At: now, Queue: "a", MessageID: "m 1", Number: 7, Attempt: 2, Outcome: "rolled_back", Reason: "HostCrash", Text: "no | 100%\n"},
 				{Kind: broker.StepSend, At: now, Queue: "b", MessageID: "m2", SpanID: "s", Sent: []broker.SentStep{{To: "c", SpanID: "t"}}},
 				{Kind: broker.StepAttempt, At: now, Queue: "b/$DeadLetterQueue", MessageID: "m3"},
 			}
@@ -62,6 +63,13 @@ func TestTheTrailIsBounded(t *testing.T) {
 			}
 			if got := len(steps(t, b, time.Time{})); got < broker.KeptSteps || got > broker.KeptSteps+3*len(many) {
 				t.Errorf("of 18,000 steps %d are kept", got)
+			}
+			latest, err := b.LatestSteps(t.Context(), "a", 10)
+			for _, kept := range [][]broker.Step{steps(t, b, time.Time{}), latest} {
+				failures := slices.DeleteFunc(kept, func(s broker.Step) bool { return s.Reason == "" })
+				if d := cmp.Diff(want[:1], failures); d != "" || err != nil {
+					t.Errorf("failures after 18,000 commits: %v (-want +got):\n%s", err, d)
+				}
 			}
 			if left, err := b.conn.Redis().PTTL(t.Context(), b.conn.Keys().Prefix("a")+"trail").Result(); err != nil || left <= 0 || left > broker.KeptFor {
 				t.Errorf("the steps go after %v (%v), want 24 h", left, err)

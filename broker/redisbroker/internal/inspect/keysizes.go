@@ -56,6 +56,8 @@ func columnOf(m *broker.QueueMemory, family string) *int64 {
 		return &m.Backlog
 	case "rt", "archive":
 		return &m.History
+	case "failures":
+		return &m.Logs
 	case "d", "t":
 		return &m.DeadLetters
 	}

@@ -3,6 +3,7 @@ package trail
 import (
 	"context"
 	"encoding/json"
+	"slices"
 	"strconv"
 	"sync/atomic"
 	"time"
@@ -28,6 +29,11 @@ func New(conn *conn.Client, dir *catalog.Directory) *Trail { return &Trail{conn:
 
 func (t *Trail) key(queue string) string { return t.conn.Keys().Prefix(queue) + "trail" }
 
+// failuresKey names a stream with copies of the failed steps, which commits would evict from the trail within seconds.
+func (t *Trail) failuresKey(queue string) string { return t.conn.Keys().Prefix(queue) + "failures" }
+
+func isFailure(s *broker.Step) bool { return s.Reason != "" }
+
 // home returns the queue that stores a step: the parent of a sub-queue, or the queue of a conversation's handle.
 func (t *Trail) home(ctx context.Context, path string) (string, error) {
 	if record.IsHandle(path) {
@@ -40,7 +46,7 @@ func (t *Trail) home(ctx context.Context, path string) (string, error) {
 func (t *Trail) KeepSteps(ctx context.Context, steps []broker.Step) error {
 	// XADD trims either by count or by age, so calls alternate between the two.
 	byAge := t.calls.Add(1)%2 == 0
-	queues := map[string]bool{}
+	written := map[string]bool{}
 	_, err := t.conn.Redis().Pipelined(ctx, func(pipe redis.Pipeliner) error {
 		for i := range steps {
 			queue, err := t.home(ctx, steps[i].Queue)
@@ -58,10 +64,15 @@ func (t *Trail) KeepSteps(ctx context.Context, steps []broker.Step) error {
 				add.MaxLen = broker.KeptSteps
 			}
 			pipe.XAdd(ctx, &add)
-			queues[queue] = true
+			written[add.Stream] = true
+			if isFailure(&steps[i]) {
+				add.Stream = t.failuresKey(queue)
+				pipe.XAdd(ctx, &add)
+				written[add.Stream] = true
+			}
 		}
-		for queue := range queues {
-			pipe.PExpire(ctx, t.key(queue), broker.KeptFor)
+		for key := range written {
+			pipe.PExpire(ctx, key, broker.KeptFor)
 		}
 		return nil
 	})
@@ -91,28 +102,41 @@ func (t *Trail) Steps(ctx context.Context, since time.Time, yield func(*broker.S
 		if there[i].Val() == 0 {
 			continue
 		}
-		if more, err := t.stepsOf(ctx, queue, since, yield); err != nil || !more {
-			return err
+		seen := seenFailures{}
+		for _, key := range []string{t.key(queue), t.failuresKey(queue)} {
+			if more, err := t.stepsIn(ctx, queue, key, since, seen, yield); err != nil || !more {
+				return err
+			}
 		}
 	}
 	return nil
 }
 
-// stepsOf goes through the steps of one queue.
-func (t *Trail) stepsOf(ctx context.Context, queue string, since time.Time, yield func(*broker.Step) bool) (more bool, err error) {
+// seenFailures has the stored texts of the failures that a reader has had from one of a queue's streams.
+type seenFailures map[string]bool
+
+// decode reports false for a copy, and for an entry that another version wrote in another form.
+func (seen seenFailures) decode(entry redis.XMessage) (s broker.Step, ok bool) {
+	text, _ := entry.Values["step"].(string)
+	if seen[text] || json.Unmarshal([]byte(text), &s) != nil {
+		return s, false
+	}
+	if isFailure(&s) {
+		seen[text] = true
+	}
+	return s, true
+}
+
+// stepsIn goes through one stream of a queue.
+func (t *Trail) stepsIn(ctx context.Context, queue, key string, since time.Time, seen seenFailures, yield func(*broker.Step) bool) (more bool, err error) {
 	from := strconv.FormatInt(max(0, since.UnixMilli()), 10)
 	for {
-		page, err := t.conn.Redis().XRangeN(ctx, t.key(queue), from, "+", readSteps).Result()
+		page, err := t.conn.Redis().XRangeN(ctx, key, from, "+", readSteps).Result()
 		if err != nil {
 			return false, t.conn.Fault("read what happened to messages of "+queue, err)
 		}
 		for _, entry := range page {
-			text, _ := entry.Values["step"].(string)
-			var s broker.Step
-			if json.Unmarshal([]byte(text), &s) != nil {
-				continue // written by another version
-			}
-			if !yield(&s) {
+			if s, ok := seen.decode(entry); ok && !yield(&s) {
 				return false, nil
 			}
 		}
@@ -123,15 +147,21 @@ func (t *Trail) stepsOf(ctx context.Context, queue string, since time.Time, yiel
 	}
 }
 
-// LatestSteps returns up to count steps of one queue, newest first.
+// LatestSteps returns up to count steps of one queue, newest first. If there are more, the latest failures take the place of other steps.
 func (t *Trail) LatestSteps(ctx context.Context, queue string, count int) (steps []broker.Step, err error) {
-	page, err := t.conn.Redis().XRevRangeN(ctx, t.key(queue), "+", "-", int64(count)).Result()
-	for _, entry := range page {
-		text, _ := entry.Values["step"].(string)
-		var s broker.Step
-		if json.Unmarshal([]byte(text), &s) == nil {
-			steps = append(steps, s)
+	seen := seenFailures{}
+	for _, key := range []string{t.failuresKey(queue), t.key(queue)} {
+		page, err := t.conn.Redis().XRevRangeN(ctx, key, "+", "-", int64(count)).Result()
+		if err != nil {
+			return nil, t.conn.Fault("read what happened to messages of "+queue, err)
+		}
+		for _, entry := range page {
+			// Older hosts make no copies, so the trail may have later failures.
+			if s, ok := seen.decode(entry); ok && (len(steps) < count || isFailure(&s)) {
+				steps = append(steps, s)
+			}
 		}
 	}
-	return steps, t.conn.Fault("read what happened to messages of "+queue, err)
+	slices.SortStableFunc(steps, func(a, b broker.Step) int { return b.At.Compare(a.At) })
+	return steps[:min(len(steps), max(count, 0))], nil
 }

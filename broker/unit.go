@@ -164,6 +164,7 @@ type SettleResult struct {
 	Err         error // nil, or why a commit was rejected or lost, or released with ErrJobCancelled
 
 	JobCancelled bool // a lock token's message was released because its job is cancelled
+	WasLast      bool // the commit was Refused, and that dead-lettered its message or turned the queue OFF
 }
 
 // EffectKind says what an Effect does.

@@ -57,4 +57,6 @@ type Settled struct {
 
 	// Stalled says that the attempt is Lost because this host stalled until its lease expired. Some host reports it as Died too.
 	Stalled bool
+	// WasLast is as in broker.SettleResult.
+	WasLast bool
 }

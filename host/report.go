@@ -37,7 +37,7 @@ func (r *reporter) turned(rd broker.Reader, sent []finished, reply *broker.TurnR
 		case broker.Lost:
 			lost++
 		}
-		r.settled(rd, f, res, Settled{Consequence: res.Consequence, Err: res.Err, Start: start, End: end})
+		r.settled(rd, f, res, Settled{Consequence: res.Consequence, Err: res.Err, Start: start, End: end, WasLast: res.WasLast})
 	}
 	r.leaseLost(rd, lost)
 	r.count.turn(countUnits(reply.Units), reply.Waiting)

@@ -110,8 +110,7 @@ local function settle_failures()
       codes[i] = 'LOST'
     elseif unit and not codes[i] then
       local shared = leave_lock(queue, unit.group, unit.token)
-      if rejection then roll_back_commit(settlement, unit, rejection) end
-      codes[i] = rejection or apply_verdict(settlement, unit, unit.token)
+      codes[i] = rejection and roll_back_commit(settlement, unit, rejection) or apply_verdict(settlement, unit, unit.token)
       if shared and queue.odl == 'end' then forget_ended(queue, unit.group, ended_tokens) end
     end
   end

@@ -212,6 +212,7 @@ func settleResult(s *broker.Settlement, code string) broker.SettleResult {
 	case "deferred":
 		res.Consequence = broker.Deferred
 	default:
+		code, res.WasLast = strings.CutPrefix(code, "!")
 		res.Consequence, res.Err = broker.Refused, effect.EffectError(code)
 	}
 	return res

@@ -47,7 +47,7 @@ end
 function roll_back_rejected(settlement)
   for _, unit in ipairs(committing_units(settlement)) do
     local code = settlement.rejected[unit.number]
-    if code and code ~= 'LOST' and code ~= 'back' then roll_back_commit(settlement, unit, code) end
+    if code and code ~= 'LOST' and code ~= 'back' then code = roll_back_commit(settlement, unit, code) end
     if code then table.insert(settlement.results, int(unit.number) .. ' ' .. code) end
   end
 end

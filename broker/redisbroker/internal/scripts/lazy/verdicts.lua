@@ -93,13 +93,17 @@ local function dead_letter_unit(settlement, unit)
 end
 
 -- roll_back_commit returns a commit that was rejected with that code to the queue. That counts as a failure, unless a job was cancelled or
--- another reader holds a group that an effect needs.
+-- another reader holds a group that an effect needs. It returns the result code, which begins with ! if that failure was the last.
 function roll_back_commit(settlement, unit, code)
   local queue, on_trial = settlement.queue, settlement.effects.trial
   local waits_for_lock = code == 'GroupLocked' and (queue.kind == 'q' or settlement.by_token)
-  if waits_for_lock or code == 'cancelled' then return back(queue, unit.group, unit.refs) end
-  fail(queue, settlement.now, unit.group, unit.refs, 'HandlerError: ' .. code .. ': an effect was refused at commit' .. committer(unit),
+  if waits_for_lock or code == 'cancelled' then
+    back(queue, unit.group, unit.refs)
+    return code
+  end
+  local outcome = fail(queue, settlement.now, unit.group, unit.refs, 'HandlerError: ' .. code .. ': an effect was refused at commit' .. committer(unit),
     backoff_for(settlement, unit.refs, -1), 0, on_trial and on_trial[unit.number] or true)
+  return (outcome == 'bury' or outcome == 'trip') and '!' .. code or code
 end
 
 local ROLLBACK_COUNTS = {R = true, T = 'trial', U = false} -- the argument counted of fail

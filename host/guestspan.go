@@ -20,12 +20,16 @@ type GuestSpan struct {
 	ID                  [8]byte // zero unless the guest or a log line has named it
 	Kind                int     // as in OTLP: 1 internal, 2 server, 3 client, 4 producer, 5 consumer; 0: internal
 	Scope, ScopeVersion string  // of the library that made it; may be empty
+
+	TraceID [16]byte // zero unless it or an ancestor begins a trace of its own
 }
 
 // SpanDetails are the attributes and events of a GuestSpan.
 type SpanDetails struct {
 	Attributes []attribute.KeyValue
 	Events     []GuestEvent
+
+	DroppedAttributes, DroppedEvents, DroppedLinks int
 }
 
 // Attributes returns those of Details, if it has any.
@@ -50,6 +54,9 @@ type GuestEvent struct {
 	Time       time.Time
 	Link       string // the traceparent of the other span; "" for an event
 	Attributes []attribute.KeyValue
+
+	Tracestate        string // of a link
+	DroppedAttributes int
 }
 
 // GuestTelemetry is what a guest reported besides its spans and the attempt's attributes.
@@ -58,6 +65,17 @@ type GuestTelemetry struct {
 	Metrics []GuestSeries
 	Digest  string // of the module
 	Dropped int    // spans, attributes, events and measurements that were invalid or beyond a limit
+
+	SpanPositions []int32 // see SpanPosition; nil unless spans were dropped
+}
+
+// SpanPosition converts the number that a span had while the guest ran, as in SQLStatement.Span, to its position in Result.Spans, from 1. For a
+// dropped span it returns that of its nearest kept ancestor, or 0. t may be nil.
+func (t *GuestTelemetry) SpanPosition(number int) int {
+	if t == nil || number >= len(t.SpanPositions) {
+		return number
+	}
+	return int(t.SpanPositions[number])
 }
 
 // GuestSeries is what an attempt recorded for one metric with one set of attributes.
@@ -67,4 +85,7 @@ type GuestSeries struct {
 	Bounds                  []float64 // of a histogram's buckets, ascending; nil: the default
 	Attributes              []attribute.KeyValue
 	Values                  []float64 // all of a histogram; otherwise only the sum, or the last value of a gauge
+
+	Scope, ScopeVersion string // of its meter; may be empty
+	OnCommit            bool   // it counts only if the attempt commits
 }

@@ -110,6 +110,8 @@ type Result struct {
 	Spans      []GuestSpan   // custom spans the guest opened
 	Calls      []HTTPCall    // outbound calls, in the order of their start
 	Statements []SQLCall     // that the handler ran in its database transaction
+	// OmittedStatements counts the quick ones that Statements has no room for.
+	OmittedStatements int
 	// Attributes are those that the guest has set on the attempt's own span.
 	Attributes []attribute.KeyValue
 	// Telemetry is nil unless the guest has reported more, such as metrics.

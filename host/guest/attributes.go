@@ -121,6 +121,33 @@ type attributeSet struct {
 	bytes     *int // used so far, also by other sets
 	byteLimit int
 	ofAttempt bool
+	dropped   *int
+	option    string // the key that is read by optionIn, and is no attribute; may be ""
+}
+
+// These options travel as attributes, which every SDK can pass.
+const (
+	onCommitOption   = "parley.on_commit"  // of a measurement
+	tracestateOption = "parley.tracestate" // of a link
+)
+
+// optionIn returns the text of an option in a well-formed attribute list, or "".
+func (in *instance) optionIn(list []byte, option string) string {
+	var found []byte
+	abi.ParseAttributes(list, func(key []byte, _ uint32, value []byte) {
+		if string(key) == option {
+			found = value
+		}
+	})
+	return in.telemetryText(found, maxAttributeText)
+}
+
+// fits reports whether s can take that many more bytes.
+func (in *instance) fits(s *attributeSet, bytes int) bool {
+	if isOfSpans := s.bytes == &in.telemetry.spanBytes; isOfSpans {
+		return in.makeRoom(bytes)
+	}
+	return *s.bytes+bytes <= s.byteLimit
 }
 
 // isReserved reports whether Parley's own attributes may have that key.
@@ -142,13 +169,16 @@ func (in *instance) setAttribute(s *attributeSet, key []byte, typ uint32, value 
 		in.drop("the attribute %q is Parley's own: give it another name", a.Key)
 	case i < 0 && len(*s.all) >= s.most:
 		in.drop("the attribute %q exceeds the limit of %d attributes", a.Key, s.most)
-	case *s.bytes+size > s.byteLimit:
+	case !in.fits(s, size):
 		in.drop("the attribute %q exceeds the attempt's limit of %d KiB", a.Key, s.byteLimit>>10)
 	case i >= 0:
 		(*s.all)[i], *s.bytes = a, *s.bytes+size
+		return true
 	default:
 		*s.all, *s.bytes = append(*s.all, a), *s.bytes+size
+		return true
 	}
+	*s.dropped++
 	return valid
 }
 
@@ -156,7 +186,9 @@ func (in *instance) setAttribute(s *attributeSet, key []byte, typ uint32, value 
 func (in *instance) setAttributes(s *attributeSet, list []byte) {
 	abi.ParseAttributes(list, func(key []byte, typ uint32, value []byte) {
 		in.pay(itemBytes * textPrice)
-		in.setAttribute(s, key, typ, value)
+		if s.option == "" || string(key) != s.option {
+			in.setAttribute(s, key, typ, value)
+		}
 	})
 }
 
@@ -170,6 +202,6 @@ func (a *args) propertyList() []byte {
 }
 
 // spanAttributes returns the attributes of a span, event or link with their limits.
-func (in *instance) spanAttributes(all *[]attribute.KeyValue) attributeSet {
-	return attributeSet{all: all, most: maxSpanAttributes, textLimit: maxAttributeText, bytes: &in.telemetry.spanBytes, byteLimit: maxSpanBytes}
+func (in *instance) spanAttributes(all *[]attribute.KeyValue, dropped *int) attributeSet {
+	return attributeSet{all: all, dropped: dropped, most: maxSpanAttributes, textLimit: maxAttributeText, bytes: &in.telemetry.spanBytes, byteLimit: maxSpanBytes}
 }

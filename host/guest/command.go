@@ -24,7 +24,7 @@ const replyType = "reply_type"
 func (p *Plugin) runCommand(ctx context.Context, inv *host.Invocation) (res host.Result) {
 	res.Settlement = broker.Settlement{Unit: inv.Unit, Verdict: broker.VerdictCommit}
 	left := p.opts.Limits.Time
-	reported := &telemetry{} // shared by the runs, as are its limits and the numbers of its spans
+	reported := &telemetry{isShared: true} // and so are its limits and the numbers of its spans
 	for i := range inv.Unit.Messages {
 		one := p.runMessage(ctx, inv, &inv.Unit.Messages[i], left, reported)
 		left -= one.Elapsed
@@ -40,6 +40,7 @@ func (p *Plugin) runCommand(ctx context.Context, inv *host.Invocation) (res host
 			break
 		}
 	}
+	renumberSpans(&res)
 	return res
 }
 

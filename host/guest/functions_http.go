@@ -58,6 +58,7 @@ func (in *instance) startCall(memory int, start func() (*outbound.Call, error)) 
 	if memory = max(memory-smallBuffer, 0); memory > 0 {
 		in.hold(memory)
 	}
+	in.http.TraceID = in.telemetry.traceOf(in.activeSpan())
 	call, err := start()
 	if err != nil {
 		in.memory.countBuffers(-int64(memory))

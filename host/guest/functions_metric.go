@@ -66,8 +66,8 @@ func isFinite(value float64) bool { return !math.IsNaN(value) && !math.IsInf(val
 // seriesOf returns the attempt's series for these arguments. It returns nil for one that is dropped, with an error code if it is invalid.
 func (in *instance) seriesOf(kind uint32, name, attributes, details []byte) (*host.GuestSeries, abi.Errno) {
 	t := in.reported()
-	in.pay((len(name) + len(attributes)) * bytesPerUnit)
-	key := seriesKey(kind, name, attributes)
+	in.pay((len(name) + len(attributes) + len(details)) * bytesPerUnit)
+	key := seriesKey(kind, name, attributes, details)
 	if i, known := t.series[key]; known {
 		return &t.metrics[i], 0
 	}
@@ -80,8 +80,19 @@ func (in *instance) seriesOf(kind uint32, name, attributes, details []byte) (*ho
 		in.drop("the metric name %q is invalid: begin with a letter, and use at most 255 letters, digits and _ . / -", s.Name)
 		return nil, abi.ErrInvalid
 	}
+	switch onCommit := in.optionIn(attributes, onCommitOption); onCommit {
+	case "true":
+		s.OnCommit = true
+	case "false", "":
+	default:
+		in.drop("the attribute %s of the metric %q is %q: use true or false", onCommitOption, s.Name, onCommit)
+		return nil, abi.ErrInvalid
+	}
 	in.describe(&s, details)
-	in.setAttributes(&attributeSet{all: &s.Attributes, most: maxMetricAttributes, textLimit: maxTelemetryName, bytes: new(int), byteLimit: maxAttemptBytes}, attributes)
+	in.setAttributes(&attributeSet{
+		all: &s.Attributes, most: maxMetricAttributes, textLimit: maxTelemetryName, bytes: new(int), byteLimit: maxAttemptBytes,
+		dropped: new(int), option: onCommitOption,
+	}, attributes)
 	if t.series == nil {
 		t.series = map[[sha256.Size]byte]int{}
 	}
@@ -90,18 +101,20 @@ func (in *instance) seriesOf(kind uint32, name, attributes, details []byte) (*ho
 }
 
 // seriesKey is a hash, because the arguments can be as large as the guest's memory.
-func seriesKey(kind uint32, name, attributes []byte) (key [sha256.Size]byte) {
+func seriesKey(kind uint32, name, attributes, details []byte) (key [sha256.Size]byte) {
 	h := sha256.New()
 	h.Write(binary.LittleEndian.AppendUint64(nil, uint64(kind)<<32|uint64(len(name))))
 	h.Write(name)
+	h.Write(binary.LittleEndian.AppendUint32(nil, uint32(len(attributes))))
 	h.Write(attributes)
+	h.Write(details)
 	h.Sum(key[:0])
 	return key
 }
 
-// describe takes a metric's unit, description and bounds from a property list.
+// describe takes a metric's unit, description, scope and bounds from a property list.
 func (in *instance) describe(s *host.GuestSeries, details []byte) {
-	var unit, description, bounds []byte
+	var unit, description, bounds, scope, scopeVersion []byte
 	abi.ParseProperties(details, func(name, value []byte) {
 		switch string(name) {
 		case "unit":
@@ -110,9 +123,14 @@ func (in *instance) describe(s *host.GuestSeries, details []byte) {
 			description = value
 		case "bounds":
 			bounds = value
+		case "scope":
+			scope = value
+		case "scope_version":
+			scopeVersion = value
 		}
 	})
 	s.Unit, s.Description = in.telemetryText(unit, maxNumber), in.telemetryText(description, maxTelemetryName)
+	s.Scope, s.ScopeVersion = in.telemetryText(scope, maxTelemetryName), in.telemetryText(scopeVersion, maxTelemetryName)
 	for text := range strings.FieldsSeq(in.telemetryText(bounds, maxAttributeText)) {
 		bound, err := parseFloat(text)
 		ascends := len(s.Bounds) == 0 || bound > s.Bounds[len(s.Bounds)-1]

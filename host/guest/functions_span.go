@@ -27,21 +27,29 @@ func (a *args) spanNumber() uint32 {
 }
 
 func (t *attempt) hasSpan(number uint32) bool {
-	return number <= unkept(maxSpans) && kept(number) <= len(t.reported().spans)
+	return number <= unkept(maxOpenedSpans) && slotOf(number) <= len(t.reported().spans)
 }
 
 // recording returns the span of that number, or nil if it has ended or is not kept.
 func (in *instance) recording(number uint32) *host.GuestSpan {
 	t := in.reported()
 	switch {
-	case number > maxSpans || !in.handling() || in.replaying():
+	case !in.handling() || in.replaying():
 		return nil
 	case number == 0:
 		return &t.own
-	case !t.spans[number-1].End.IsZero():
-		return nil
 	}
-	return &t.spans[number-1]
+	return t.ifOpen(number)
+}
+
+// ifOpen returns one of the guest's own spans, or nil if it has ended or is not kept.
+func (t *telemetry) ifOpen(number uint32) *host.GuestSpan {
+	if number <= maxOpenedSpans {
+		if s := t.span(int(number)); s != nil && s.End.IsZero() {
+			return s
+		}
+	}
+	return nil
 }
 
 // spanStart opens a child of the active span, activates it and returns its number.
@@ -55,19 +63,14 @@ func spanStart(in *instance, mem api.Memory, stack []uint64) int64 {
 	if description, fails := bytes.CutPrefix(name, []byte(abi.FailSpanPrefix)); fails {
 		return in.setSpanField(t.active, abi.SpanError, description)
 	}
-	parent := kept(t.active)
 	switch {
 	case !in.handling():
 		in.drop("a span was opened while the plugin started, outside any attempt")
 		return int64(unkept(0))
 	case in.replaying():
-		t.active = unkept(parent)
-	case len(t.spans) >= maxSpans:
-		in.drop("an attempt has more than %d spans", maxSpans)
-		t.active = unkept(parent)
+		t.active = unkept(t.kept(t.active))
 	default:
-		t.spans = append(t.spans, host.GuestSpan{Name: in.telemetryText(name, maxAttributeText), Start: in.now(), Parent: parent})
-		t.active = uint32(len(t.spans))
+		t.active = in.openSpan(name)
 	}
 	return int64(t.active)
 }
@@ -87,8 +90,8 @@ func spanEnd(in *instance, _ api.Memory, stack []uint64) int64 {
 
 func (in *instance) endSpan(number uint32, at time.Time) {
 	t := in.telemetry
-	if number <= maxSpans && t.spans[number-1].End.IsZero() {
-		s := &t.spans[number-1]
+	if s := t.ifOpen(number); s != nil {
+		t.open--
 		if s.End = at; at.Before(s.Start) {
 			s.End = s.Start
 		}
@@ -97,9 +100,9 @@ func (in *instance) endSpan(number uint32, at time.Time) {
 		}
 	}
 	if t.active == number {
-		open := kept(number)
-		for open > 0 && !t.spans[open-1].End.IsZero() {
-			open = t.spans[open-1].Parent
+		open := t.kept(number)
+		for open > 0 && !t.span(open).End.IsZero() {
+			open = t.span(open).Parent
 		}
 		t.active = uint32(open)
 	}
@@ -107,9 +110,10 @@ func (in *instance) endSpan(number uint32, at time.Time) {
 
 // releaseOpenChildren makes siblings of the spans that outlast their parent: they ran beside it, and only began later.
 func (t *telemetry) releaseOpenChildren(parent int) {
-	for i := parent; i < len(t.spans); i++ {
-		if s := &t.spans[i]; s.Parent == parent && s.End.IsZero() {
-			s.Parent = t.spans[parent-1].Parent
+	first, _ := slices.BinarySearch(t.held, parent)
+	for _, later := range t.held[first:] {
+		if s := t.span(later); s.Parent == parent && s.End.IsZero() {
+			s.Parent = t.span(parent).Parent
 		}
 	}
 }
@@ -125,7 +129,7 @@ func spanAttribute(in *instance, mem api.Memory, stack []uint64) int64 {
 	if s == nil {
 		return 0
 	}
-	set := in.spanAttributes(&detailsOf(s).Attributes)
+	set := in.spanAttributes(&detailsOf(s).Attributes, &detailsOf(s).DroppedAttributes)
 	if number == 0 {
 		set.bytes, set.byteLimit, set.ofAttempt = &in.telemetry.attemptBytes, maxAttemptBytes, true
 	}
@@ -177,6 +181,10 @@ func (in *instance) setSpanField(number, field uint32, value []byte) int64 {
 		s.ScopeVersion = shorten(text, maxTelemetryName)
 	case field == abi.SpanKind && slices.Contains(spanKinds, text):
 		s.Kind = slices.Index(spanKinds, text) + 1
+	case field == abi.SpanParent && text == "":
+		binary.BigEndian.PutUint64(s.TraceID[:], rand.Uint64()|1)
+		binary.BigEndian.PutUint64(s.TraceID[8:], rand.Uint64())
+		s.Parent, in.telemetry.chosenParents = 0, true
 	case field == abi.SpanParent && traceparentForm.MatchString(text):
 		in.setParent(number, text)
 	case field == abi.SpanStartTime || field == abi.SpanEndTime:
@@ -195,7 +203,7 @@ func (in *instance) setSpanTime(number, field uint32, text string) int64 {
 	case field == abi.SpanEndTime:
 		in.endSpan(number, in.guestTime(nanoseconds))
 	default:
-		in.telemetry.spans[number-1].Start = in.guestTime(nanoseconds)
+		in.telemetry.span(int(number)).Start = in.guestTime(nanoseconds)
 	}
 	return 0
 }
@@ -210,13 +218,18 @@ func (in *instance) guestTime(nanoseconds int64) time.Time {
 
 var traceparentForm = regexp.MustCompile(`^00-[0-9a-f]{32}-[0-9a-f]{16}-[0-9a-f]{2}$`)
 
-// setParent makes a span the child of an earlier one. A span from elsewhere becomes a link, because a guest's spans stay in their attempt's trace.
+// setParent makes a span the child of an earlier one. A span from elsewhere becomes a link, because a guest must not write into the traces of others.
 func (in *instance) setParent(number uint32, traceparent string) {
 	t := in.telemetry
-	s := &t.spans[number-1]
+	s := t.span(int(number))
 	_, id, _ := traceOf(traceparent)
-	hasID := func(earlier host.GuestSpan) bool { return hex.EncodeToString(earlier.ID[:]) == id }
-	s.Parent, t.chosenParents = slices.IndexFunc(t.spans[:number-1], hasID)+1, true
+	s.Parent, t.chosenParents = 0, true
+	wanted, _ := hex.DecodeString(id)
+	isParent := func(earlier int) bool { return earlier < int(number) && bytes.Equal(t.span(earlier).ID[:], wanted) }
+	if i := slices.IndexFunc(t.held, isParent); i >= 0 {
+		s.Parent = t.held[i]
+	}
+	s.TraceID = t.traceOf(s.Parent)
 	if _, ofAttempt, _ := traceOf(in.contextOf(0)); s.Parent == 0 && id != ofAttempt {
 		in.addEvent(s, host.GuestEvent{Link: traceparent}, nil)
 	}
@@ -230,13 +243,13 @@ func spanGet(in *instance, mem api.Memory, stack []uint64) int64 {
 	case a.err != 0:
 		return int64(a.err)
 	case field == abi.SpanTraceparent:
-		return fill(in, buf, in.contextOf(kept(number)))
+		return fill(in, buf, in.contextOf(in.telemetry.kept(number)))
 	case field == abi.SpanBaggage:
 		return fill(in, buf, in.sharedProperty(broker.PropertyBaggage))
 	case field != abi.SpanTracestate:
 		return int64(abi.ErrField)
 	}
-	own, _, _ := traceOf(in.contextOf(0))
+	own, _, _ := traceOf(in.contextOf(in.telemetry.kept(number)))
 	if senders, _, _ := traceOf(in.sharedProperty(broker.PropertyTraceparent)); senders != own {
 		return 0
 	}
@@ -260,11 +273,14 @@ func (in *instance) traceparentOf(span int) string {
 		return ""
 	}
 	ofAttempt := in.inv.Traceparent()
-	_, attemptID, ok := traceOf(ofAttempt)
+	traceID, attemptID, ok := traceOf(ofAttempt)
 	if late, mayBeLate := in.inv.Trace.(host.LateSpanIDs); span == 0 || !ok || mayBeLate && late.AssignsSpanIDs() {
 		return ofAttempt
 	}
-	id := &in.telemetry.spans[span-1].ID
+	if own := in.telemetry.traceOf(span); own != [16]byte{} {
+		ofAttempt = strings.Replace(ofAttempt, traceID, hex.EncodeToString(own[:]), 1)
+	}
+	id := &in.telemetry.span(span).ID
 	if *id == [8]byte{} {
 		binary.BigEndian.PutUint64(id[:], rand.Uint64()|1)
 	}
@@ -314,24 +330,39 @@ func spanLink(in *instance, mem api.Memory, stack []uint64) int64 {
 		return int64(a.err)
 	}
 	if s := in.recording(number); s != nil {
-		in.addEvent(s, host.GuestEvent{Link: string(other)}, attributes)
+		in.addEvent(s, host.GuestEvent{Link: string(other), Tracestate: in.optionIn(attributes, tracestateOption)}, attributes)
 	}
 	return 0
 }
 
+// exceptionEvent is OpenTelemetry's name for a recorded error. It takes the place of another event in a full span.
+const exceptionEvent = "exception"
+
 func (in *instance) addEvent(s *host.GuestSpan, e host.GuestEvent, attributes []byte) {
-	t, size := in.telemetry, 2*itemBytes+len(e.Name)+len(e.Link)
-	switch {
-	case len(s.Events()) >= maxSpanEvents:
+	details := detailsOf(s)
+	if len(details.Events) >= maxSpanEvents {
 		in.drop("a span has more than %d events and links", maxSpanEvents)
-	case t.spanBytes+size > maxSpanBytes:
-		in.drop("an event or link exceeds the attempt's limit of %d KiB", maxSpanBytes>>10)
-	default:
-		t.spanBytes += size
-		set := in.spanAttributes(&e.Attributes)
-		in.setAttributes(&set, attributes)
-		detailsOf(s).Events = append(s.Events(), e)
+		if e.Name != exceptionEvent {
+			countDropped(details, &e)
+			return
+		}
+		oldest := max(slices.IndexFunc(details.Events, func(other host.GuestEvent) bool { return other.Name != exceptionEvent }), 0)
+		countDropped(details, &details.Events[oldest])
+		in.telemetry.spanBytes -= eventBytes(&details.Events[oldest])
+		details.Events = slices.Delete(details.Events, oldest, oldest+1)
 	}
+	if !in.makeRoom(eventBytes(&e)) {
+		in.drop("an event or link exceeds the attempt's limit of %d KiB", maxSpanBytes>>10)
+		countDropped(details, &e)
+		return
+	}
+	in.telemetry.spanBytes += eventBytes(&e)
+	set := in.spanAttributes(&e.Attributes, &e.DroppedAttributes)
+	if e.Link != "" {
+		set.option = tracestateOption
+	}
+	in.setAttributes(&set, attributes)
+	details.Events = append(details.Events, e)
 }
 
 func detailsOf(s *host.GuestSpan) *host.SpanDetails {

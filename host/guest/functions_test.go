@@ -321,7 +321,7 @@ func TestManySpans(t *testing.T) {
 	p := newProxy(t, Options{}, dialogInvocation())
 	for i := range int64(200) {
 		id := p.call("span_start", 0, 1)
-		if id != min(i+1, maxSpans+1) {
+		if id != i+1 {
 			t.Fatalf("span %d has the id %d", i, id)
 		}
 		if n := p.call("span_end", uint64(id)); n != 0 {

@@ -211,6 +211,9 @@ func (in *instance) collect(res *host.Result) {
 	in.endStatement()
 	in.nameExceededLimit(&res.Settlement)
 	in.explainFileError(&res.Settlement)
+	if in.telemetry != nil && !in.telemetry.isShared {
+		defer renumberSpans(res)
+	}
 	in.collectTelemetry(res)
 	if in.http != nil {
 		res.Calls = in.http.End()

@@ -13,9 +13,11 @@ import (
 
 // Limits on the telemetry of one attempt. What exceeds them is dropped and counted.
 const (
-	maxSpans            = 128
-	maxSpanAttributes   = 128 // of one span, event or link
-	maxSpanEvents       = 128 // with its links
+	maxSpans            = 128     // that are kept in the end
+	maxHeldSpans        = 1024    // open ones, and the candidates for that
+	maxOpenedSpans      = 250_000 // a dropped span still takes a spanSlot
+	maxSpanAttributes   = 128     // of one span, event or link
+	maxSpanEvents       = 128     // with its links
 	maxSpanBytes        = 256 << 10
 	maxAttemptBytes     = 16 << 10 // of the attempt's own attributes, which busy spans must not crowd out
 	maxSeries           = 256
@@ -35,7 +37,9 @@ const itemBytes = 32
 
 // telemetry is what a guest has reported in an attempt, and in the start of its instance before that.
 type telemetry struct {
-	spans  []host.GuestSpan
+	spans  []spanSlot     // by number, from 1
+	held   []int          // the numbers of the spans that are not dropped, ascending
+	open   int            // how many of those have not ended
 	own    host.GuestSpan // the attempt's
 	active uint32         // a span's number
 	// chosenParents is set once the guest has activated a span. Until then a parent is only the span that was open.
@@ -48,6 +52,8 @@ type telemetry struct {
 	measurements int
 
 	dropped int
+
+	isShared bool // by the runs of a command
 }
 
 // reported returns the attempt's telemetry, which most attempts never need.
@@ -58,23 +64,12 @@ func (t *attempt) reported() *telemetry {
 	return t.telemetry
 }
 
-// unkept numbers a span that is not kept. The number remembers its parent, which gets its children, calls and log lines.
-func unkept(parent int) uint32 { return maxSpans + 1 + uint32(parent) }
-
-// kept returns the span of that number, or else its nearest ancestor that is kept. 0 is the attempt's.
-func kept(number uint32) int {
-	if number > maxSpans {
-		return int(number - unkept(0))
-	}
-	return int(number)
-}
-
 // activeSpan returns the span that calls and log lines belong to, from 1, or 0.
 func (t *attempt) activeSpan() int {
 	if t.telemetry == nil {
 		return 0
 	}
-	return kept(t.telemetry.active)
+	return t.telemetry.kept(t.telemetry.active)
 }
 
 // dropWarnings limits the warnings about a plugin's dropped telemetry to one a minute for each reason.
@@ -114,8 +109,8 @@ func (in *instance) collectTelemetry(res *host.Result) {
 	defer func() { in.telemetry, t.active = nil, 0 }()
 	end := in.now()
 	failure, failed := failureOf(&res.Settlement)
-	for i := range t.spans {
-		s := &t.spans[i]
+	for _, number := range t.held {
+		s := t.span(number)
 		if !s.End.IsZero() {
 			continue
 		}
@@ -127,10 +122,15 @@ func (in *instance) collectTelemetry(res *host.Result) {
 			in.drop("the span %q ends with this attempt of its workflow, and gets no later children or attributes: open and end it inside a step", s.Name)
 		}
 	}
-	res.Spans, res.Attributes = t.spans, t.own.Attributes()
+	t.open = 0
+	in.trimSpans()
+	var positions []int32
+	res.Spans, positions = t.keptSpans()
+	res.Attributes = t.own.Attributes()
 	if len(t.own.Events()) > 0 || t.own.Failed || t.own.OK || len(t.metrics) > 0 || t.dropped > 0 {
-		res.Telemetry = &host.GuestTelemetry{Attempt: t.own, Metrics: t.metrics, Digest: in.plugin.Digest(), Dropped: t.dropped}
-		res.Telemetry.Attempt.Details = &host.SpanDetails{Events: t.own.Events()}
+		res.Telemetry = &host.GuestTelemetry{Attempt: t.own, Metrics: t.metrics, Digest: in.plugin.Digest(), Dropped: t.dropped, SpanPositions: positions}
+		details := *detailsOf(&t.own)
+		details.Attributes, res.Telemetry.Attempt.Details = nil, &details
 	}
 }
 

@@ -180,14 +180,10 @@ func TestTelemetryBeyondItsLimitsIsCountedAndFailsNothing(t *testing.T) {
 	for range maxSpanEvents + extra {
 		p.with("span_event", first, "event", "", 0)
 	}
-	for range maxSpans - 1 + extra {
+	for range maxSpans - 1 {
 		span := p.with("span_start", "large")
 		p.with("span_attribute", span, "prompt", 0, strings.Repeat("x", 2*maxAttributeText))
 		p.with("span_end", span)
-	}
-	p.with("span_start", "not kept")
-	if got := p.in.activeSpan(); got != int(first) {
-		t.Errorf("span %d gets the calls of one that is not kept, want its parent", got)
 	}
 	p.with("span_attribute", 0, "customer", 0, "c-1")
 	for i := range maxSeries + extra {
@@ -196,8 +192,9 @@ func TestTelemetryBeyondItsLimitsIsCountedAndFailsNothing(t *testing.T) {
 	res := p.collect()
 	bare := len(slices.DeleteFunc(slices.Clone(res.Spans), func(s host.GuestSpan) bool { return len(s.Attributes()) > 0 }))
 	wantEqual(t, []int{len(res.Spans), len(res.Spans[0].Attributes()), len(res.Spans[0].Events()), len(res.Attributes), len(res.Telemetry.Metrics), res.Telemetry.Dropped},
-		[]int{maxSpans, maxSpanAttributes, maxSpanEvents, 1, maxSeries, 4*extra + 1 + bare})
-	if bare < maxSpans-maxSpanBytes/maxAttributeText || strings.Count(log.String(), "telemetry is dropped") != 5 {
+		[]int{maxSpans, maxSpanAttributes, maxSpanEvents, 1, maxSeries, 3*extra + bare})
+	wantEqual(t, []int{res.Spans[0].Details.DroppedAttributes, res.Spans[0].Details.DroppedEvents}, []int{extra, extra})
+	if bare < maxSpans-maxSpanBytes/maxAttributeText || strings.Count(log.String(), "telemetry is dropped") != 4 {
 		t.Errorf("%d spans lack their attribute, and the log has not one line for each limit:\n%s", bare, &log)
 	}
 }

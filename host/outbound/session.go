@@ -56,7 +56,8 @@ func (r *Rules) Check(req *host.HTTPRequest) error {
 
 // Session has the calls of one attempt. It belongs to the goroutine of that attempt.
 type Session struct {
-	Memory Memory // may be nil; set it before the first call
+	Memory  Memory   // may be nil; set it before the first call
+	TraceID [16]byte // of the next call's span; zero: that of the attempt
 
 	client *Client
 	rules  *Rules
@@ -184,6 +185,9 @@ func (s *Session) propagateTrace(req *host.HTTPRequest, span *host.HTTPCall) {
 		if late, ok := s.inv.Trace.(host.LateSpanIDs); !ok || !late.AssignsSpanIDs() {
 			binary.BigEndian.PutUint64(span.SpanID[:], rand.Uint64()|1)
 			parts[2] = hex.EncodeToString(span.SpanID[:])
+			if s.TraceID != [16]byte{} {
+				parts[1] = hex.EncodeToString(s.TraceID[:])
+			}
 		}
 		req.Header.Set("Traceparent", strings.Join(parts, "-"))
 	} else if parent = properties[broker.PropertyTraceparent]; req.Header.Get("Traceparent") == "" && traceparentForm.MatchString(parent) {

@@ -38,12 +38,6 @@ func (e overflowError) Error() string {
 }
 func (overflowError) Unwrap() error { return ErrResultTooLarge }
 
-// What is kept of an attempt's statements for its trace.
-const (
-	maxTracedStatements = 100
-	maxTracedText       = 2 << 10
-)
-
 // acquire checks a handler's statement, and reserves the connection for it.
 func (tx *transaction) acquire(text string) (*pgx.Conn, error) {
 	tx.mu.Lock()
@@ -87,9 +81,7 @@ func (tx *transaction) release(ctx context.Context, text string, span int, start
 			tx.outage = err
 		}
 	}
-	if len(tx.statements) < maxTracedStatements {
-		tx.statements = append(tx.statements, call)
-	}
+	tx.statements.add(call)
 }
 
 // Query implements host.SQL.

@@ -34,7 +34,7 @@ type transaction struct {
 	mu         sync.Mutex // guards the fields below: a native handler can outlive its attempt
 	closed     bool       // the handler may no longer use the connection
 	inUse      bool       // a statement of the handler is running, or its rows are open
-	statements []host.SQLCall
+	statements tracedStatements
 	anyFailed  bool  // a statement of the handler failed, even if only on the client side
 	dirty      bool  // the session may have state of the handler's
 	stale      bool  // the connection's prepared statements are outdated
@@ -53,6 +53,7 @@ type fate struct {
 
 func newTransaction(in *Inbox, pooled *pgxpool.Conn, inv *host.Invocation) *transaction {
 	tx := &transaction{inbox: in, pooled: pooled, source: sessionOf(pooled.Conn()).source, path: inv.Queue, queue: broker.ParsePath(inv.Queue).Entity, unit: inv.Unit}
+	tx.statements.meter, _ = inv.Trace.(statementMeter)
 	for i := range inv.Unit.Messages {
 		tx.keys = append(tx.keys, keyOf(in.db.opt.Namespace, inv.Queue, &inv.Unit.Messages[i]))
 	}
@@ -99,7 +100,8 @@ func (tx *transaction) Handled(res *host.Result) {
 	tx.mu.Lock()
 	defer tx.mu.Unlock()
 	s := &res.Settlement
-	tx.closed, s.Unit, res.Statements = true, tx.unit, tx.statements
+	tx.closed, s.Unit = true, tx.unit
+	tx.statements.report(res)
 	if s.Verdict == broker.VerdictCommit {
 		if err := tx.whyNoCommit(); err != nil {
 			rollBackFor(s, err)

@@ -37,6 +37,7 @@ type Fake struct {
 	calls      []fakeCall
 	handles    int
 	activeSpan int32
+	measured   []fakeMeasurement
 	staged     Outcome
 	seen       []FakeMessage // of the last Peek or Retained
 }
@@ -123,7 +124,7 @@ type Outcome struct {
 
 	SpanTree   []FakeSpan           // the spans of Spans, with their parents, attributes and status
 	Attributes map[string]string    // of the attempt's span, as in FakeSpan
-	Metrics    map[string][]float64 // the values recorded, by instrument
+	Metrics    map[string][]float64 // the values recorded, by instrument; those with parley.on_commit only after a commit
 }
 
 // Run makes one attempt with h, or with the handler that was registered when h is nil.
@@ -132,6 +133,7 @@ func (f *Fake) Run(h Handler) Outcome {
 		h = registered
 	}
 	f.staged, f.seen, f.calls, f.activeSpan = Outcome{Pause: -1}, nil, nil, 0
+	f.measured = nil
 	u := &Unit{host: f.host(), buf: &buffers{}}
 	u.buf.reset()
 	var err error
@@ -145,6 +147,7 @@ func (f *Fake) Run(h Handler) Outcome {
 	}
 	n := run(u, observed)
 	out := f.staged
+	out.Metrics = f.metrics(n == abi.Commit)
 	out.Result, out.Err = n, err
 	if n != abi.Commit {
 		out.Effects = nil

@@ -108,15 +108,35 @@ func (t fakeTelemetry) Event(span int32, name string, _ []byte, _ int64) {
 
 func (fakeTelemetry) Link(int32, string, []byte) {}
 
-func (t fakeTelemetry) Record(_ uint32, name, amount string, _, _ []byte) {
+func (t fakeTelemetry) Record(_ uint32, name, amount string, attributes, _ []byte) {
 	value, err := strconv.ParseFloat(amount, 64)
 	if err != nil { // an observable instrument
 		return
 	}
-	t.edit(func(f fakeAttempt) {
-		if f.staged.Metrics == nil {
-			f.staged.Metrics = map[string][]float64{}
+	m := fakeMeasurement{name: name, value: value}
+	abi.ParseAttributes(attributes, func(key []byte, _ uint32, text []byte) {
+		if string(key) == "parley.on_commit" {
+			m.onCommit = string(text) == "true"
 		}
-		f.staged.Metrics[name] = append(f.staged.Metrics[name], value)
 	})
+	t.edit(func(f fakeAttempt) { f.measured = append(f.measured, m) })
+}
+
+type fakeMeasurement struct {
+	name     string
+	value    float64
+	onCommit bool
+}
+
+func (f *Fake) metrics(hasCommitted bool) (all map[string][]float64) {
+	for _, m := range f.measured {
+		if m.onCommit && !hasCommitted {
+			continue
+		}
+		if all == nil {
+			all = map[string][]float64{}
+		}
+		all[m.name] = append(all[m.name], m.value)
+	}
+	return all
 }

@@ -4,6 +4,8 @@
 //	ctx, span := otel.Tracer("shop").Start(u.Context(), "charge")
 //	defer span.End()
 //
+// A measurement with attribute.Bool("parley.on_commit", true) counts only if its attempt commits.
+//
 // A plugin that sets a global provider of its own keeps it.
 //
 // A plain go build, or a go test with sdk.Fake, needs this import:

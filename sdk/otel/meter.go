@@ -54,6 +54,7 @@ type instrumentConfig interface {
 
 func newInstrument[Own any](m *meter, kind uint32, name string, config instrumentConfig, create func(metric.Meter) (Own, error)) *instrument[Own] {
 	details := abi.AppendProperty(abi.AppendProperty(nil, "unit", config.Unit()), "description", config.Description())
+	details = abi.AppendProperty(abi.AppendProperty(details, "scope", m.name), "scope_version", metric.NewMeterConfig(m.options...).InstrumentationVersion())
 	if histogram, ok := config.(interface{ ExplicitBucketBoundaries() []float64 }); ok {
 		var bounds []string
 		for _, bound := range histogram.ExplicitBucketBoundaries() {

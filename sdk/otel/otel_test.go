@@ -14,6 +14,7 @@ import (
 	"go.opentelemetry.io/otel"
 	"go.opentelemetry.io/otel/attribute"
 	"go.opentelemetry.io/otel/codes"
+	"go.opentelemetry.io/otel/metric"
 	"go.opentelemetry.io/otel/trace"
 
 	"parley/broker"
@@ -49,6 +50,18 @@ func TestTheFakeHasParentsAttributesAndStatus(t *testing.T) {
 	wantEqual(t, fmt.Sprint(out.Attributes, out.Metrics), "map[customer:c-1] map[orders:[2]]")
 }
 
+func TestTheFakeCountsOnCommit(t *testing.T) {
+	paid, _ := otel.Meter("shop").Int64Counter("paid")
+	for result, want := range map[error][]float64{nil: {1, 2}, context.Canceled: {2}} {
+		out := new(sdk.Fake).Run(func(u *sdk.Unit) error {
+			paid.Add(u.Context(), 1, metric.WithAttributes(attribute.Bool("parley.on_commit", true)))
+			paid.Add(u.Context(), 2)
+			return result
+		})
+		wantEqual(t, out.Metrics["paid"], want)
+	}
+}
+
 func wantEqual[T any](t *testing.T, got, want T) {
 	t.Helper()
 	if diff := cmp.Diff(want, got); diff != "" {
@@ -82,7 +95,10 @@ func TestTheAPIWorksInAPlugin(t *testing.T) {
 	tier.Slow(t)
 	tier.NoRace(t)
 	baggage := make(chan string, 2)
-	api := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { baggage <- r.Header.Get("Baggage") }))
+	api := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		baggage <- r.Header.Get("Baggage")
+		w.Header().Set("Traceparent", r.Header.Get("Traceparent"))
+	}))
 	defer api.Close()
 	client := outbound.NewClient(outbound.Options{})
 	defer client.Close()
@@ -107,6 +123,11 @@ histogram size By [1 10] [0.5]
 	second := run(t, p, "order", api.URL)
 	wantEqual(t, spantext.Of(&second), order)
 	wantEqual(t, fmt.Sprint(<-baggage, " ", first.Spans[1].Scope, " ", first.Spans[1].ScopeVersion), "customer=c-1 shop 1.2")
+
+	audit := run(t, p, "audit", api.URL)
+	root, counted := audit.Spans[0], audit.Telemetry.Metrics[0]
+	wantEqual(t, root.Name, fmt.Sprintf("00-%x-%x-00", root.TraceID, audit.Calls[0].SpanID)) // as the server saw it
+	wantEqual(t, []any{root.Events()[0].Tracestate, counted.Scope, counted.ScopeVersion, counted.OnCommit, audit.Telemetry.Dropped}, []any{"vendor=7", "shop", "1.2", true, 0})
 
 	flood := run(t, p, "flood", "")
 	wantEqual(t, fmt.Sprint(flood.Settlement.FailText, len(flood.Spans), flood.Telemetry.Dropped), "128 59872")

@@ -83,9 +83,14 @@ func (s *span) addException(value any, message string, options ...trace.EventOpt
 }
 
 func (s *span) AddLink(link trace.Link) {
-	if s.IsRecording() && link.SpanContext.IsValid() {
-		s.host().Link(s.handle.Number, traceparent(link.SpanContext), attributeList(link.Attributes))
+	if !s.IsRecording() || !link.SpanContext.IsValid() {
+		return
 	}
+	attributes := attributeList(link.Attributes)
+	if state := link.SpanContext.TraceState(); state.Len() > 0 {
+		attributes = abi.AppendProperty(attributes, "parley.tracestate", state.String())
+	}
+	s.host().Link(s.handle.Number, traceparent(link.SpanContext), attributes)
 }
 
 // End does nothing to the attempt's span, which the host ends. Like that of OpenTelemetry's SDK, it records a panic if it is deferred.

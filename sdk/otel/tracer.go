@@ -95,7 +95,9 @@ func (t *tracer) Start(ctx context.Context, name string, options ...trace.SpanSt
 		parent = spans.Within(attempt.SpanOf(ctx))
 	}
 	s := &span{handle: spans.Open(parent, name, false)}
-	if attempt.SpanOf(ctx) == nil && !config.NewRoot() {
+	if config.NewRoot() {
+		s.set(abi.SpanParent, "")
+	} else if attempt.SpanOf(ctx) == nil {
 		if remote := trace.SpanContextFromContext(ctx); remote.IsValid() {
 			s.set(abi.SpanParent, traceparent(remote))
 		}

@@ -27,7 +27,7 @@ import (
 
 var (
 	tracer    = otel.Tracer("shop", trace.WithInstrumentationVersion("1.2"))
-	meter     = otel.Meter("shop")
+	meter     = otel.Meter("shop", metric.WithInstrumentationVersion("1.2"))
 	orders, _ = meter.Int64Counter("orders")
 	size, _   = meter.Float64Histogram("size", metric.WithUnit("By"), metric.WithExplicitBucketBoundaries(1, 10))
 	_, _      = meter.Int64ObservableGauge("heap")
@@ -36,7 +36,7 @@ var (
 
 func init() {
 	log.SetFlags(0)
-	sdk.Handle(sdk.ByType{"order": order, "flood": flood, "panic": crash, "own": ownProvider, "flow": flow.Handler(ship)}.Handle)
+	sdk.Handle(sdk.ByType{"order": order, "audit": audit, "flood": flood, "panic": crash, "own": ownProvider, "flow": flow.Handler(ship)}.Handle)
 }
 
 func main() {}
@@ -74,6 +74,20 @@ func order(u *sdk.Unit, m sdk.Message) error {
 	orders.Add(ctx, 2, metric.WithAttributes(attribute.String("plan", "pro")))
 	size.Record(context.Background(), 0.5)
 	return errors.Join(err, resp.Body.Close())
+}
+
+func audit(u *sdk.Unit, m sdk.Message) error {
+	state, _ := trace.ParseTraceState("vendor=7")
+	link := trace.Link{SpanContext: trace.SpanContextFromContext(u.Context()).WithTraceState(state)}
+	ctx, span := tracer.Start(u.Context(), "audit", trace.WithNewRoot(), trace.WithLinks(link))
+	defer span.End()
+	orders.Add(ctx, 1, metric.WithAttributes(attribute.Bool("parley.on_commit", true)))
+	resp, err := http.Get(string(m.Body()))
+	if err != nil {
+		return err
+	}
+	span.SetName(resp.Header.Get("Traceparent"))
+	return resp.Body.Close()
 }
 
 // flood makes more host calls than an attempt may make of any other kind.

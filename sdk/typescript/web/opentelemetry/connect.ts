@@ -1,6 +1,6 @@
 // Connects a copy of @opentelemetry/api to the host. It registers nothing, because the API would then reject what the plugin registers.
 import type * as otel from "@opentelemetry/api";
-import { meter } from "./meter";
+import { getMeter } from "./meter";
 import { registered } from "./registered";
 import { contextManagerFor, Tracer } from "./tracer";
 import { type Api, propagatorFor } from "./w3c";
@@ -19,6 +19,6 @@ export function connect(api: Api): void {
   }
   useDefaults(api.context, contextManagerFor(api), () => registered().context);
   useDefaults(api.propagation, propagatorFor(api), () => registered().propagation ?? registered().trace);
-  const provider: otel.MeterProvider = { getMeter: () => meter };
+  const provider: otel.MeterProvider = { getMeter };
   if (api.metrics) useDefaults(api.metrics, { getMeterProvider: () => provider }, () => registered().metrics); // it came with version 1.3
 }

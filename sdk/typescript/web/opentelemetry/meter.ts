@@ -8,9 +8,9 @@ const { host } = bridge.telemetry;
 /** Of metric_record. */
 const KIND = { counter: 1, upDownCounter: 2, histogram: 3, gauge: 4, observable: 5 };
 
-function recorder(kind: number, name: string, options: otel.MetricOptions | undefined) {
+function recorder(scope: string[], kind: number, name: string, options: otel.MetricOptions | undefined) {
   const bounds = options?.advice?.explicitBucketBoundaries?.join(" ") ?? "";
-  const details = host.packList(["unit", String(options?.unit ?? ""), "description", String(options?.description ?? ""), "bounds", bounds]);
+  const details = host.packList(["unit", String(options?.unit ?? ""), "description", String(options?.description ?? ""), "bounds", bounds, ...scope]);
   return (value: number, attributes?: otel.Attributes) => void host.metric_record(kind, String(name), String(value), attributeList(attributes), details);
 }
 
@@ -20,14 +20,17 @@ function observable(name: string): otel.Observable {
   return { addCallback() {}, removeCallback() {} };
 }
 
-export const meter: otel.Meter = {
-  createCounter: (name, options) => ({ add: recorder(KIND.counter, name, options) }),
-  createUpDownCounter: (name, options) => ({ add: recorder(KIND.upDownCounter, name, options) }),
-  createHistogram: (name, options) => ({ record: recorder(KIND.histogram, name, options) }),
-  createGauge: (name, options) => ({ record: recorder(KIND.gauge, name, options) }),
-  createObservableCounter: observable,
-  createObservableUpDownCounter: observable,
-  createObservableGauge: observable,
-  addBatchObservableCallback() {},
-  removeBatchObservableCallback() {},
-};
+export function getMeter(library: string, version?: string): otel.Meter {
+  const scope = ["scope", String(library ?? ""), "scope_version", String(version ?? "")];
+  return {
+    createCounter: (name, options) => ({ add: recorder(scope, KIND.counter, name, options) }),
+    createUpDownCounter: (name, options) => ({ add: recorder(scope, KIND.upDownCounter, name, options) }),
+    createHistogram: (name, options) => ({ record: recorder(scope, KIND.histogram, name, options) }),
+    createGauge: (name, options) => ({ record: recorder(scope, KIND.gauge, name, options) }),
+    createObservableCounter: observable,
+    createObservableUpDownCounter: observable,
+    createObservableGauge: observable,
+    addBatchObservableCallback() {},
+    removeBatchObservableCallback() {},
+  };
+}

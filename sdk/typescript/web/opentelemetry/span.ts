@@ -76,7 +76,9 @@ export class Span implements otel.Span {
   }
 
   addLink({ context, attributes }: otel.Link): this {
-    if (this.isRecording() && this.#api.isSpanContextValid(context)) host.span_link(this.handle.number, traceparentOf(context).toLowerCase(), attributeList(attributes));
+    if (!this.isRecording() || !this.#api.isSpanContextValid(context)) return this;
+    const withState = { ...attributes, "parley.tracestate": context.traceState?.serialize() || undefined };
+    host.span_link(this.handle.number, traceparentOf(context).toLowerCase(), attributeList(withState));
     return this;
   }
 

@@ -60,6 +60,7 @@ export class Tracer implements otel.Tracer {
     const { root: isRoot, kind, startTime, attributes, links = [] } = options ?? {};
     const parent = isRoot ? undefined : this.api.trace.getSpan(context);
     const span = new Span(this.api, openSpan(String(name), parent instanceof Span ? parent.handle : undefined));
+    if (isRoot) span.set(FIELD.parent, "");
     const remote = parent instanceof Span ? undefined : parent?.spanContext();
     if (remote && this.api.isSpanContextValid(remote)) span.set(FIELD.parent, traceparentOf(remote).toLowerCase());
     const [library, version] = this.scope;

@@ -1,10 +1,10 @@
 // Uses the OpenTelemetry API without any set-up. The message type chooses how.
-import { context, metrics, propagation, SpanKind, SpanStatusCode, trace } from "@opentelemetry/api";
+import { context, createTraceState, metrics, propagation, SpanKind, SpanStatusCode, trace } from "@opentelemetry/api";
 import { BasicTracerProvider } from "@opentelemetry/sdk-trace-base";
 import { byType, workflow } from "parley";
 
 const tracer = trace.getTracer("shop", "1.2");
-const meter = metrics.getMeter("shop");
+const meter = metrics.getMeter("shop", "1.2");
 const orders = meter.createCounter("orders");
 const size = meter.createHistogram("size", { unit: "By", advice: { explicitBucketBoundaries: [1, 10] } });
 meter.createObservableGauge("heap").addCallback((result) => result.observe(1));
@@ -47,6 +47,12 @@ async function order(message, unit) {
   size.record(0.5);
 }
 
+function audit() {
+  const linked = { ...trace.getActiveSpan().spanContext(), traceState: createTraceState("vendor=7") };
+  tracer.startSpan("audit", { root: true, links: [{ context: linked }] }).end();
+  orders.add(1, { "parley.on_commit": true });
+}
+
 function own() {
   const onEnd = (span) => console.log(`own provider: ${span.name}`);
   console.log(trace.setGlobalTracerProvider(new BasicTracerProvider({ spanProcessors: [{ onStart() {}, onEnd }] })));
@@ -62,4 +68,4 @@ const flow = workflow(async (w) => {
   return "shipped";
 });
 
-export default byType({ order, own, flow });
+export default byType({ order, audit, own, flow });

@@ -13,7 +13,7 @@ const lastRecordTimeout = time.Second
 // startRecorder starts what stores the statistics, logs and failures of the host's plugins.
 func (s *Server) startRecorder() *activity.Recorder {
 	o := activity.Options{Store: s.broker.Activity(), Host: s.opt.Name, Storage: s.logStorage(), Redact: s.opt.Redactor.Redact, Log: s.log}
-	o.KeepAll = s.opt.KeepAllAttempts
+	o.KeepAll, o.Unstored = s.opt.KeepAllAttempts, s.telemetry.CountUnstored
 	recorder := activity.Start(o)
 	s.onClose(func(ctx context.Context) {
 		ctx, cancel := context.WithTimeout(ctx, lastRecordTimeout)

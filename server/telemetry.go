@@ -20,6 +20,9 @@ func (s *Server) startTelemetry(ctx context.Context) (err error) {
 			s.log.Warn("telemetry shutdown failed", slog.Any("error", err))
 		}
 	})
+	s.tasks = append(s.tasks, func(ctx context.Context) {
+		go s.telemetry.TraceDeadLetters(ctx, s.broker) // not awaited, so that a silent node cannot delay a shutdown
+	})
 	s.nameServices(s.opt.Config)
 	s.records.Use(s.telemetry)
 	s.client = s.client.WithTelemetry(s.telemetry)

@@ -1,6 +1,7 @@
 package tracing
 
 import (
+	"log/slog"
 	"net"
 	"net/http"
 	"slices"
@@ -36,6 +37,24 @@ func (m *metrics) called(queue, plugin string, res *host.Result) {
 	for i := range res.Statements {
 		s := &res.Statements[i]
 		m.statementSeries(queue, plugin, s).record(s.End.Sub(s.Start), trace.SpanContext{}, s.End)
+	}
+}
+
+// MeasureOmitted records a statement that the attempt's result has no room for. The database calls it while the handler runs.
+func (at *attempt) MeasureOmitted(s *host.SQLCall) { at.t.measureOmitted(at.queue, at.plugin, s) }
+
+// MeasureOmitted is as for an attempt.
+func (u *untraced) MeasureOmitted(s *host.SQLCall) {
+	u.t.measureOmitted(u.told.Queue, u.told.Plugin, s)
+}
+
+func (t *Telemetry) measureOmitted(queue, plugin string, s *host.SQLCall) {
+	t.omittedStatements.Add(1)
+	if now, _ := t.omittedStatements.lines.may(); now && t.traces {
+		t.opt.Log.Info("an attempt has more SQL statements than its trace keeps; the quickest are left out", slog.String("plugin", plugin))
+	}
+	if t.metrics != nil {
+		t.metrics.statementSeries(queue, plugin, s).record(s.End.Sub(s.Start), trace.SpanContext{}, s.End)
 	}
 }
 

@@ -74,12 +74,17 @@ func newFamily[T any](name, what string, create func(attribute.Set) T) family[T]
 // Histogram bucket bounds, in seconds. Scripts get fewer buckets, because there are many scripts.
 var (
 	shortDurations  = []float64{.00005, .0001, .00025, .0005, .001, .0025, .005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10, 30}
-	durations       = append(slices.Clip(shortDurations), 60, 120, 300, 900, 3600) // for what takes as long as a handler may
 	scriptDurations = []float64{.0001, .00025, .0005, .001, .0025, .005, .01, .05, .25, 1, 5}
-	jobDurations    = []float64{
-		.005, .025, .1, .25, .5, 1, 2.5, 5, 10, 30, 60, 120, 300, 900, 1800, 3600, 4 * 3600,
-		86400, 3 * 86400, 7 * 86400, 30 * 86400, 90 * 86400, 365 * 86400, // a workflow may sleep for months
+
+	// Each is at most 1.5 times the last, so that an estimated quantile is within 50 %.
+	fineDurations = []float64{
+		.01, .015, .02, .025, .035, .05, .075, .1, .15, .2, .25, .35, .5, .75, 1, 1.5, 2, 2.5, 3.5, 5, 7.5,
+		10, 15, 20, 30, 45, 60, 90, 120, 180, 240, 300, 450, 600, 900,
 	}
+	durations    = slices.Concat([]float64{.00005, .0001, .00025, .0005, .001, .0025, .005}, fineDurations, []float64{3600}) // as long as a handler may take
+	jobDurations = slices.Concat([]float64{.005}, fineDurations, []float64{
+		1800, 3600, 4 * 3600, 86400, 3 * 86400, 7 * 86400, 30 * 86400, 90 * 86400, 365 * 86400, // a workflow may sleep for months
+	})
 )
 
 func newCounted() *counted {

@@ -1,6 +1,7 @@
 package tracing
 
 import (
+	"log/slog"
 	"slices"
 	"time"
 
@@ -9,6 +10,7 @@ import (
 	"go.opentelemetry.io/otel/trace"
 
 	"parley/broker"
+	"parley/host"
 )
 
 // How many log lines of a guest a span carries, and how many links.
@@ -22,9 +24,6 @@ var system = attr.System.String("parley")
 
 // emit makes the spans of at.
 func (at *attempt) emit() {
-	if !at.traced {
-		return // it is only recorded as a trail step
-	}
 	own := at.context
 	if at.live == nil && at.numberRepeats() {
 		own = own.WithSpanID(randomIDs().span) // the derived id belongs to the counted attempt with the same number, on whichever host
@@ -92,7 +91,11 @@ func (at *attempt) linkList() []sdktrace.Link {
 // appendAttributes adds those of the attempt's span. Bodies and properties are never among them.
 func (at *attempt) appendAttributes(a []attribute.KeyValue) []attribute.KeyValue {
 	m := &at.lead
-	a = append(slices.Grow(a, 20),
+	a = slices.Grow(a, 20)
+	if at.isTerminalFailure() { // first, so that no limit on attributes removes it
+		a = append(a, attr.TerminalFailure.Bool(true))
+	}
+	a = append(a,
 		system, attr.OperationType.String("process"), attr.OperationName.String("process"),
 		attr.Destination.String(clean(at.queue)),
 		attr.MessageID.String(clean(m.id)),
@@ -140,13 +143,14 @@ func (at *attempt) appendAttributes(a []attribute.KeyValue) []attribute.KeyValue
 	return a
 }
 
-// addLogs turns the guest's last log lines into span events. Lines logged inside one of the guest's own spans are returned by that span's number; the
+// addLogs turns the guest's log lines into span events. Lines logged inside one of the guest's own spans are returned by that span's number; the
 // others are added to s.
 func (at *attempt) addLogs(s *span) (within map[int][]sdktrace.Event) {
 	lines := at.result.Logs
 	if n := len(lines) - maxEvents; n > 0 {
 		s.attributes = append(s.attributes, attr.LinesLeftOut.Int(n))
-		lines = lines[n:]
+		lines = withoutLeastSevere(lines, n)
+		s.dropped.events += n
 	}
 	for i := range lines {
 		l := &lines[i]
@@ -164,6 +168,19 @@ func (at *attempt) addLogs(s *span) (within map[int][]sdktrace.Event) {
 		within[l.Span] = append(within[l.Span], e)
 	}
 	return within
+}
+
+// withoutLeastSevere leaves out n lines: the oldest below a warning, and then the oldest of all.
+func withoutLeastSevere(lines []host.LogLine, n int) []host.LogLine {
+	kept := make([]host.LogLine, 0, maxEvents)
+	for _, l := range lines {
+		if n > 0 && slog.Level(l.Level) < slog.LevelWarn {
+			n--
+		} else {
+			kept = append(kept, l)
+		}
+	}
+	return kept[n:]
 }
 
 // addApart makes events of the messages that a commit did not consume.

@@ -14,60 +14,66 @@ import (
 	sdktrace "go.opentelemetry.io/otel/sdk/trace"
 )
 
-// exportSpans sends a batch to every exporter. It counts failed spans and logs them at a limited rate.
-func (t *Telemetry) exportSpans(life context.Context, batch []finishedSpan) {
-	for _, e := range t.exporters {
-		if err := t.exportTo(life, e, batch); err != nil {
-			t.failed.Add(int64(min(len(batch), rejected(err, len(batch)))))
-			t.trouble.export(life, "spans could not be exported and are dropped", err, t.spansTo)
+// exportSpans sends a batch to Options.Exporter and to the collector.
+func (t *Telemetry) exportSpans(batch []finishedSpan, bytes int) {
+	spans := len(batch)
+	done := func(err error, to *endpoint) {
+		if err != nil {
+			t.failed.Add(int64(rejected(err, spans)))
+			t.trouble.export(t.life, "spans could not be exported and are dropped", err, to)
 		}
 	}
+	if t.exporter != nil {
+		done(t.exportWhole(batch), nil)
+	}
+	if t.otlp == nil {
+		return
+	}
+	request, err := requestOf(batch)
+	if err != nil {
+		done(err, nil)
+		return
+	}
+	send := func(ctx context.Context) error { return t.otlp.UploadTraces(ctx, request) }
+	t.pipe.requests.start(bytes, send, func(err error) { done(err, t.pipe.requests.to) })
 }
 
-func (t *Telemetry) exportTo(life context.Context, e sdktrace.SpanExporter, batch []finishedSpan) error {
-	ctx, cancel := context.WithTimeout(life, t.exportLimit)
+func (t *Telemetry) exportWhole(batch []finishedSpan) error {
+	ctx, cancel := context.WithTimeout(t.life, t.exportLimit)
 	defer cancel()
-	if t.direct != nil { // it has the client of e, which is the only exporter
-		return t.direct.upload(ctx, batch)
-	}
 	spans := make([]sdktrace.ReadOnlySpan, len(batch))
 	for i := range batch {
 		spans[i] = batch[i].whole
 	}
-	return e.ExportSpans(ctx, spans)
+	return t.exporter.ExportSpans(ctx, spans)
 }
 
 // partial matches the exporters' error for a partially accepted batch, which has no exported type.
-var partial = regexp.MustCompile(`OTLP partial success: (?s:.*) \((\d+) spans rejected\)`)
+var partial = regexp.MustCompile(`OTLP partial success: (?s:.*) \((\d+) [a-z ]+ rejected\)`)
 
-// rejected returns how many of a batch's n spans were lost according to err.
+// rejected returns how many of a batch's n items were lost according to err.
 func rejected(err error, n int) int {
 	if found := partial.FindStringSubmatch(err.Error()); found != nil {
 		if few, err := strconv.Atoi(found[1]); err == nil {
-			return few
+			return min(few, n)
 		}
 	}
 	return n
 }
 
 // spanClient makes the OTLP client of spans. It connects lazily and reconnects by itself.
-func (e *endpoint) spanClient(retry bool) otlptrace.Client {
-	overGRPC := []otlptracegrpc.Option{otlptracegrpc.WithEndpointURL(e.of(signalTraces))}
-	overHTTP := []otlptracehttp.Option{otlptracehttp.WithEndpointURL(e.of(signalTraces))}
-	if !retry {
-		overGRPC = append(overGRPC, otlptracegrpc.WithRetry(otlptracegrpc.RetryConfig{}))
-		overHTTP = append(overHTTP, otlptracehttp.WithRetry(otlptracehttp.RetryConfig{}))
-	}
+func (e *endpoint) spanClient() otlptrace.Client {
 	if e.grpc {
-		return otlptracegrpc.NewClient(overGRPC...)
+		return otlptracegrpc.NewClient(otlptracegrpc.WithEndpointURL(e.of(signalTraces)), otlptracegrpc.WithRetry(otlptracegrpc.RetryConfig{}),
+			otlptracegrpc.WithDialOption(reconnectSoon()))
 	}
-	return otlptracehttp.NewClient(overHTTP...)
+	return otlptracehttp.NewClient(otlptracehttp.WithEndpointURL(e.of(signalTraces)), otlptracehttp.WithRetry(otlptracehttp.RetryConfig{}))
 }
 
 // metricExporter makes the OTLP exporter of metrics. It overrides the variables for temporality and aggregation, which counted cannot follow.
 func (e *endpoint) metricExporter(ctx context.Context) (sdkmetric.Exporter, error) {
 	if e.grpc {
-		return otlpmetricgrpc.New(ctx, otlpmetricgrpc.WithEndpointURL(e.of(signalMetrics)),
+		return otlpmetricgrpc.New(ctx, otlpmetricgrpc.WithEndpointURL(e.of(signalMetrics)), otlpmetricgrpc.WithDialOption(reconnectSoon()),
 			otlpmetricgrpc.WithTemporalitySelector(sdkmetric.DefaultTemporalitySelector), otlpmetricgrpc.WithAggregationSelector(sdkmetric.DefaultAggregationSelector))
 	}
 	return otlpmetrichttp.New(ctx, otlpmetrichttp.WithEndpointURL(e.of(signalMetrics)),

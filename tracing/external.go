@@ -80,7 +80,7 @@ func (t *Telemetry) Settling(
 			if at.start.After(start) {
 				at.start = start
 			}
-			at.Settled(host.Settled{Consequence: result.Consequence, Err: result.Err, Start: start, End: end})
+			at.Settled(host.Settled{Consequence: result.Consequence, Err: result.Err, Start: start, End: end, WasLast: result.WasLast})
 		}
 		for token, at := range attempts {
 			t.received.put(token, at)

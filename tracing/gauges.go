@@ -134,12 +134,9 @@ func (g *gauges) read(ctx context.Context, o metric.Observer) error {
 	}
 	o.ObserveInt64(g.build, 1, metric.WithAttributes(attr.Version.String(label(g.t.opt.Version))))
 	o.ObserveInt64(g.reloadFailed, oneIf(g.m.reloadFailed.Load()))
-	noRoom, failed := g.t.Dropped()
-	o.ObserveInt64(g.dropped, noRoom, metric.WithAttributes(attr.Reason.String("queue_full")))
-	o.ObserveInt64(g.dropped, failed, metric.WithAttributes(attr.Reason.String("export_failed")))
-	o.ObserveInt64(g.dropped, g.t.unlogged.Load(), metric.WithAttributes(attr.Reason.String("log_record")))
-	o.ObserveInt64(g.dropped, g.t.overFailureLimit.Load(), metric.WithAttributes(attr.Reason.String("failure_limit")))
-	o.ObserveInt64(g.dropped, g.t.ofPlugins.Load(), metric.WithAttributes(attr.Reason.String("plugin_limit")))
+	for reason, n := range g.t.dropsByReason() {
+		o.ObserveInt64(g.dropped, n, metric.WithAttributes(attr.Reason.String(reason)))
+	}
 	return nil
 }
 

@@ -57,6 +57,27 @@ func TestAGuestsSpansAreATree(t *testing.T) {
 	}
 }
 
+func TestAGuestsRootSpanLinksAndCountsOfDrops(t *testing.T) {
+	b := setup(t, nil)
+	b.waiting.add("stock", maxWaitingBytes) // which holds only for quick commits
+	details := &host.SpanDetails{DroppedAttributes: 3, DroppedEvents: 4, Events: []host.GuestEvent{{Link: producer, Tracestate: "a=1", DroppedAttributes: 5}}}
+	lines := append([]host.LogLine{{Level: int(slog.LevelError), Text: "declined"}}, make([]host.LogLine, maxEvents)...)
+	b.deliver([]broker.Message{message("m1", 0, nil)}, host.Result{Logs: lines, Spans: []host.GuestSpan{
+		{Name: "root", TraceID: [16]byte{9}}, {Name: "child", TraceID: [16]byte{9}, Parent: 1, Details: details},
+	}}, broker.RolledBack)
+	root, child := b.named("root"), b.named("child")
+	if root.Parent.IsValid() || !root.Links[0].SpanContext.Equal(b.named("guest stock").SpanContext) || !child.Parent.Equal(root.SpanContext) {
+		t.Errorf("root: %+v", root)
+	}
+	link := child.Links[0]
+	if got := fmt.Sprint(child.SpanContext.TraceID()[0], child.DroppedAttributes, child.DroppedEvents, link.DroppedAttributeCount, link.SpanContext.TraceState()); got != "9 3 4 5 a=1" {
+		t.Errorf("child: %s", got)
+	}
+	if process := b.named("process orders"); eventText(process.Events[1]) != "declined" || process.DroppedEvents != 1 {
+		t.Errorf("the first line is %v, and %d were dropped", process.Events[1], process.DroppedEvents)
+	}
+}
+
 func TestAPluginsWaitingSpansAreBounded(t *testing.T) {
 	b := setup(t, nil)
 	deliver := func(id string) {

@@ -2,6 +2,7 @@ package tracing
 
 import (
 	"fmt"
+	"maps"
 	"reflect"
 	"slices"
 	"strings"
@@ -9,6 +10,9 @@ import (
 
 	"github.com/prometheus/otlptranslator"
 	"go.opentelemetry.io/otel/attribute"
+	"go.opentelemetry.io/otel/sdk/instrumentation"
+
+	"parley/host"
 )
 
 // Names are compared as Prometheus writes them, where parley.attempts and parley_attempts_total are one metric.
@@ -66,4 +70,54 @@ var reservedLabels = []string{"", "le", underscored(string(attr.Destination)), u
 func isReservedLabel(key string) bool {
 	words := underscored(key)
 	return strings.HasPrefix(key, "__") || strings.HasPrefix(words, "parley_") || slices.Contains(reservedLabels, words)
+}
+
+// prometheusLabels translates attributes as OpenTelemetry specifies: values become text, and those whose names become the same are joined. It leaves
+// out empty values, as Prometheus does.
+func prometheusLabels(set attribute.Set) map[string]string {
+	var namer otlptranslator.LabelNamer
+	labels := make(map[string]string, set.Len()+1)
+	for all := set.Iter(); all.Next(); {
+		a := all.Attribute()
+		name, err := namer.Build(string(a.Key))
+		value := a.Value.String()
+		if err != nil || value == "" {
+			continue
+		}
+		if earlier, found := labels[name]; found {
+			value = earlier + ";" + value
+		}
+		labels[name] = value
+	}
+	return labels
+}
+
+// seriesKey is the same for attributes that Prometheus stores as one series, such as 200 and "200".
+func seriesKey(set attribute.Set) string {
+	labels := prometheusLabels(set)
+	for _, ofTarget := range [...]string{"job", "instance"} { // a scrape renames these
+		if value := labels[ofTarget]; value != "" {
+			name := ofTarget
+			for labels[name] != "" {
+				name = "exported_" + name
+			}
+			labels[name] = value
+			delete(labels, ofTarget)
+		}
+	}
+	const separator = 0xff // not in UTF-8
+	key := make([]byte, 0, 256)
+	for _, name := range slices.Sorted(maps.Keys(labels)) {
+		key = append(append(key, name...), separator)
+		key = append(append(key, labels[name]...), separator)
+	}
+	return string(key)
+}
+
+// scopeOf returns the scope of a plugin's meter, which cannot pass for the host's.
+func scopeOf(measured *host.GuestSeries) instrumentation.Scope {
+	if measured.Scope == "" || measured.Scope == scope {
+		return instrumentation.Scope{Name: guestScope}
+	}
+	return instrumentation.Scope{Name: measured.Scope, Version: measured.ScopeVersion}
 }

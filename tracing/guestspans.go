@@ -21,11 +21,13 @@ func (at *attempt) addReported(s *span) {
 			s.attributes = append(s.attributes, a)
 		}
 	}
+	dropped := at.result.OmittedStatements
 	if reported := at.result.Telemetry; reported != nil {
-		s.addGuestEvents(reported.Attempt.Events())
-		if reported.Dropped > 0 {
-			s.attributes = append(s.attributes, attr.TelemetryDropped.Int(reported.Dropped))
-		}
+		s.addDetails(reported.Attempt.Details)
+		dropped += reported.Dropped
+	}
+	if dropped > 0 {
+		s.attributes = append(s.attributes, attr.TelemetryDropped.Int(dropped))
 	}
 }
 
@@ -36,24 +38,40 @@ func (s *span) ownSpan(own *host.GuestSpan) *span {
 		id = randomIDs().span
 	}
 	library, kind := instrumentation.Scope{Name: own.Scope, Version: own.ScopeVersion}, trace.ValidateSpanKind(trace.SpanKind(own.Kind))
+	parent, context := s.context, s.context.WithSpanID(id)
+	isRoot := own.TraceID != [16]byte{} && own.TraceID != s.guestTrace
+	if isRoot {
+		parent, context = trace.SpanContext{}, contextOf(ids{own.TraceID, id}, s.context.TraceFlags(), trace.TraceState{})
+	}
 	var live trace.Span
 	if s.live != nil {
-		live = s.t.startLiveIn(library, s.context, own.Name, kind, own.Start)
-		id = live.SpanContext().SpanID()
+		live = s.t.startLiveIn(library, parent, own.Name, kind, own.Start)
+		context = live.SpanContext()
 	}
-	child := s.child(live, own.Name, kind, id, own.Start, own.End, slices.Clone(own.Attributes())...) // spanLimits edit them
-	child.library = library
-	child.addGuestEvents(own.Events())
+	child := s.child(live, own.Name, kind, context.SpanID(), own.Start, own.End, slices.Clone(own.Attributes())...) // spanLimits edit them
+	if isRoot {
+		child.startTrace(context)
+	}
+	child.library, child.guestTrace = library, own.TraceID
+	child.addDetails(own.Details)
 	child.takeStatus(own)
 	return child
 }
 
-func (s *span) addGuestEvents(events []host.GuestEvent) {
-	for _, e := range events {
+// addDetails adds all but the attributes. details may be nil.
+func (s *span) addDetails(details *host.SpanDetails) {
+	if details == nil {
+		return
+	}
+	s.dropped.attributes += details.DroppedAttributes
+	s.dropped.events += details.DroppedEvents
+	s.dropped.links += details.DroppedLinks
+	for _, e := range details.Events {
 		if e.Link == "" {
-			s.events = append(s.events, sdktrace.Event{Name: e.Name, Time: e.Time, Attributes: slices.Clone(e.Attributes)})
+			s.events = append(s.events, sdktrace.Event{Name: e.Name, Time: e.Time, Attributes: slices.Clone(e.Attributes), DroppedAttributeCount: e.DroppedAttributes})
 		} else if other := parseTraceparent(e.Link); other.IsValid() {
-			s.links = append(s.links, sdktrace.Link{SpanContext: other, Attributes: e.Attributes})
+			state, _ := trace.ParseTraceState(e.Tracestate) // W3C has a malformed one ignored
+			s.links = append(s.links, sdktrace.Link{SpanContext: other.WithTraceState(state), Attributes: e.Attributes, DroppedAttributeCount: e.DroppedAttributes})
 		}
 	}
 }
@@ -66,7 +84,7 @@ func (s *span) takeStatus(own *host.GuestSpan) {
 	}
 }
 
-// maxWaitingBytes limits the spans of one plugin's own code that wait for export, so that a slow collector costs little memory.
+// maxWaitingBytes limits the spans of one plugin's own code that wait for export with quick commits, so that it leaves room for other plugins.
 const maxWaitingBytes = 16 << 20
 
 // waitingSpans counts those bytes.
@@ -93,11 +111,10 @@ func (w *waitingSpans) add(plugin string, bytes int) bool {
 	return true
 }
 
-// holdGuestSpans counts the guest's spans of an attempt that is about to wait for export, or drops them.
-func (t *Telemetry) holdGuestSpans(of ended) {
-	at, ok := of.(*attempt)
-	if !ok || len(at.result.Spans) == 0 && at.result.Telemetry == nil {
-		return
+// holdGuestSpans counts the guest's spans of an attempt that is about to wait for export, or drops them. It returns the size of those kept.
+func (t *Telemetry) holdGuestSpans(at *attempt, r rank) int {
+	if len(at.result.Spans) == 0 && at.result.Telemetry == nil {
+		return 0
 	}
 	var reported host.GuestTelemetry // a copy without the metrics, which are counted already
 	if all := at.result.Telemetry; all != nil {
@@ -108,13 +125,17 @@ func (t *Telemetry) holdGuestSpans(of ended) {
 	for i := range at.result.Spans {
 		size += guestSpanBytes(&at.result.Spans[i])
 	}
+	if r > rankQuick {
+		return size
+	}
 	if t.waiting.add(at.plugin, size) {
 		at.waitingBytes = size
-		return
+		return size
 	}
 	dropped := len(at.result.Spans) + len(reported.Attempt.Events())
 	at.result.Spans, reported.Attempt.Details, reported.Dropped = nil, nil, reported.Dropped+dropped
 	t.dropOfPlugin(at.plugin, dropped, "its spans exceed the limit of those that wait for the collector")
+	return 0
 }
 
 func (t *Telemetry) releaseGuestSpans(of ended) {

@@ -2,10 +2,10 @@ package tracing
 
 import (
 	"context"
+	"errors"
 	"log/slog"
 	"strings"
 	"sync/atomic"
-	"time"
 
 	"go.opentelemetry.io/otel/attribute"
 	"go.opentelemetry.io/otel/exporters/otlp/otlplog/otlploggrpc"
@@ -18,21 +18,22 @@ import (
 	"google.golang.org/grpc/status"
 )
 
-// maxRecords is how many log records may wait for their export; further ones are dropped and counted.
+// maxRecords is how many log records may wait for their export.
 const maxRecords = 4096
 
 // logs exports log records.
 type logs struct {
-	t        *Telemetry
-	logger   log.Logger
-	exporter sdklog.Exporter
-	to       *endpoint
-	limit    time.Duration // of one export
-	pipe     pipe[sdklog.Record]
-	off      atomic.Bool // the collector does not accept log records
+	t         *Telemetry
+	logger    log.Logger
+	exporters chan sdklog.Exporter // the idle ones, since each takes one request at a time; nil with a LoggerProvider
+	waiting   *backlog[sdklog.Record]
+	pipe      pipe[sdklog.Record]
+
+	hasAccepted atomic.Bool  // the collector has taken a request
+	unsupported atomic.Int64 // records for which it had no route before that
 }
 
-func (t *Telemetry) setupLogs(ctx context.Context, e *endpoint, res *resource.Resource) (err error) {
+func (t *Telemetry) setupLogs(ctx context.Context, e *endpoint, res *resource.Resource) error {
 	if provider := t.opt.LoggerProvider; provider != nil {
 		t.logs = &logs{t: t, logger: provider.Logger(scope)}
 		return nil
@@ -40,23 +41,37 @@ func (t *Telemetry) setupLogs(ctx context.Context, e *endpoint, res *resource.Re
 	if e == nil {
 		return nil
 	}
-	l := &logs{t: t, to: e, limit: t.env.millis("OTEL_BLRP_EXPORT_TIMEOUT", defaultExportLimit)}
-	if e.grpc {
-		l.exporter, err = otlploggrpc.New(ctx, otlploggrpc.WithEndpointURL(e.of(signalLogs)))
-	} else {
-		l.exporter, err = otlploghttp.New(ctx, otlploghttp.WithEndpointURL(e.of(signalLogs)))
-	}
-	if err != nil {
-		return err
+	l := &logs{t: t, exporters: make(chan sdklog.Exporter, maxLogRequests)}
+	for range maxLogRequests {
+		exporter, err := e.logExporter(ctx)
+		if err != nil {
+			return err
+		}
+		l.exporters <- exporter
 	}
 	l.pipe = pipe[sdklog.Record]{
-		export: l.export, size: sizeOfRecord, life: t.life,
-		count: t.env.number("OTEL_BLRP_MAX_EXPORT_BATCH_SIZE", defaultBatch), delay: t.env.millis("OTEL_BLRP_SCHEDULE_DELAY", defaultDelay),
+		export: l.export, size: sizeOfRecord,
+		requests: t.newRequests("log records", e, maxLogRequests, t.env.millis("OTEL_BLRP_EXPORT_TIMEOUT", defaultExportLimit)),
+		count:    t.env.number("OTEL_BLRP_MAX_EXPORT_BATCH_SIZE", defaultBatch), delay: t.env.millis("OTEL_BLRP_SCHEDULE_DELAY", defaultDelay),
 	}
-	l.pipe.start(t.env.number("OTEL_BLRP_MAX_QUEUE_SIZE", maxRecords))
+	l.waiting = l.pipe.startWithBacklog(t.env.number("OTEL_BLRP_MAX_QUEUE_SIZE", maxRecords), func(sdklog.Record) {
+		select {
+		case <-t.stop: // the host's last lines come after Shutdown
+		default:
+			t.countDrop(&t.unlogged, 1, "the export queue of log records is full; the least severe are dropped first")
+		}
+	})
 	l.logger = l.newLogger(res)
 	t.logs = l
 	return nil
+}
+
+func (e *endpoint) logExporter(ctx context.Context) (sdklog.Exporter, error) {
+	if e.grpc {
+		return otlploggrpc.New(ctx, otlploggrpc.WithEndpointURL(e.of(signalLogs)), otlploggrpc.WithRetry(otlploggrpc.RetryConfig{}),
+			otlploggrpc.WithDialOption(reconnectSoon()))
+	}
+	return otlploghttp.New(ctx, otlploghttp.WithEndpointURL(e.of(signalLogs)), otlploghttp.WithRetry(otlploghttp.RetryConfig{}))
 }
 
 func (l *logs) newLogger(res *resource.Resource) log.Logger {
@@ -82,11 +97,7 @@ func (l *logs) Enabled(context.Context, sdklog.EnabledParameters) bool { return 
 
 // OnEmit implements sdklog.Processor. It never blocks.
 func (l *logs) OnEmit(_ context.Context, r *sdklog.Record) error {
-	select {
-	case l.pipe.items <- piped[sdklog.Record]{item: r.Clone()}:
-	default:
-		l.t.unlogged.Add(1)
-	}
+	l.waiting.add(r.Clone(), rankOfRecord(r.Severity()), sizeOfRecord(*r))
 	return nil
 }
 
@@ -96,38 +107,50 @@ func (l *logs) Shutdown(context.Context) error { return nil }
 // ForceFlush implements sdklog.Processor.
 func (l *logs) ForceFlush(context.Context) error { return nil }
 
-// export sends records to the collector. It stops for good if the collector does not support logs, as with Jaeger.
-func (l *logs) export(life context.Context, records []sdklog.Record) {
-	if l.off.Load() {
-		return
+func (l *logs) export(records []sdklog.Record, bytes int) {
+	send := func(ctx context.Context) error {
+		exporter := <-l.exporters
+		defer func() { l.exporters <- exporter }()
+		return exporter.Export(ctx, records)
 	}
-	ctx, cancel := context.WithTimeout(life, l.limit)
-	defer cancel()
-	err := l.exporter.Export(ctx, records)
+	l.pipe.requests.start(bytes, send, func(err error) { l.exported(len(records), err) })
+}
+
+// exported counts what a request has lost. A collector that has no route for logs, such as Jaeger, loses none until it turns out to have one.
+func (l *logs) exported(records int, err error) {
+	to := l.pipe.requests.to
+	hasNoRoute := err != nil && (status.Code(err) == codes.Unimplemented || strings.Contains(err.Error(), ": 404 "))
 	switch {
 	case err == nil:
-	case status.Code(err) == codes.Unimplemented || strings.Contains(err.Error(), ": 404 "):
-		l.off.Store(true)
-		l.t.opt.Log.Info("the collector does not accept log records; log export is off", slog.String("endpoint", l.to.of(signalLogs)))
+		l.hasAccepted.Store(true)
+		l.t.unlogged.Add(l.unsupported.Swap(0))
+	case hasNoRoute && !l.hasAccepted.Load():
+		if isFirst := l.unsupported.Add(int64(records)) == int64(records); isFirst {
+			l.t.opt.Log.Info("the collector does not accept log records; set OTEL_LOGS_EXPORTER=none if it never will", slog.String("endpoint", to.of(signalLogs)))
+		}
 	default:
-		l.t.unlogged.Add(int64(len(records)))
-		l.t.trouble.export(life, "log records could not be exported and are dropped", err, l.to)
+		l.t.unlogged.Add(int64(rejected(err, records)))
+		l.t.trouble.export(l.t.life, "log records could not be exported and are dropped", err, to)
 	}
 }
 
 // end flushes the queued records until ctx ends.
 func (l *logs) end(ctx context.Context) error {
-	if l.exporter == nil {
+	if l.exporters == nil {
 		return nil // the provider is the caller's
 	}
-	close(l.pipe.stop)
+	l.waiting.close()
 	select {
 	case <-l.pipe.ended:
 	case <-ctx.Done():
 		l.t.abandon()
 		<-l.pipe.ended // returns soon, since nothing is exported any more
 	}
-	return l.exporter.Shutdown(ctx)
+	var errs []error
+	for range len(l.exporters) {
+		errs = append(errs, (<-l.exporters).Shutdown(ctx))
+	}
+	return errors.Join(errs...)
 }
 
 func sizeOfRecord(r sdklog.Record) int {

@@ -52,8 +52,8 @@ func TestLinesBecomeRecords(t *testing.T) {
 	}
 }
 
-// TestACollectorWithoutLogsIsAskedOnce, as Jaeger.
-func TestACollectorWithoutLogsIsAskedOnce(t *testing.T) {
+// TestACollectorWithoutLogsIsReportedOnce, as Jaeger.
+func TestACollectorWithoutLogsIsReportedOnce(t *testing.T) {
 	b := setup(t, func(o *Options) { o.OTLP, o.Exporter = (&receiver{}).serveHTTP(t), nil })
 	h := NewLogHandler()
 	h.Use(b.Telemetry)
@@ -70,7 +70,10 @@ func TestAPluginsRecordsHaveItsServiceName(t *testing.T) {
 	r := &receiver{tells: true}
 	b := setup(t, func(o *Options) { o.OTLP, o.Exporter = r.serveHTTP(t), nil })
 	kept := &keptServices{}
-	b.logs.exporter = kept
+	for range maxLogRequests {
+		<-b.logs.exporters
+	}
+	b.logs.exporters <- kept
 	b.NameServices(map[string]string{"orders": "billing"})
 	h := NewLogHandler()
 	h.Use(b.Telemetry)

@@ -53,7 +53,6 @@ func (t *Telemetry) setupMetrics(ctx context.Context, e *endpoint, res *resource
 	m.guests.t = t
 	var readers []sdkmetric.Option
 	if provider := t.opt.MeterProvider; provider != nil {
-		m.guests.mirror = provider.Meter(guestScope)
 		meter := provider.Meter(scope)
 		if err := errors.Join(m.mirror(meter), t.observe(meter, m)); err != nil {
 			return err
@@ -64,7 +63,7 @@ func (t *Telemetry) setupMetrics(ctx context.Context, e *endpoint, res *resource
 		if err != nil {
 			return err
 		}
-		readers = append(readers, sdkmetric.WithReader(sdkmetric.NewPeriodicReader(exp,
+		readers = append(readers, sdkmetric.WithReader(sdkmetric.NewPeriodicReader(batchedMetrics{exp},
 			sdkmetric.WithInterval(t.env.millis("OTEL_METRIC_EXPORT_INTERVAL", t.opt.Interval)), sdkmetric.WithProducer(m))))
 	}
 	if r := servePage(t, m); r != nil {
@@ -84,6 +83,9 @@ func (t *Telemetry) setupMetrics(ctx context.Context, e *endpoint, res *resource
 func (m *metrics) attempt(at *attempt) {
 	if m == nil {
 		return
+	}
+	if reported := at.result.Telemetry; reported != nil && at.settled.Consequence == broker.Committed {
+		m.guests.add(at.queue, at.plugin, reported, true)
 	}
 	reason := at.reason()
 	s := m.seriesOf(attemptKey{at.queue, at.plugin, at.outcome(), m.reasons.label(at.queue, reason)})

@@ -101,7 +101,7 @@ var attr = struct {
 	MessageID, Conversation, BatchCount, BodySize, ErrorType        attribute.Key
 	Namespace, SequenceNumber, SessionID, MessageType               attribute.Key
 	Outcome, Attempt, DeliveryCount, Uncertain, Error, Trap, Fuel   attribute.Key
-	Malformed, Step, Setting                                        attribute.Key
+	Malformed, Step, Setting, TerminalFailure                       attribute.Key
 	Reader, Plugin, PluginDigest, LinesLeftOut, Link, State, Reason attribute.Key
 	LogMessage, LogSeverity, LogStream, TelemetryDropped            attribute.Key
 	Server, Script, Version, Webhook                                attribute.Key
@@ -128,6 +128,7 @@ var attr = struct {
 	SessionID:        "parley.session_id",
 	MessageType:      "parley.message_type",
 	Outcome:          "parley.outcome",
+	TerminalFailure:  "parley.terminal_failure",
 	Attempt:          "parley.attempt",
 	DeliveryCount:    "parley.delivery_count",
 	Uncertain:        "parley.uncertain",

@@ -70,6 +70,7 @@ func everything(t *testing.T) *bundle {
 		Waits: []workflow.Wait{{Kind: "child", Status: "failed"}, {Kind: "signal", Status: "timed_out"}, {Kind: "sleep", Status: "cancelled"}},
 	}}, broker.Committed)
 	b.LeaseLost("orders", "r", 1)
+	b.queue(&deadLetterEvent{b.Telemetry, broker.Event{Queue: "orders"}})
 	return b
 }
 

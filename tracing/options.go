@@ -36,7 +36,7 @@ type Options struct {
 	Prometheus string
 	// Page, if set, receives the metrics endpoint's handler, to mount on an existing server.
 	Page func(http.Handler)
-	// Exporter gets every span too, such as a TreePrinter. nil: none.
+	// Exporter gets every span too, such as a TreePrinter. With one, requests to OTLP are retried only for the export timeout. nil: none.
 	Exporter sdktrace.SpanExporter
 	// Service is service.name. Defaults to "parley".
 	Service string
@@ -56,7 +56,8 @@ type Options struct {
 	// OneTrace has all attempts at a message, and those at a resubmitted one, be children of its producer, in one trace. By default a later attempt is a
 	// trace of its own that links to the producer and to the attempt before.
 	OneTrace bool
-	// Queue is how many ended attempts may wait to become spans; further ones are dropped and counted. Defaults to 8192.
+	// Queue is how many ended attempts may wait to become spans. Beyond that, the quick and successful are dropped first, and counted.
+	// Defaults to 8192.
 	Queue int
 	// Interval between two exports of metrics by OTLP. Defaults to 15 s.
 	Interval time.Duration

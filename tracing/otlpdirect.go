@@ -2,23 +2,20 @@ package tracing
 
 import (
 	"bytes"
-	"context"
 	"os"
 	"slices"
 	"strings"
 
-	"go.opentelemetry.io/otel/exporters/otlp/otlptrace"
 	"go.opentelemetry.io/otel/sdk/resource"
 	commonpb "go.opentelemetry.io/proto/otlp/common/v1"
 	resourcepb "go.opentelemetry.io/proto/otlp/resource/v1"
 	tracepb "go.opentelemetry.io/proto/otlp/trace/v1"
+	"google.golang.org/protobuf/proto"
 )
 
 // directExport encodes each span as soon as it has ended, so that its memory can be used again. OpenTelemetry's client still makes the requests,
-// with its headers, TLS, compression and retries. It gets the bytes as a message's unknown fields, which protobuf passes on as they are.
+// with its headers, TLS and compression. It gets the bytes as a message's unknown fields, which protobuf passes on as they are.
 type directExport struct {
-	client otlptrace.Client
-
 	// These belong to the goroutine that makes spans.
 	spans []*span // of which the current job has the first used
 	used  int
@@ -89,7 +86,14 @@ func (d *directExport) encode(s *span) finishedSpan {
 	return finishedSpan{origin: spanOrigin{s.Resource(), library.Name, library.Version}, encoded: slices.Clip(encoded)}
 }
 
-func (d *directExport) upload(ctx context.Context, batch []finishedSpan) error {
+// requestOf returns the content of an export request.
+func requestOf(batch []finishedSpan) ([]*tracepb.ResourceSpans, error) {
+	var encoder directExport
+	for i := range batch {
+		if s := batch[i].whole; s != nil {
+			batch[i] = encoder.encode(s)
+		}
+	}
 	var request []*tracepb.ResourceSpans
 	byResource := map[*resource.Resource]*tracepb.ResourceSpans{}
 	for origin, encoded := range groupByOrigin(batch) {
@@ -103,7 +107,15 @@ func (d *directExport) upload(ctx context.Context, batch []finishedSpan) error {
 		spans.ProtoReflect().SetUnknown(bytes.Join(encoded, nil))
 		of.ScopeSpans = append(of.ScopeSpans, spans)
 	}
-	return d.client.UploadTraces(ctx, request)
+	if !clientReadsSpans() {
+		return request, nil
+	}
+	var decoded tracepb.TracesData
+	encoded, err := proto.Marshal(&tracepb.TracesData{ResourceSpans: request})
+	if err == nil {
+		err = proto.Unmarshal(encoded, &decoded)
+	}
+	return decoded.ResourceSpans, err
 }
 
 func groupByOrigin(batch []finishedSpan) map[spanOrigin][][]byte {

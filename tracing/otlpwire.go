@@ -69,9 +69,6 @@ func (w wire) close(start int) wire {
 func (w wire) span(s *span) wire {
 	w, start := w.open(2)
 	w = w.ids(&s.context)
-	if state := s.context.TraceState(); state.Len() > 0 {
-		w = w.text(3, state.String())
-	}
 	if parent := s.parent.SpanID(); parent.IsValid() {
 		w = w.bytes(4, parent[:])
 	}
@@ -96,7 +93,11 @@ func (w wire) span(s *span) wire {
 
 func (w wire) ids(c *trace.SpanContext) wire {
 	traceID, spanID := c.TraceID(), c.SpanID()
-	return w.bytes(1, traceID[:]).bytes(2, spanID[:])
+	w = w.bytes(1, traceID[:]).bytes(2, spanID[:])
+	if state := c.TraceState(); state.Len() > 0 {
+		w = w.text(3, state.String())
+	}
+	return w
 }
 
 func (w wire) status(code codes.Code, description string) wire {

@@ -2,6 +2,7 @@ package tracing
 
 import (
 	"context"
+	"errors"
 	"strings"
 	"testing"
 	"time"
@@ -59,13 +60,14 @@ func TestDirectExportSendsWhatTheLibrarySends(t *testing.T) {
 		full.dropped.attributes, full.dropped.events, full.dropped.links = n, n+1, n+2
 
 		var ours, theirs decodingClient
-		direct := directExport{client: &ours}
-		if err := direct.upload(t.Context(), []finishedSpan{direct.encode(full), direct.encode(bare)}); err != nil {
+		request, err := requestOf([]finishedSpan{{whole: full}, {whole: bare}})
+		if err := errors.Join(err, ours.UploadTraces(t.Context(), request)); err != nil {
 			t.Fatal(err)
 		}
 		if err := otlptrace.NewUnstarted(&theirs).ExportSpans(t.Context(), []sdktrace.ReadOnlySpan{full, bare}); err != nil {
 			t.Fatal(err)
 		}
+		theirs.got.ResourceSpans[0].ScopeSpans[0].Spans[0].Links[0].TraceState = state.String() // the library omits it
 		if !proto.Equal(&ours.got, &theirs.got) {
 			t.Fatalf("with texts of %d bytes:\ngot  %v\nwant %v", n, &ours.got, &theirs.got)
 		}

@@ -59,6 +59,18 @@ func (at *attempt) final() bool {
 	return false
 }
 
+// isTerminalFailure reports whether the attempt dead-lettered a message, failed its workflow or turned its queue OFF. Unlike final, it does not hold
+// for the last failure of a step, which its workflow may catch.
+func (at *attempt) isTerminalFailure() bool {
+	switch at.settled.Consequence {
+	case broker.DeadLettered, broker.QueueTurned:
+		return true
+	case broker.Committed:
+		return at.deadLetters || at.workflowFailed()
+	}
+	return at.settled.WasLast
+}
+
 // workflowFailed reports whether the attempt committed the failure of its workflow.
 func (at *attempt) workflowFailed() bool {
 	return at.result.Workflow != nil && at.settled.Consequence == broker.Committed && at.jobStatus() == broker.JobFailed

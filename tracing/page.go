@@ -2,6 +2,7 @@ package tracing
 
 import (
 	"errors"
+	"fmt"
 	"log/slog"
 	"net"
 	"net/http"
@@ -15,20 +16,20 @@ import (
 	sdkmetric "go.opentelemetry.io/otel/sdk/metric"
 )
 
-// servePage sets up the Prometheus endpoint and returns its reader, or nil if there is no endpoint. The endpoint includes the metrics of
-// the producer passed as also.
-func servePage(t *Telemetry, also sdkmetric.Producer) sdkmetric.Reader {
+// servePage sets up the Prometheus endpoint and returns its reader, or nil if there is no endpoint.
+func servePage(t *Telemetry, m *metrics) sdkmetric.Reader {
 	if t.opt.Prometheus == "" && t.opt.Page == nil {
 		return nil
 	}
 	registry := prometheus.NewRegistry()
-	reader, err := otelprom.New(otelprom.WithRegisterer(registry), otelprom.WithProducer(also), otelprom.WithTranslationStrategy(otlptranslator.UnderscoreEscapingWithSuffixes),
+	reader, err := otelprom.New(otelprom.WithRegisterer(registry), otelprom.WithProducer(m.counted), otelprom.WithTranslationStrategy(otlptranslator.UnderscoreEscapingWithSuffixes),
 		otelprom.WithoutScopeInfo(), otelprom.WithResourceAsConstantLabels(attribute.NewAllowKeysFilter(attr.ServiceNamespace)))
 	if err != nil {
 		t.opt.Log.Warn("failed to create the Prometheus exporter; continuing without it", slog.Any("error", err))
 		return nil
 	}
-	page := promhttp.HandlerFor(registry, promhttp.HandlerOpts{ErrorHandling: promhttp.ContinueOnError, EnableOpenMetrics: true})
+	registry.MustRegister(&m.guests) // it describes nothing, so nothing can conflict
+	page := promhttp.HandlerFor(registry, promhttp.HandlerOpts{ErrorHandling: promhttp.ContinueOnError, ErrorLog: &pageErrors{trouble{log: t.opt.Log}}, EnableOpenMetrics: true})
 	if t.opt.Page != nil {
 		t.opt.Page(page)
 	}
@@ -42,6 +43,14 @@ func servePage(t *Telemetry, also sdkmetric.Producer) sdkmetric.Reader {
 		}
 	}
 	return reader
+}
+
+// pageErrors is a promhttp.Logger.
+type pageErrors struct{ trouble }
+
+// Println logs why a scrape is incomplete.
+func (p *pageErrors) Println(why ...any) {
+	p.say("a scrape of the metrics endpoint is incomplete", errors.New(clean(fmt.Sprint(why...))))
 }
 
 func (t *Telemetry) listen(page http.Handler) error {

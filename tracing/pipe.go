@@ -1,20 +1,17 @@
 package tracing
 
-import (
-	"context"
-	"time"
-)
+import "time"
 
 // maxBatchBytes limits one export request. By default, collectors reject requests above 4 MiB.
 const maxBatchBytes = 3 << 20
 
 // pipe takes finished items to an exporter, in batches and on a goroutine of its own. An item that could not be exported is counted by export.
 type pipe[T any] struct {
-	export func(context.Context, []T) // returns soon after its context has ended
-	size   func(T) int                // upper bound on an item's size in a request
-	count  int                        // greatest number of items in a batch
-	delay  time.Duration              // how long an item waits for its batch to fill
-	life   context.Context            // after it ends, items are counted as dropped instead of exported
+	export   func(batch []T, bytes int) // may keep the batch; returns soon after Telemetry.life has ended
+	requests *exportRequests            // those that export starts; may be nil
+	size     func(T) int                // upper bound on an item's size in a request
+	count    int                        // greatest number of items in a batch
+	delay    time.Duration              // how long an item waits for its batch to fill
 
 	items chan piped[T]
 	stop  chan struct{} // closed when no more items come
@@ -37,8 +34,17 @@ func (p *pipe[T]) start(room int) {
 	go p.run()
 }
 
+// startWithBacklog starts the pipe for producers that must not wait. Closing the backlog stops it.
+func (p *pipe[T]) startWithBacklog(limit int, drop func(T)) *backlog[T] {
+	p.start(gatherMost)
+	b := newBacklog(limit, drop)
+	go b.run(func(item T) { p.items <- piped[T]{item: item} }, p.stop)
+	return b
+}
+
 func (p *pipe[T]) run() {
 	defer close(p.ended)
+	defer p.requests.wait()
 	for {
 		select {
 		case i := <-p.items:
@@ -65,6 +71,7 @@ func (p *pipe[T]) run() {
 func (p *pipe[T]) add(i piped[T]) {
 	if i.flushed != nil {
 		p.flush()
+		p.requests.wait()
 		close(i.flushed)
 		return
 	}
@@ -84,8 +91,7 @@ func (p *pipe[T]) add(i piped[T]) {
 // flush exports the current batch.
 func (p *pipe[T]) flush() {
 	if len(p.batch) > 0 {
-		p.export(p.life, p.batch)
-		clear(p.batch)
-		p.batch, p.bytes, p.due = p.batch[:0], 0, nil
+		p.export(p.batch, p.bytes)
+		p.batch, p.bytes, p.due = make([]T, 0, len(p.batch)), 0, nil
 	}
 }

@@ -46,7 +46,7 @@ func TestTheEndIsShortAndCountsExactly(t *testing.T) {
 			url := map[string]func(*testing.T) string{"http": r.serveHTTP, "grpc": r.serveGRPC}[over](t)
 			t.Cleanup(func() { close(r.block) }) // before its server ends
 			b := setup(t, func(o *Options) { o.OTLP, o.Exporter, o.Queue = url, nil, 2000 })
-			const attempts = 3000
+			const attempts = 10_000
 			for i := range attempts {
 				b.deliver([]broker.Message{message(fmt.Sprint("m", i), 0, nil)}, host.Result{}, broker.Committed)
 			}
@@ -163,9 +163,9 @@ func TestTheFirstWarningHasTheAdvice(t *testing.T) {
 	for _, c := range []struct{ said, there, want string }{
 		{"http", "grpc", "use grpc://"}, {"grpc", "http", "use http://"}, {"http", "redis", "is not a collector"},
 	} {
-		b := setup(t, func(o *Options) { o.OTLP, o.Exporter = c.said+"://"+at[c.there], nil })
+		b := setup(t, func(o *Options) { o.OTLP, o.Exporter, o.SpansOnly = c.said+"://"+at[c.there], nil, true })
 		b.deliver([]broker.Message{message("m", 0, nil)}, host.Result{}, broker.Committed)
-		if err := b.Flush(t.Context()); err != nil {
+		if err := b.Shutdown(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 		first, _, _ := strings.Cut(b.log.String(), "\n")

@@ -17,73 +17,48 @@ type job struct {
 // ended is a finished operation from which spans are built. If it is also a stepper, it is recorded as a trail step.
 type ended interface {
 	emit()
+	rank() rank
 	free() // called when it is no longer needed
 }
 
-// queue enqueues of for span creation. It never blocks: if the queue is full, of is dropped and counted.
+// queue records the step of an operation and enqueues it for span creation. It never blocks.
 func (t *Telemetry) queue(of ended) {
-	select {
-	case <-t.stop:
-		t.drop(of)
-		return
-	default:
+	r, bytes := of.rank(), 0
+	if s, ok := of.(stepper); ok { // here, so that parley trace does not depend on the collector
+		t.note(s, r)
 	}
-	t.holdGuestSpans(of)
-	select {
-	case t.jobs <- job{of: of}:
-		if len(t.jobs) >= min(gatherMost, cap(t.jobs)/4) {
-			t.hurry()
+	if at, ok := of.(*attempt); ok {
+		if !at.traced {
+			at.free()
+			return
 		}
-	default:
-		t.drop(of)
+		bytes = t.holdGuestSpans(at, r) + at.retainedBytes()
 	}
+	t.jobs.add(job{of: of}, r, bytes)
+}
+
+// retainedBytes estimates what a handler has added to the attempt, besides its own spans.
+func (at *attempt) retainedBytes() int {
+	res := &at.result
+	size := len(res.Trap) + len(res.Settlement.FailText) + attributeBytes(res.Attributes) + itemOverhead*(len(res.Calls)+len(at.sends)+len(at.apart))
+	for i := range res.Logs {
+		size += attributeOverhead + len(res.Logs[i].Text)
+	}
+	for i := range res.Statements {
+		size += itemOverhead + len(res.Statements[i].Text)
+	}
+	return size
 }
 
 // drop counts an operation whose spans are dropped.
-func (t *Telemetry) drop(of ended) {
-	t.full.Add(1)
-	t.releaseGuestSpans(of)
-	of.free()
-}
-
-// Jobs are batched, because with a low sampling ratio each would otherwise wake two goroutines.
-const (
-	gatherFor  = 20 * time.Millisecond
-	gatherMost = 64
-)
-
-// hurry has the batched jobs processed now.
-func (t *Telemetry) hurry() {
-	select {
-	case t.enough <- struct{}{}:
-	default:
+func (t *Telemetry) drop(j job) {
+	if j.flushed != nil { // after Shutdown
+		close(j.flushed)
+		return
 	}
-}
-
-// run is the loop that makes spans, until Shutdown; then it drains the queue.
-func (t *Telemetry) run() {
-	defer close(t.pipe.stop)
-	for {
-		select {
-		case j := <-t.jobs:
-			select {
-			case <-time.After(gatherFor):
-			case <-t.enough:
-			case <-t.stop:
-			}
-			t.do(j)
-			t.doWaiting()
-		case <-t.stop:
-			t.doWaiting()
-			return
-		}
-	}
-}
-
-func (t *Telemetry) doWaiting() {
-	for len(t.jobs) > 0 {
-		t.do(<-t.jobs)
-	}
+	t.countDrop(&t.full, 1, "the export queue of spans is full or closed; quick, successful attempts are dropped first")
+	t.releaseGuestSpans(j.of)
+	j.of.free()
 }
 
 func (t *Telemetry) do(j job) {
@@ -91,15 +66,10 @@ func (t *Telemetry) do(j job) {
 	case j.flushed != nil:
 		t.pipe.items <- piped[finishedSpan]{flushed: j.flushed}
 	case t.life.Err() != nil:
-		t.drop(j.of)
+		t.drop(j)
 	default:
-		if s, ok := j.of.(stepper); ok {
-			t.note(s)
-		}
-		if t.traces {
-			j.of.emit()
-			t.direct.recycle()
-		}
+		j.of.emit()
+		t.direct.recycle()
 		t.releaseGuestSpans(j.of)
 		j.of.free()
 	}

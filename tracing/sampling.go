@@ -34,10 +34,15 @@ func (t *Telemetry) rootFlags(id trace.TraceID, predecessor trace.SpanContext) t
 	return t.flags(id, predecessor) & trace.FlagsSampled
 }
 
-// mustBeExported reports whether the attempt failed for good. Redis does not say whether a rejected commit was the last delivery, so each counts.
+// IsSampled is for the recorder of the console's traces.
+func (at *attempt) IsSampled() bool { return at.context.IsSampled() }
+
+// IsSampled is as for an attempt.
+func (*untraced) IsSampled() bool { return false }
+
+// mustBeExported reports whether the attempt failed for good, or had its commit rejected, which its handler cannot see.
 func (at *attempt) mustBeExported() bool {
-	c := at.settled.Consequence
-	return at.final() || at.workflowFailed() || c == broker.Refused || c == broker.Committed && at.deadLetters
+	return at.final() || at.isTerminalFailure() || at.settled.Consequence == broker.Refused
 }
 
 // sampleFailure makes an unsampled attempt a sampled one, unless sampling is off or its queue has had too many failures.
@@ -47,7 +52,7 @@ func (at *attempt) sampleFailure() {
 		return
 	}
 	if !t.failureLimit.admits(at.queue, time.Now()) {
-		t.overFailureLimit.Add(1)
+		t.countDrop(&t.overFailureLimit, 1, "a queue has too many failures that are not sampled")
 		return
 	}
 	sampled := at.context.WithTraceFlags(at.context.TraceFlags().WithSampled(true))

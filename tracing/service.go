@@ -24,7 +24,7 @@ func (t *Telemetry) NameServices(byQueue map[string]string) {
 	services := make(map[string]service, len(byQueue))
 	for queue, name := range byQueue {
 		s := service{res: resource.NewWithAttributes(t.res.SchemaURL(), append(t.res.Attributes(), attr.ServiceName.String(clean(name)))...)}
-		if t.logs != nil && t.logs.exporter != nil {
+		if t.logs != nil && t.logs.exporters != nil {
 			s.logger = t.logs.newLogger(s.res)
 		}
 		services[broker.ParsePath(queue).String()] = s

@@ -40,37 +40,41 @@ type Telemetry struct {
 
 	exportsFailures  bool // also those that are not sampled; see sampleFailure
 	failureLimit     failureLimit
-	overFailureLimit atomic.Int64 // unsampled failures that were not exported
+	overFailureLimit dropCount // unsampled failures that were not exported
 
 	services atomic.Pointer[map[string]service] // by queue
 
 	tracer    trace.Tracer // of Options.TracerProvider; nil without one
 	callbacks []metric.Registration
 
-	exporters   []sdktrace.SpanExporter
-	spansTo     *endpoint     // that of the OTLP exporter; nil without one
-	direct      *directExport // nil unless spans go only to OTLP, as protobuf
+	exporter    sdktrace.SpanExporter // of Options; nil if it is not used
+	otlp        otlptrace.Client      // nil without a collector
+	direct      *directExport         // nil unless spans go only to OTLP
 	exportLimit time.Duration
 	spanLimits  spanLimits
 	stepNames   reasonLimit
 	received    openAttempts
 
-	logs        *logs              // nil: no log records
-	steps       *pipe[broker.Step] // nil: none are kept
-	commitSteps commitSteps
+	logs         *logs              // nil: no log records
+	steps        *pipe[broker.Step] // nil: none are kept
+	waitingSteps *backlog[broker.Step]
+	commitSteps  commitSteps
 
 	life    context.Context // after it ends, data is counted as dropped instead of exported
 	abandon context.CancelFunc
-	jobs    chan job
-	enough  chan struct{} // capacity 1: process the batched jobs now
+	jobs    *backlog[job]
 	stop    chan struct{} // closed by Shutdown
 	pipe    pipe[finishedSpan]
 	once    sync.Once
 
-	full   atomic.Int64 // attempts dropped because jobs was full
+	full   dropCount    // attempts dropped because jobs was full
 	failed atomic.Int64 // spans dropped because they could not be exported
 
-	unlogged atomic.Int64 // log records dropped for either reason
+	unlogged dropCount // log records dropped for either reason
+
+	omittedStatements dropCount
+	lostSteps         dropCount
+	unstored          atomic.Int64 // steps and traces of successes; that is routine under load
 
 	ofPlugins     atomic.Int64 // items of plugins' own telemetry that were dropped
 	pluginTrouble trouble
@@ -102,7 +106,7 @@ func Setup(ctx context.Context, o Options) (*Telemetry, error) {
 	if o.GlobalErrorHandler {
 		t.trouble.hearLibrary()
 	}
-	t.res = t.resource(ctx)
+	t.res, t.stop = t.resource(ctx), make(chan struct{})
 	t.life, t.abandon = context.WithCancel(context.WithoutCancel(ctx))
 	if err := t.setupSpans(ctx, t.env.endpoint(signalTraces, otlp)); err != nil {
 		return nil, err
@@ -157,20 +161,19 @@ func (t *Telemetry) setupSpans(ctx context.Context, e *endpoint) error {
 	if provider := t.opt.TracerProvider; provider != nil {
 		t.tracer = provider.Tracer(scope)
 	} else if e != nil {
-		client := e.spanClient(!t.opt.NoRetry)
-		exp, err := otlptrace.New(ctx, client)
-		if err != nil {
+		t.otlp = e.spanClient()
+		if err := t.otlp.Start(ctx); err != nil {
 			return err
 		}
-		t.exporters, t.spansTo = append(t.exporters, exp), e
-		if t.opt.Exporter == nil && !clientReadsSpans() {
-			t.direct = &directExport{client: client}
+		if t.opt.Exporter == nil {
+			t.direct = new(directExport)
 		}
 	}
-	if t.opt.Exporter != nil && t.tracer == nil {
-		t.exporters = append(t.exporters, t.opt.Exporter)
+	if t.tracer == nil {
+		t.exporter = t.opt.Exporter
 	}
-	observes := t.tracer != nil || len(t.exporters) > 0 || t.opt.Keep != nil && t.env.value("OTEL_TRACES_SAMPLER") != ""
+	exports := t.tracer != nil || t.otlp != nil || t.exporter != nil
+	observes := exports || t.opt.Keep != nil && t.env.value("OTEL_TRACES_SAMPLER") != ""
 	if !observes && (t.opt.Keep == nil || t.opt.SpansOnly) {
 		return nil
 	}
@@ -180,18 +183,23 @@ func (t *Telemetry) setupSpans(ctx context.Context, e *endpoint) error {
 	t.spanLimits = t.env.spanLimits()
 	t.exportLimit = t.env.millis("OTEL_BSP_EXPORT_TIMEOUT", defaultExportLimit)
 	t.pipe = pipe[finishedSpan]{
-		export: t.exportSpans, size: finishedSpan.size, life: t.life,
+		export: t.exportSpans, size: finishedSpan.size,
 		count: t.env.number("OTEL_BSP_MAX_EXPORT_BATCH_SIZE", defaultBatch), delay: t.env.millis("OTEL_BSP_SCHEDULE_DELAY", defaultDelay),
 	}
-	t.enough = make(chan struct{}, 1)
-	t.jobs, t.stop = make(chan job, t.env.number("OTEL_BSP_MAX_QUEUE_SIZE", t.opt.Queue)), make(chan struct{})
+	t.pipe.requests = t.newRequests("spans", e, maxSpanRequests, t.exportLimit)
+	if t.opt.NoRetry {
+		t.pipe.requests.retryFor = 0
+	} else if t.exporter != nil { // it shares the queue, so an absent collector must not block that for long
+		t.pipe.requests.retryFor = t.exportLimit
+	}
+	t.jobs = newBacklog(t.env.number("OTEL_BSP_MAX_QUEUE_SIZE", t.opt.Queue), t.drop)
 	t.pipe.start(2 * t.pipe.count)
-	go t.run()
+	go t.jobs.run(t.do, t.pipe.stop)
 	if !observes {
 		return nil // only failures are kept
 	}
 	t.traces = true
-	t.exportsFailures = (t.tracer != nil || len(t.exporters) > 0) && !t.env.samplesNothing()
+	t.exportsFailures = exports && !t.env.samplesNothing()
 	return nil
 }
 
@@ -218,27 +226,26 @@ func (t *Telemetry) flags(id trace.TraceID, parent trace.SpanContext) trace.Trac
 	return parent.TraceFlags().WithSampled(t.keeps(id))
 }
 
-// Flush returns when everything that ended before has been exported, or ctx has ended.
+// Flush returns when everything that ended before has been exported, or ctx has ended. If the collector is still unavailable after the export
+// timeout, it returns an error, and the spans keep waiting.
 func (t *Telemetry) Flush(ctx context.Context) error {
 	if t.jobs == nil {
 		return nil
 	}
 	done := make(chan struct{})
-	select {
-	case t.jobs <- job{flushed: done}:
-		t.hurry()
-	case <-t.stop:
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
+	t.jobs.add(job{flushed: done}, rankMarker, 0)
+	for {
+		select {
+		case <-done:
+			return nil
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-time.After(t.exportLimit):
+			if t.pipe.requests.retrying.Load() > 0 {
+				return errors.New("tracing: the collector is unavailable; the spans will be retried")
+			}
+		}
 	}
-	select {
-	case <-done:
-	case <-t.pipe.ended:
-	case <-ctx.Done():
-		return ctx.Err()
-	}
-	return nil
 }
 
 // Shutdown flushes finished spans and releases all resources. It returns soon after ctx ends, dropping what is left, and logs how much was
@@ -248,6 +255,7 @@ func (t *Telemetry) Shutdown(ctx context.Context) error {
 	t.once.Do(func() {
 		if t.abandon != nil {
 			defer t.abandon()
+			close(t.stop)
 		}
 		if t.page != nil {
 			meters = t.page.Close()
@@ -275,19 +283,22 @@ func (t *Telemetry) Shutdown(ctx context.Context) error {
 
 // endSpans flushes the queued spans until ctx ends.
 func (t *Telemetry) endSpans(ctx context.Context) error {
-	close(t.stop)
+	t.jobs.close()
+	if t.steps != nil { // first, because a slow collector may use up the time
+		t.endSteps(ctx)
+	}
 	select {
 	case <-t.pipe.ended:
 	case <-ctx.Done():
 		t.abandon()
 		<-t.pipe.ended // returns soon, since nothing is exported any more
 	}
-	if t.steps != nil {
-		t.endSteps(ctx)
-	}
 	var errs []error
-	for _, e := range t.exporters {
-		errs = append(errs, e.Shutdown(ctx))
+	if t.otlp != nil {
+		errs = append(errs, t.otlp.Stop(ctx))
+	}
+	if t.exporter != nil {
+		errs = append(errs, t.exporter.Shutdown(ctx))
 	}
 	return errors.Join(errs...)
 }

@@ -31,7 +31,8 @@ type span struct {
 	events     []sdktrace.Event
 	status     sdktrace.Status
 	children   int
-	dropped    struct{ attributes, links, events int } // by spanLimits
+	dropped    struct{ attributes, links, events int }
+	guestTrace [16]byte // as in host.GuestSpan
 }
 
 // Name, SpanContext, Parent and the others implement sdktrace.ReadOnlySpan.

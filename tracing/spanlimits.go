@@ -19,9 +19,9 @@ func (e environment) spanLimits() spanLimits {
 
 // apply truncates s to the limits.
 func (l spanLimits) apply(s *span) {
-	s.attributes, s.dropped.attributes = atMost(s.attributes, l.attributes)
-	s.events, s.dropped.events = atMost(s.events, l.events)
-	s.links, s.dropped.links = atMost(s.links, l.links)
+	s.attributes = atMost(s.attributes, l.attributes, &s.dropped.attributes)
+	s.events = atMost(s.events, l.events, &s.dropped.events)
+	s.links = atMost(s.links, l.links, &s.dropped.links)
 	if l.characters == 0 {
 		return
 	}
@@ -31,17 +31,17 @@ func (l spanLimits) apply(s *span) {
 	}
 }
 
-func atMost[T any](all []T, limit int) (kept []T, dropped int) {
+func atMost[T any](all []T, limit int, dropped *int) []T {
 	if limit == 0 || len(all) <= limit {
-		return all, 0
+		return all
 	}
-	return all[:limit], len(all) - limit
+	*dropped += len(all) - limit
+	return all[:limit]
 }
 
 func (l spanLimits) shorten(all []attribute.KeyValue) {
 	short := func(text string) string {
-		kept, _ := atMost([]rune(text), l.characters)
-		return string(kept)
+		return string(atMost([]rune(text), l.characters, new(int)))
 	}
 	for i, a := range all {
 		switch a.Value.Type() {

@@ -2,7 +2,7 @@ package tracing
 
 import (
 	"context"
-	"log/slog"
+	"sync"
 	"time"
 
 	"go.opentelemetry.io/otel/trace"
@@ -24,46 +24,53 @@ func (t *Telemetry) setupSteps() {
 		return
 	}
 	t.steps = &pipe[broker.Step]{
-		export: t.keep, life: t.life, count: stepsTogether, delay: defaultDelay / 4,
+		export: t.keep, count: stepsTogether, delay: defaultDelay / 4,
 		size: func(s broker.Step) int { return 512 + len(s.Text) + 64*len(s.Sent) },
 	}
-	t.steps.start(maxSteps)
+	t.waitingSteps = t.steps.startWithBacklog(maxSteps, func(s broker.Step) {
+		if s.Reason == "" {
+			t.CountUnstored(1)
+		} else {
+			t.countDrop(&t.lostSteps, 1, "Redis does not store failed attempts for parley trace as fast as they come")
+		}
+	})
 }
 
 // keep stores steps. A failure only leaves a gap in parley trace.
-func (t *Telemetry) keep(life context.Context, steps []broker.Step) {
-	ctx, cancel := context.WithTimeout(life, keepLimit)
+func (t *Telemetry) keep(steps []broker.Step, _ int) {
+	ctx, cancel := context.WithTimeout(t.life, keepLimit)
 	defer cancel()
 	if err := t.opt.Keep(ctx, steps); err != nil {
-		t.opt.Log.Debug("failed to store message history", slog.Any("error", err))
+		t.countDrop(&t.lostSteps, len(steps), "steps for parley trace could not be stored: "+err.Error())
 	}
 }
 
-// note queues a trail step, or drops it if the queue is full.
-func (t *Telemetry) note(of stepper) {
+// note queues a trail step.
+func (t *Telemetry) note(of stepper, r rank) {
 	if t.steps == nil {
 		return
 	}
-	if at, ok := of.(*attempt); ok && at.isPlainCommit() && !t.commitSteps.admits(at.queue, at.end()) {
+	if at, ok := of.(*attempt); ok && r == rankQuick && at.isPlainCommit() && !t.commitSteps.admits(at.queue, at.end()) {
+		t.CountUnstored(1)
 		return
 	}
-	select {
-	case t.steps.items <- piped[broker.Step]{item: of.step()}:
-	default:
-	}
+	t.waitingSteps.add(of.step(), r, 0)
 }
 
-// commitStepsPerSecond bounds the steps of first attempts that commit, for each queue. A step costs Redis more than its delivery, and at this
+// commitStepsPerSecond bounds the steps of first attempts that commit quickly, for each queue. A step costs Redis more than its delivery, and at this
 // rate a queue's trail covers only ten seconds already. Their spans are exported all the same.
 const commitStepsPerSecond = 1000
 
-// commitSteps counts them. Only the goroutine that makes spans uses it.
+// commitSteps counts them.
 type commitSteps struct {
+	mu      sync.Mutex // guards the rest
 	second  int64
 	byQueue map[string]int
 }
 
 func (c *commitSteps) admits(queue string, now time.Time) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
 	if second := now.Unix(); second != c.second || c.byQueue == nil {
 		c.second, c.byQueue = second, map[string]int{}
 	}
@@ -78,9 +85,9 @@ func (at *attempt) isPlainCommit() bool {
 // stepper is an operation that is recorded as a trail step.
 type stepper interface{ step() broker.Step }
 
-// endSteps flushes the queued steps. note must not be called afterwards.
+// endSteps flushes the queued steps.
 func (t *Telemetry) endSteps(ctx context.Context) {
-	close(t.steps.stop)
+	t.waitingSteps.close()
 	select {
 	case <-t.steps.ended:
 	case <-ctx.Done():

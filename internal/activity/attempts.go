@@ -89,6 +89,9 @@ func (p *plugin) succeeded(inv *host.Invocation, res *host.Result, isSlow bool) 
 	if opt.Storage == 0 || !isSlow && !mayBeSampled && !opt.KeepAll {
 		return
 	}
+	if !isSlow && !opt.KeepAll && !isSampled(inv) {
+		return
+	}
 	now, budget := time.Now(), &p.sampledBudget
 	if isSlow {
 		budget = &p.slowBudget
@@ -96,16 +99,31 @@ func (p *plugin) succeeded(inv *host.Invocation, res *host.Result, isSlow bool) 
 	p.lock()
 	defer p.mu.Unlock()
 	budget.refill(now, attemptPerSecond)
-	switch {
-	case opt.KeepAll && p.pending.attemptBytes < maxPendingAttemptBytes:
-	case opt.KeepAll, budget.spent >= attemptBurst, !isSlow && !strings.HasSuffix(inv.Traceparent(), "1"):
+	isSlowerStill := isSlow && res.Elapsed >= 2*p.lastSlow
+	hasRoom := budget.spent < attemptBurst || isSlowerStill && budget.spent < 2*attemptBurst
+	if opt.KeepAll {
+		hasRoom = p.pending.attemptBytes < maxPendingAttemptBytes || isSlow && p.pending.attemptBytes < 2*maxPendingAttemptBytes
+	}
+	if !hasRoom {
+		opt.Unstored(1)
 		return
+	}
+	if isSlow {
+		p.lastSlow = res.Elapsed
 	}
 	trace, size := traceOf(inv, res, now)
 	a := keptAttempt{RecentAttempt: api.RecentAttempt{Time: api.Time(now), Plugin: p.name, AttemptRef: p.ref(inv), AttemptTrace: trace, Slow: isSlow}}
 	a.keys = append(idKeys(&a.AttemptRef), StepKey(a.MessageID, a.SequenceNumber))
 	budget.spent += size + attemptOverhead
 	p.pending.attempts, p.pending.attemptBytes = append(p.pending.attempts, a), p.pending.attemptBytes+size+attemptOverhead
+}
+
+// isSampled avoids formatting the attempt's context if it can.
+func isSampled(inv *host.Invocation) bool {
+	if span, ok := inv.Trace.(interface{ IsSampled() bool }); ok {
+		return span.IsSampled()
+	}
+	return strings.HasSuffix(inv.Traceparent(), "1")
 }
 
 func (r *Recorder) writeAttempts(ctx context.Context, p *plugin, taken *pending) error {
@@ -123,7 +141,8 @@ func (r *Recorder) writeAttempts(ctx context.Context, p *plugin, taken *pending)
 	if r.opt.KeepAll {
 		capBytes = r.opt.Storage
 	}
-	_, slowErr := r.opt.Store.Append(ctx, SlowLog(p.queue), capBytes, slow)
-	_, sampledErr := r.opt.Store.Append(ctx, SampledLog(p.queue), capBytes, sampled)
+	storedSlow, slowErr := r.opt.Store.Append(ctx, SlowLog(p.queue), capBytes, slow)
+	storedSampled, sampledErr := r.opt.Store.Append(ctx, SampledLog(p.queue), capBytes, sampled)
+	r.opt.Unstored(len(taken.attempts) - storedSlow - storedSampled)
 	return errors.Join(slowErr, sampledErr)
 }

@@ -104,3 +104,21 @@ func TestEndlessTypesAndAttributeValuesTakeBoundedRoom(t *testing.T) {
 		}
 	})
 }
+
+func TestAFloodOfSlowAttemptsIsCountedAndLeavesRoomForASlowerOne(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		s, r := start(t)
+		const flood = 2000
+		unstored := 0
+		r.(*plugin).recorder.opt.Unstored = func(n int) { unstored += n }
+		for i := range time.Duration(flood) { // each is a record
+			r.Ended(ofType("order", "slow"), ended(broker.VerdictCommit, time.Second+i))
+		}
+		r.Ended(ofType("order", "slowest"), ended(broker.VerdictCommit, time.Minute))
+		kept := s.attempts(SlowLog("q"))
+		if last := kept[len(kept)-1].MessageID; last != "slowest" || unstored == 0 || len(kept)+unstored != flood+1 {
+			t.Errorf("kept %d, of which the last is %q, and counted %d", len(kept), last, unstored)
+		}
+	})
+}

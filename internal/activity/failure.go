@@ -41,10 +41,10 @@ type failure struct {
 type failureBudget struct{ byteBudget }
 
 // admits reports whether another failure may be kept. Repeated attempts get only half of the burst, so that in a flood as many different
-// messages as possible keep one.
-func (b *failureBudget) admits(now time.Time, attempt int) bool {
+// messages as possible keep one, and so do the dead letters that a handler asks for.
+func (b *failureBudget) admits(now time.Time, isFirstOrLast bool) bool {
 	b.refill(now, failurePerSecond)
-	return b.spent < failureBurst/2 || attempt == 1 && b.spent < failureBurst
+	return b.spent < failureBurst/2 || isFirstOrLast && b.spent < failureBurst
 }
 
 // causeOf says why a settlement is a failure.
@@ -64,10 +64,10 @@ func (p *plugin) failed(inv *host.Invocation, res *host.Result, reason, text str
 	if p.recorder.opt.Storage == 0 {
 		return
 	}
-	now := time.Now()
+	now, isFirstOrLast := time.Now(), inv.Attempt == 1 || broker.Buries(&res.Settlement)
 	p.lock()
 	defer p.mu.Unlock()
-	if isAdmitted := p.budget.admits(now, inv.Attempt) || p.recorder.opt.KeepAll; !isAdmitted || p.pending.failureBytes >= failureBurst {
+	if isAdmitted := p.budget.admits(now, isFirstOrLast) || p.recorder.opt.KeepAll; !isAdmitted || p.pending.failureBytes >= failureBurst {
 		p.pending.stats.DroppedFailures++
 		return
 	}

@@ -34,6 +34,7 @@ type plugin struct {
 
 	paces                     map[string]*pace // by message type; there are at most maxTypes and otherType
 	slowBudget, sampledBudget byteBudget
+	lastSlow                  time.Duration // of the latest slow attempt that was kept
 }
 
 // pending is what happened since the writer last came.

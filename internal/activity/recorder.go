@@ -37,6 +37,8 @@ type Options struct {
 	KeepAll bool                // every attempt's trace is kept, in twice Storage more
 	Redact  func(string) string // removes the host's secrets; runners have removed the plugin's
 	Log     *slog.Logger
+
+	Unstored func(traces int) // counts the slow and sampled attempts that are not kept; may be nil
 }
 
 // Recorder records the plugins of one host.
@@ -69,6 +71,9 @@ type point struct {
 
 // Start returns a running Recorder.
 func Start(o Options) *Recorder {
+	if o.Unstored == nil {
+		o.Unstored = func(int) {}
+	}
 	ctx, cancel := context.WithCancel(context.Background())
 	r := &Recorder{opt: o, wake: make(chan struct{}, 1), cancel: cancel, done: make(chan struct{})}
 	go r.run(ctx)

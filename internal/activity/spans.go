@@ -115,6 +115,7 @@ func traceOf(inv *host.Invocation, res *host.Result, end time.Time) (api.Attempt
 	}
 	b.MessageType, b.WorkflowStep = strings.Clone(typeOf(inv.Unit)), head(res.Workflow.Summary(), maxNameBytes)
 	b.Duration, b.Attributes, b.OmittedSpans = end.Sub(b.start).Seconds(), b.attributes(res.Attributes), keepLongest(b.all)
+	b.OmittedSpans += res.OmittedStatements
 	if res.Telemetry != nil {
 		b.Dropped = res.Telemetry.Dropped
 	}

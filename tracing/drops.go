@@ -1,0 +1,32 @@
+package tracing
+
+import (
+	"log/slog"
+	"sync/atomic"
+)
+
+// dropCount is one series of parley.telemetry.dropped.
+type dropCount struct {
+	atomic.Int64
+	lines trouble
+}
+
+// countDrop counts items, and logs why they were dropped at a limited rate.
+func (t *Telemetry) countDrop(count *dropCount, items int, why string) {
+	total := count.Add(int64(items))
+	if now, _ := count.lines.may(); now {
+		t.opt.Log.Warn("telemetry is being dropped", slog.String("reason", why), slog.Int64("total", total))
+	}
+}
+
+// CountUnstored adds traces of successful attempts that were not stored for the console to the metric parley.telemetry.dropped.
+func (t *Telemetry) CountUnstored(traces int) { t.unstored.Add(int64(traces)) }
+
+// dropsByReason has the values of parley.telemetry.dropped.
+func (t *Telemetry) dropsByReason() map[string]int64 {
+	return map[string]int64{
+		"queue_full": t.full.Load(), "export_failed": t.failed.Load(), "log_record": t.unlogged.Load(),
+		"failure_limit": t.overFailureLimit.Load(), "plugin_limit": t.ofPlugins.Load(), "statement_limit": t.omittedStatements.Load(),
+		"storage_limit": t.unstored.Load(), "storage_failed": t.lostSteps.Load(),
+	}
+}

@@ -1,0 +1,79 @@
+package tracing
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"go.opentelemetry.io/otel/attribute"
+	sdkmetric "go.opentelemetry.io/otel/sdk/metric"
+	"go.opentelemetry.io/otel/sdk/metric/metricdata"
+)
+
+// batchedMetrics splits an export into requests of at most maxBatchBytes. The SDK can only split by the number of series, whose sizes differ a hundredfold.
+type batchedMetrics struct{ sdkmetric.Exporter }
+
+// Export implements sdkmetric.Exporter. A rejected request does not stop the others.
+func (b batchedMetrics) Export(ctx context.Context, all *metricdata.ResourceMetrics) (err error) {
+	request, bytes := &metricdata.ResourceMetrics{Resource: all.Resource}, 0
+	for _, of := range all.ScopeMetrics {
+		for _, m := range of.Metrics {
+			for _, part := range partsOf(m.Data) {
+				part.bytes += itemOverhead + len(m.Name) + len(m.Description) + len(of.Scope.Name) + len(of.Scope.Version)
+				if bytes+part.bytes > maxBatchBytes {
+					err = cmp.Or(err, b.Exporter.Export(ctx, request))
+					request, bytes = &metricdata.ResourceMetrics{Resource: all.Resource}, 0
+				}
+				if n := len(request.ScopeMetrics); n == 0 || request.ScopeMetrics[n-1].Scope != of.Scope {
+					request.ScopeMetrics = append(request.ScopeMetrics, metricdata.ScopeMetrics{Scope: of.Scope})
+				}
+				last := &request.ScopeMetrics[len(request.ScopeMetrics)-1]
+				m.Data = part.data
+				last.Metrics, bytes = append(last.Metrics, m), bytes+part.bytes
+			}
+		}
+	}
+	return cmp.Or(err, b.Exporter.Export(ctx, request))
+}
+
+// metricPart has some of a metric's series.
+type metricPart struct {
+	data  metricdata.Aggregation
+	bytes int
+}
+
+func partsOf(data metricdata.Aggregation) []metricPart {
+	switch d := data.(type) {
+	case metricdata.Sum[int64]:
+		return split(&d, &d.DataPoints, pointBytes)
+	case metricdata.Sum[float64]:
+		return split(&d, &d.DataPoints, pointBytes)
+	case metricdata.Gauge[int64]:
+		return split(&d, &d.DataPoints, pointBytes)
+	case metricdata.Gauge[float64]:
+		return split(&d, &d.DataPoints, pointBytes)
+	case metricdata.Histogram[float64]:
+		return split(&d, &d.DataPoints, func(p metricdata.HistogramDataPoint[float64]) int {
+			const bucketBytes, exemplarBytes = 16, 64
+			return seriesBytes(p.Attributes) + bucketBytes*len(p.BucketCounts) + exemplarBytes*len(p.Exemplars)
+		})
+	}
+	return []metricPart{{data: data}}
+}
+
+// split returns copies of data that each fit a request. points is the field of data that has its series.
+func split[Data metricdata.Aggregation, Point any](data *Data, points *[]Point, size func(Point) int) (parts []metricPart) {
+	for rest := *points; len(rest) > 0; {
+		n, bytes := 0, 0
+		for ; n < len(rest) && bytes < maxBatchBytes/4; n++ {
+			bytes += size(rest[n])
+		}
+		*points, rest = slices.Clip(rest[:n]), rest[n:]
+		parts = append(parts, metricPart{*data, bytes})
+	}
+	return parts
+}
+
+func pointBytes[N int64 | float64](p metricdata.DataPoint[N]) int { return seriesBytes(p.Attributes) }
+
+func seriesBytes(set attribute.Set) int { return attributeOverhead + attributeBytes(set.ToSlice()) }

@@ -251,3 +251,10 @@ groups:
         annotations:
           summary: "{{ $value | humanizePercentage }} of the workflow steps of queue {{ $labels.messaging_destination_name }} fail"
           runbook: docs/operations/runbook.md#jobs-or-workflow-steps-fail
+      - alert: ParleyTelemetryDropped
+        expr: sum by (service_namespace, instance, parley_reason) (increase(parley_telemetry_dropped_total{parley_reason!~"statement_limit|storage_limit"}[10m])) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Host {{ $labels.instance }} drops telemetry: {{ $labels.parley_reason }}"
+          runbook: docs/operations/runbook.md#telemetry-is-dropped

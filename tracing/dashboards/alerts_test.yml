@@ -657,3 +657,22 @@ tests:
       - {series: 'parley_workflow_steps_total{service_namespace="shop",messaging_destination_name="orders",parley_outcome="completed"}', values: '0+9x30'}
     alert_rule_test:
       - {eval_time: 30m, alertname: ParleyWorkflowStepsFail, exp_alerts: []}
+  - name: ParleyTelemetryDropped fires
+    interval: 1m
+    input_series:
+      - {series: 'parley_telemetry_dropped_total{service_namespace="shop",instance="a",parley_reason="queue_full"}', values: '0x22 900x7'}
+    alert_rule_test:
+      - eval_time: 30m
+        alertname: ParleyTelemetryDropped
+        exp_alerts:
+          - exp_labels: {service_namespace: shop, instance: a, parley_reason: queue_full, severity: warning}
+            exp_annotations:
+              summary: "Host a drops telemetry: queue_full"
+              runbook: docs/operations/runbook.md#telemetry-is-dropped
+  - name: "ParleyTelemetryDropped is silent: an old drop, and a busy queue"
+    interval: 1m
+    input_series:
+      - {series: 'parley_telemetry_dropped_total{service_namespace="shop",instance="a",parley_reason="queue_full"}', values: '0x5 900x24'}
+      - {series: 'parley_telemetry_dropped_total{service_namespace="shop",instance="a",parley_reason="storage_limit"}', values: '0+900x30'}
+    alert_rule_test:
+      - {eval_time: 30m, alertname: ParleyTelemetryDropped, exp_alerts: []}

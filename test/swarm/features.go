@@ -33,6 +33,7 @@ var features = []feature{
 	{name: "database", percent: 55},
 	{name: "one-host", percent: 40},
 	{name: "traces", percent: 40},
+	{name: "collector-away", percent: 40, needs: needs("traces")}, // delivery must not wait for it
 	{name: "replica", percent: 5, excludes: []string{"cluster"}},
 
 	{name: "push", percent: 12},

@@ -255,6 +255,9 @@ func (w *world) startHosts() {
 		if w.has["traces"] {
 			host.Env = []string{"OTEL_TRACES_SAMPLER=parentbased_traceidratio", "OTEL_TRACES_SAMPLER_ARG=0.5"}
 		}
+		if w.has["collector-away"] {
+			host.Env = append(host.Env, w.awayCollector()...)
+		}
 		if i == 1 && w.has["release"] {
 			host.Binary = w.tools.release
 		}

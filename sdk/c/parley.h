@@ -667,7 +667,7 @@ PARLEY_CHECKED int32_t parley_span_event(uint32_t span, parley_bytes name, parle
 
 // Links a span to another, of any trace.
 // context: the other span's `traceparent`
-// attributes: an attribute list
+// attributes: an attribute list. `parley.tracestate` is the other span's `tracestate`
 PARLEY_CHECKED int32_t parley_span_link(uint32_t span, parley_bytes context, parley_bytes attributes) {
 	return parley_v1_span_link(span, context.at, context.len, attributes.at, attributes.len);
 }
@@ -675,8 +675,9 @@ PARLEY_CHECKED int32_t parley_span_link(uint32_t span, parley_bytes context, par
 // Records a measurement. One that is made while the instance starts counts with its first attempt.
 // kind: 1 counter, 2 up-down counter, 3 histogram or 4 gauge. 5 only reports an observable instrument as dropped
 // amount: a decimal number
-// attributes: an attribute list
-// details: a property list that may have `unit`, `description`, and a histogram's `bounds`, separated by spaces
+// attributes: an attribute list. With `parley.on_commit` = `true`, the measurement counts only if the attempt commits
+// details: a property list that may have `unit`, `description`, the meter's `scope` and `scope_version`, and a histogram's
+// `bounds`, separated by spaces
 PARLEY_CHECKED int32_t parley_metric_record(uint32_t kind, parley_bytes name, parley_bytes amount, parley_bytes attributes, parley_bytes details) {
 	return parley_v1_metric_record(kind, name.at, name.len, amount.at, amount.len, attributes.at, attributes.len, details.at, details.len);
 }

@@ -718,7 +718,7 @@ pub fn spanEvent(span: u32, name: []const u8, attributes: []const u8, time_ns: i
 
 /// Links a span to another, of any trace.
 /// context: the other span's `traceparent`
-/// attributes: an attribute list
+/// attributes: an attribute list. `parley.tracestate` is the other span's `tracestate`
 pub fn spanLink(span: u32, context: []const u8, attributes: []const u8) Error!void {
     _ = try check(host.span_link(span, at(context), context.len, at(attributes), attributes.len));
 }
@@ -726,8 +726,9 @@ pub fn spanLink(span: u32, context: []const u8, attributes: []const u8) Error!vo
 /// Records a measurement. One that is made while the instance starts counts with its first attempt.
 /// kind: 1 counter, 2 up-down counter, 3 histogram or 4 gauge. 5 only reports an observable instrument as dropped
 /// amount: a decimal number
-/// attributes: an attribute list
-/// details: a property list that may have `unit`, `description`, and a histogram's `bounds`, separated by spaces
+/// attributes: an attribute list. With `parley.on_commit` = `true`, the measurement counts only if the attempt commits
+/// details: a property list that may have `unit`, `description`, the meter's `scope` and `scope_version`, and a histogram's
+/// `bounds`, separated by spaces
 pub fn metricRecord(kind: u32, name: []const u8, amount: []const u8, attributes: []const u8, details: []const u8) Error!void {
     _ = try check(host.metric_record(kind, at(name), name.len, at(amount), amount.len, at(attributes), attributes.len, at(details), details.len));
 }

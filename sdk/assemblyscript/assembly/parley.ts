@@ -1023,7 +1023,7 @@ export function spanEvent(span: u32, name: string, attributes: ArrayBuffer, time
 /**
  * Links a span to another, of any trace.
  * context: the other span's `traceparent`
- * attributes: an attribute list
+ * attributes: an attribute list. `parley.tracestate` is the other span's `tracestate`
  */
 export function spanLink(span: u32, context: string, attributes: ArrayBuffer): void {
   const context_ = bytes(context);
@@ -1034,8 +1034,9 @@ export function spanLink(span: u32, context: string, attributes: ArrayBuffer): v
  * Records a measurement. One that is made while the instance starts counts with its first attempt.
  * kind: 1 counter, 2 up-down counter, 3 histogram or 4 gauge. 5 only reports an observable instrument as dropped
  * amount: a decimal number
- * attributes: an attribute list
- * details: a property list that may have `unit`, `description`, and a histogram's `bounds`, separated by spaces
+ * attributes: an attribute list. With `parley.on_commit` = `true`, the measurement counts only if the attempt commits
+ * details: a property list that may have `unit`, `description`, the meter's `scope` and `scope_version`, and a histogram's
+ * `bounds`, separated by spaces
  */
 export function metricRecord(kind: u32, name: string, amount: string, attributes: ArrayBuffer, details: ArrayBuffer): void {
   const name_ = bytes(name);

@@ -736,7 +736,7 @@ pub fn span_event(span: u32, name: &str, attributes: impl AsRef<[u8]>, time_ns: 
 
 /// Links a span to another, of any trace.
 /// context: the other span's `traceparent`
-/// attributes: an attribute list
+/// attributes: an attribute list. `parley.tracestate` is the other span's `tracestate`
 pub fn span_link(span: u32, context: &str, attributes: impl AsRef<[u8]>) -> Result<()> {
     let attributes = attributes.as_ref();
     check(unsafe { host::span_link(span, context.as_ptr(), context.len(), attributes.as_ptr(), attributes.len()) }).map(drop)
@@ -745,8 +745,9 @@ pub fn span_link(span: u32, context: &str, attributes: impl AsRef<[u8]>) -> Resu
 /// Records a measurement. One that is made while the instance starts counts with its first attempt.
 /// kind: 1 counter, 2 up-down counter, 3 histogram or 4 gauge. 5 only reports an observable instrument as dropped
 /// amount: a decimal number
-/// attributes: an attribute list
-/// details: a property list that may have `unit`, `description`, and a histogram's `bounds`, separated by spaces
+/// attributes: an attribute list. With `parley.on_commit` = `true`, the measurement counts only if the attempt commits
+/// details: a property list that may have `unit`, `description`, the meter's `scope` and `scope_version`, and a histogram's
+/// `bounds`, separated by spaces
 pub fn metric_record(kind: u32, name: &str, amount: &str, attributes: impl AsRef<[u8]>, details: impl AsRef<[u8]>) -> Result<()> {
     let attributes = attributes.as_ref();
     let details = details.as_ref();

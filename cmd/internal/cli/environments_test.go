@@ -238,3 +238,12 @@ func TestANewProjectNeedsItsGrants(t *testing.T) {
 	putFile(t, file, strings.Replace(string(text), `"queue:shop", `, "", 1))
 	s.refused(2, []string{"apply", "-f", file}, "asks for queue:shop")
 }
+
+func TestAnEnvironmentDoesNotFallBackToTheDefaultTarget(t *testing.T) {
+	t.Parallel()
+	s := newCLI(t)
+	file := writeFile(t, "f.yaml", "queues: [{name: q}]\nenvironments: {staging: {}}")
+	wantContains(t, s.run("apply", "-f", file).err, "select one with --env")
+	s.ns = ""
+	s.refused(2, []string{"queue", "purge", "q", "--yes", "--env", "staging"}, "selects no namespace")
+}

@@ -36,8 +36,15 @@ func (c *Connector) identify(ctx context.Context, l *Link) error {
 		c.Out.Warn("the file's host.redis is " + opt.fileRedis + ", but the hosts of " + where + " use another Redis; check that this is the right remote")
 	}
 	opt.hostEnvironment = strings.Join(target.Environments, " and ")
+	hasDefaultTarget := !opt.hasFile && !opt.isRemote && c.Settings.Namespace == ""
 	switch {
-	case c.Settings.Environment == "" || opt.hostEnvironment != "":
+	case opt.hostEnvironment != "":
+	case opt.environment == hostsettings.TopLevel && c.Settings.namesTarget:
+		c.Out.Warn("the file has environments, but only its top level applies; select one with --env")
+	case c.Settings.Environment == "":
+	case hasDefaultTarget && c.Settings.namesTarget:
+		return Usagef("no running host of %s has environment %s, and without -f, %s selects no namespace; name that with --namespace, or use --remote",
+			where, c.Settings.Environment, c.Settings.nameOf("env"))
 	case remote.IsUnsupported(err):
 		c.Out.Warn(c.Settings.nameOf("env") + " cannot be checked, because the remote is of an older release; upgrade it")
 	case !opt.hasFile: // a file names its own target, and its first apply comes before any host

@@ -21,7 +21,13 @@ func (a *Admin) RollBackPlugin(ctx context.Context, req api.RollbackRequest, pro
 	if err != nil {
 		return api.Rollout{}, err
 	}
-	d, err := a.changeDeployment(ctx, was, rollBackFrom(&was, req.To))
+	d, err := a.changeDeployment(ctx, was, func(d broker.Deployment) (broker.Deployment, error) {
+		next, err := rollBackFrom(&was, req.To)(d)
+		if req.Abort && d.Canary.Digest != "" {
+			next.Unpromoted = d.Canary.Digest
+		}
+		return next, err
+	})
 	if err != nil {
 		return api.Rollout{}, err
 	}
@@ -29,7 +35,7 @@ func (a *Admin) RollBackPlugin(ctx context.Context, req api.RollbackRequest, pro
 	var warnings []string
 	switch {
 	case d.Digest != was.Digest:
-	case d.GivenUp != nil:
+	case d.GivenUp != nil || d.Unpromoted != "" && !req.Abort:
 		deployed.Status, warnings = api.RolloutTrialEnded, []string{abortedCanaryText(&d)}
 	case was.OnTrial() != "":
 		deployed.Status = api.RolloutTrialEnded
@@ -57,8 +63,11 @@ func rollBackFrom(seen *broker.Deployment, to string) func(broker.Deployment) (b
 
 // abortedCanaryText explains why a rollback changed nothing.
 func abortedCanaryText(d *broker.Deployment) string {
-	text := fmt.Sprintf("canary %s was already aborted after it failed %s; version %s keeps running",
-		broker.ShortDigest(d.GivenUp.Digest), api.Failures(d.GivenUp.Canary.Units, d.GivenUp.Canary.Failed), broker.ShortDigest(d.Digest))
+	digest, why := d.Unpromoted, "by its --promote"
+	if d.GivenUp != nil {
+		digest, why = d.GivenUp.Digest, "after it failed "+api.Failures(d.GivenUp.Canary.Units, d.GivenUp.Canary.Failed)
+	}
+	text := fmt.Sprintf("canary %s was already aborted %s; version %s keeps running", broker.ShortDigest(digest), why, broker.ShortDigest(d.Digest))
 	if v, _ := d.Version(d.Digest); v.Before != "" {
 		text += fmt.Sprintf("; to go further back, run parley plugin rollback %s --to %s", english.ShellWord(d.Plugin), broker.ShortDigest(v.Before))
 	}

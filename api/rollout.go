@@ -35,6 +35,7 @@ type RollbackRequest struct {
 	To     string // a SHA-256 prefix; "" ends the trial, or else means the previous version
 	Seen   *PluginState
 	Wait   time.Duration
+	Abort  bool `json:",omitempty"` // the trial has failed, so a rollback after this one keeps the running version
 }
 
 // PromoteRequest makes a plugin's canary or shadow its stable version.

@@ -30,6 +30,9 @@ type Deployment struct {
 	// OtherSources are other digests that hosts' config files name or have named, latest first. A host that starts with one of them does not replace the
 	// deployed version.
 	OtherSources []string `json:"other_sources,omitempty"`
+
+	// Unpromoted is the canary whose trial a failed pipeline has just ended. A rollback takes it for aborted. An older build drops it.
+	Unpromoted string `json:"unpromoted,omitempty"`
 }
 
 // Canary is a version that gets a share of the work.
@@ -206,7 +209,7 @@ func (d Deployment) withOldest(v DeployedVersion) Deployment {
 // RollBack returns d with an earlier version running: the one whose digest starts with to, or the previous one if to is "". It ends any trial. During
 // a trial, "" only ends the trial, and after an aborted canary "" changes nothing. It returns ErrUnknownModule if there is no such version.
 func (d Deployment) RollBack(to string) (Deployment, error) {
-	if to == "" && d.GivenUp != nil {
+	if wasAborted := d.GivenUp != nil || d.Unpromoted != ""; to == "" && wasAborted {
 		return d, nil
 	}
 	if to == "" && d.OnTrial() != "" {

@@ -116,7 +116,7 @@ func (d Deployment) GiveUp(counts *Trial) Deployment {
 // endTrial returns d without a canary or shadow.
 func (d Deployment) endTrial() Deployment {
 	d = d.withAborted(d.Canary.Digest, true) // a promotion replaces its entry afterwards
-	d.Canary, d.Shadow, d.Trial, d.GivenUp = Canary{}, "", 0, nil
+	d.Canary, d.Shadow, d.Trial, d.GivenUp, d.Unpromoted = Canary{}, "", 0, nil, ""
 	return d
 }
 

@@ -3,6 +3,7 @@ package deploy
 import (
 	"context"
 	"errors"
+	"log/slog"
 	"slices"
 
 	"parley/broker"
@@ -12,7 +13,10 @@ import (
 
 // meetSource reconciles d with the config file's module, and reports whether d changed.
 func (v *pluginState) meetSource(d broker.Deployment) (broker.Deployment, bool) {
-	if v.sourceChanged && !v.registered && isEarlierSource(&d, v.source.Digest) {
+	if known, _ := d.Version(v.source.Digest); known.Aborted && v.sourceChanged && !v.registered {
+		v.log.Warn("the config file's module is not deployed, because it was aborted as a canary; parley plugin deploy ships it regardless",
+			slog.String("plugin", v.name), slog.String("version", broker.ShortDigest(known.Digest)))
+	} else if v.sourceChanged && !v.registered && isEarlierSource(&d, v.source.Digest) {
 		return restoreSource(d, v.source), true
 	}
 	return d.Meet(v.source, !v.registered)

@@ -116,3 +116,20 @@ func TestAVersionHasTheCommitOfATrackedModule(t *testing.T) {
 	wantCommit(module("untracked", "5"), "0123abc")
 	wantCommit(module("tracked", "6"), head+"-dirty")
 }
+
+func TestNeitherARollbackNorAReloadFollowsUpAFailedPromotion(t *testing.T) {
+	t.Parallel()
+	source := handlerModule(1, "parley_handle")
+	good, bad := variant(source, "2"), variant(source, "3")
+	d := &deployment{cli: newCLI(t), dir: t.TempDir()}
+	d.module("source", source)
+	d.yaml = putFile(t, d.dir+"/f.yaml", "host: {cache: cache}\nqueues: [{name: q}]\nplugins: [{name: shop, source: source.wasm, queue: q}]")
+	host := d.cli.start("serve", "-f", d.yaml, "--watch")
+	host.ready()
+	d.must("plugin", "deploy", "shop", "--file", d.module("good", good))
+	d.refused(1, d.promotion(bad, "--trial-timeout", "1ms"), "is not promoted")
+	wantContains(t, d.run("plugin", "rollback", "shop").err, "already aborted")
+	d.module("source", bad)
+	redistest.Eventually(t, "the host's warning", func() bool { return strings.Contains(host.err.String(), "it was aborted as a canary") })
+	d.wantRuns(good)
+}

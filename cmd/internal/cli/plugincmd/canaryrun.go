@@ -211,7 +211,7 @@ func (r canaryRun) endTrial(ctx context.Context, plugin, digest string) (outcome
 	var ended api.Rollout
 	if err == nil {
 		seen := &api.PluginState{SHA256: trial.Kept, Trial: digest}
-		ended, err = r.admin.rollBack(ctx, api.RollbackRequest{Plugin: plugin, Seen: seen}, nil)
+		ended, err = r.admin.rollBack(ctx, api.RollbackRequest{Plugin: plugin, Seen: seen, Abort: true}, nil)
 	}
 	if ended.Deployed == nil {
 		return fmt.Sprintf("it may still be on trial (%v), so check parley plugin trial %s", err, plugin), nil

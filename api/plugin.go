@@ -105,7 +105,7 @@ type Trial struct {
 	LeftOut     int64             `json:"left_out"`
 	Differences []FieldDifference `json:"different_fields"`
 
-	Waiting  int64    `json:"canary_waiting,omitempty"` // those of the canary's successes that are workflows in a long wait
+	Waiting  int64    `json:"canary_waiting,omitempty"` // those of the canary's successes that are workflows in a long wait or recent replies
 	Warnings []string `json:"warnings,omitempty"`       // what an aborted canary leaves behind
 
 	// Set only by a deploy.

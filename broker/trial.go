@@ -34,7 +34,7 @@ func (t Tally) Less(o Tally) Tally {
 type Trial struct {
 	Canary  Tally `json:"canary"`
 	Current Tally `json:"current"`           // the version that runs beside the canary, in the same time
-	Waiting int64 `json:"waiting,omitempty"` // those of the canary's successes that are workflows in a long wait
+	Waiting int64 `json:"waiting,omitempty"` // those of the canary's successes that are workflows in a long wait or recent replies
 
 	Compared    int64                      `json:"compared"`    // attempts that the shadow repeated
 	Different   int64                      `json:"different"`   // compared attempts in which the shadow's result differed

@@ -117,6 +117,9 @@ func (a *attempts) attempt(ctx context.Context, own *attemptSlot, u *broker.Unit
 	if (res.Fault != nil || before != 0) && a.plugin.Load() == p { // a version that was replaced says nothing about the next
 		a.breaker.attemptEnded(res, before)
 	}
+	if p.trial != nil && handlerRan && inv.Attempt == 1 {
+		a.workflows.CountFarFailure(ctx, p.trial, inv.Digest, &res.Settlement)
+	}
 	broker.AutoEnd(&res.Settlement)
 	if span != nil {
 		span.Ran(res)

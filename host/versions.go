@@ -66,12 +66,14 @@ func (p *plugin) digestFor(inv *Invocation) string {
 func (p *plugin) commitRejected(s *broker.Settlement) {
 	m := &s.Unit.Messages[0]
 	wasFailure := broker.Buries(s) || broker.DialogError(s) != nil
-	wasCountedAsUnit := attemptNumber(s.Unit) == 1 && !m.IsJob() && m.Dead == nil
+	countsAsUnit := attemptNumber(s.Unit) == 1 && !m.IsJob() && m.Dead == nil
 	switch {
 	case wasFailure:
 	case s.Trial && p.versions != nil:
 		p.versions.Refused(s.Unit)
-	case p.trial != nil && wasCountedAsUnit:
+	case p.trial != nil && countsAsUnit && workflow.HasOnlyEndings(s.Unit):
+		p.trial.Move(p.digest, workflow.Undecided, workflow.Failed)
+	case p.trial != nil && countsAsUnit:
 		p.trial.Count(p.digest, broker.Tally{Failed: 1}, 0)
 	}
 }

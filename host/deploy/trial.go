@@ -50,7 +50,8 @@ func newTrial(mgr *Manager, d *broker.Deployment, current, next *guest.Plugin) *
 	}
 	if d.Canary.Digest != "" {
 		t.canary = rollout.NewCanary(current, next, d.Canary.Share)
-		t.canary.JobTrial().Number = d.Trial
+		version, _ := d.Version(d.Canary.Digest)
+		t.canary.JobTrial().Number, t.canary.JobTrial().Began = d.Trial, version.Time
 	} else {
 		t.shadow = rollout.NewShadow(current, next)
 	}

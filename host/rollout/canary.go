@@ -11,6 +11,7 @@ import (
 
 	"parley/broker"
 	"parley/host"
+	"parley/internal/workflow"
 )
 
 // Canary is a host.Runner that gives a share of the units to a new plugin version, and the rest to the current one. A unit that the new version
@@ -27,8 +28,9 @@ type Canary struct {
 	back            [Parts / 64]atomic.Uint64 // bitmap of the group partitions that fell back to the current version
 
 	mu        sync.Mutex
-	jobCounts broker.Trial // protected by mu
-	backHere  []uint16     // those that fell back because of this host, in order; protected by mu
+	jobCounts broker.Trial  // protected by mu
+	replies   recentReplies // protected by mu
+	backHere  []uint16      // those that fell back because of this host, in order; protected by mu
 }
 
 // tally is a broker.Tally that is safe for concurrent use.
@@ -43,7 +45,8 @@ func (t *tally) add(failed bool) {
 
 // addUnit leaves a job to countJob.
 func (t *tally) addUnit(u *broker.Unit, failed bool) {
-	if !isJob(u) {
+	isEvidence := failed || !workflow.HasOnlyEndings(u)
+	if isEvidence && !isJob(u) {
 		t.add(failed)
 	}
 }
@@ -116,9 +119,11 @@ func failed(s *broker.Settlement) bool {
 func (c *Canary) onTrial(res host.Result, u *broker.Unit) host.Result {
 	s := &res.Settlement
 	if s.Verdict == broker.VerdictRelease {
+		s.Trial = isJob(u) // the engine makes it a failure if the workflow has broken a rule
 		return res
 	}
 	if !failed(s) {
+		c.noteReply(u, s.Effects)
 		endsWithError := broker.DialogError(s) != nil // it commits, since that may be the right answer
 		if c.canary.addUnit(u, endsWithError); endsWithError {
 			c.judge(u)
@@ -153,7 +158,9 @@ func deadLetterText(s *broker.Settlement) string {
 
 // Refused implements host.Versioned.
 func (c *Canary) Refused(u *broker.Unit) {
-	if !isJob(u) {
+	if workflow.HasOnlyEndings(u) {
+		c.canary.add(true)
+	} else if !isJob(u) {
 		c.canary.failed.Add(1) // it was counted as a commit
 	}
 	c.fallBack(u)

@@ -1,6 +1,8 @@
 package rollout
 
 import (
+	"time"
+
 	"parley/broker"
 	"parley/host"
 )
@@ -10,12 +12,13 @@ func isJob(u *broker.Unit) bool { return u.Messages[0].IsJob() }
 // JobTrial returns the counter of jobs, which the host calls.
 func (c *Canary) JobTrial() *host.JobTrial { return &c.jobs }
 
-// Trial is Counts with the canary's waiting workflows.
+// Trial is Counts with the canary's waiting workflows and recent replies.
 func (c *Canary) Trial() broker.Trial {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	jobs := &c.jobCounts
-	return broker.Trial{Canary: c.canary.get().Plus(jobs.Canary), Current: c.current.get().Plus(jobs.Current), Waiting: jobs.Waiting}
+	waiting := jobs.Waiting + c.replies.count(time.Now())
+	return broker.Trial{Canary: c.canary.get().Plus(jobs.Canary), Current: c.current.get().Plus(jobs.Current), Waiting: waiting}
 }
 
 func (c *Canary) countJob(digest string, change broker.Tally, waiting int64) {

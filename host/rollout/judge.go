@@ -26,7 +26,7 @@ const (
 	Reject                     // it very likely does, so not even an operator promotes it
 	Failing                    // it fails more, perhaps by chance
 	TooFew                     // it lacks successes
-	Provisional                // it has enough only with its waiting workflows, which may still fail
+	Provisional                // it has enough only with its waiting workflows and recent replies, which may still fail
 	Promote
 )
 

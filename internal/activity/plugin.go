@@ -13,6 +13,7 @@ import (
 	"parley/broker"
 	"parley/host"
 	"parley/internal/logline"
+	"parley/internal/workflow"
 )
 
 // Bounds of the lines that wait for the writer.
@@ -150,9 +151,17 @@ func (p *plugin) Ended(inv *host.Invocation, res *host.Result) {
 
 // committed keeps a commit among the failures if it fails a workflow, or counts against a canary.
 func (p *plugin) committed(inv *host.Invocation, res *host.Result, isSlow bool) {
+	var farFailure string
+	if res.Settlement.Trial {
+		_, farFailure = workflow.FarFailure(inv.Unit)
+	}
 	switch s := &res.Settlement; {
 	case res.Workflow != nil && res.Workflow.Outcome == broker.JobFailed:
 		p.failed(inv, res, broker.ReasonWorkflowFailed, res.Workflow.Error)
+	case res.Workflow != nil && res.Workflow.BlockedRequest != "":
+		p.failed(inv, res, broker.ReasonRemoteUnavailable, res.Workflow.BlockedRequest)
+	case farFailure != "":
+		p.failed(inv, res, broker.ReasonHandlerError, farFailure)
 	case s.Trial && broker.DialogError(s) != nil:
 		end := broker.DialogError(s)
 		p.failed(inv, res, broker.ReasonHandlerError, fmt.Sprintf("the canary ended a conversation with error %d: %s", end.Code, end.Text))

@@ -144,8 +144,7 @@ func (d *delivery) settle(ctx context.Context, call *Call, s broker.Settlement) 
 		call.finished = false
 		return d.commitStepOnly(ctx, call)
 	case call.broken != nil && s.Trial: // a canary makes no dead letters
-		s = d.rollback(call.broken)
-		s.Trial, s.Pause = true, 0
+		s = broker.Settlement{Unit: d.Unit, Verdict: broker.VerdictRollback, FailReason: call.broken.reason, FailText: call.broken.text, Trial: true}
 	case call.broken != nil:
 		if s = d.deadLetter(call.broken); call.failure == invalidResult {
 			s.Description = english.FirstRunes(s.Description, broker.MaxErrorText) + ranNote(call.rolledBack()) + d.supplyNote()
@@ -182,6 +181,7 @@ func unanswered(err error) error {
 	return nil
 }
 
+// rollback is only for the error of a call to the broker: it takes any other for a missing answer, and releases the unit.
 func (d *delivery) rollback(err error) broker.Settlement {
 	if broker.Unanswered(err) {
 		return broker.Settlement{Unit: d.Unit, Verdict: broker.VerdictRelease}
@@ -272,7 +272,7 @@ func (d *delivery) commitAt(ctx context.Context, effects []broker.Effect, behind
 		if behind && d.journal.End == 0 {
 			return journal.AtOnce
 		}
-		return d.journal.ChooseStep(d.seen, wake)
+		return d.journal.ChooseStep(d.seen, journal.Earlier(wake, d.recheckAt))
 	})
 	if d.endsJob = c.Outcome != ""; !d.endsJob {
 		d.keep()

@@ -91,6 +91,7 @@ type delivery struct {
 	report   *Report      // nil unless the job is a workflow
 
 	trialMark       string // of the commit
+	recheckAt       int64  // when the trial needs another delivery, or 0
 	hasDroppedCalls bool   // so the commit replaces the journal
 }
 

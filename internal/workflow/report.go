@@ -24,6 +24,8 @@ type Report struct {
 
 	Attempts []StepAttempt // of a worker's steps, which share a delivery
 
+	BlockedRequest string // why a canary's workflow counts as a failure although it only waits
+
 	standing     Standing // in a trial, once the delivery has committed
 	followsCrash bool     // no host has counted the attempt before
 }

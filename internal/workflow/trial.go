@@ -36,7 +36,8 @@ const maxSampledChildren = 8
 
 // Trial judges the jobs of a canary and of the stable version.
 type Trial struct {
-	Number int64 // as broker.Deployment.Trial
+	Number int64     // as broker.Deployment.Trial
+	Began  time.Time // by the broker's clock
 	// Count adds to the tally of a version, and to the number of its jobs that are Waiting. Each change may be negative.
 	Count func(digest string, change broker.Tally, waiting int64)
 }
@@ -135,6 +136,9 @@ func (d *delivery) restingStanding(ctx context.Context, j *journal.Journal, budg
 	goesOnSoon := deadline != 0 && deadline-d.report.Began.UnixMilli() < longWait.Milliseconds()
 	if goesOnSoon || len(j.Steps) > 0 {
 		return Undecided
+	}
+	if standing := d.requestsStanding(ctx, j); standing != Waiting {
+		return standing
 	}
 	for _, n := range slices.Sorted(maps.Values(j.Children)) {
 		if *budget--; *budget < 0 {

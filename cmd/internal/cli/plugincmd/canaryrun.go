@@ -148,6 +148,23 @@ func (r canaryRun) latestFailure(ctx context.Context, plugin, digest string) str
 
 var errTrialTakenOver = errors.New("another command ended or replaced its trial")
 
+// trialWatch times the watch of a provisional verdict. The timeout bounds the wait for enough attempts, and does not shorten that watch.
+type trialWatch struct {
+	watched     time.Duration
+	hasTimedOut bool
+}
+
+func (w *trialWatch) observe(verdict rollout.Verdict) {
+	isOvertime := w.hasTimedOut && w.watched > 0
+	if verdict == rollout.Provisional || isOvertime {
+		w.watched += trialPollInterval
+	}
+}
+
+func (w *trialWatch) isComplete() bool { return w.watched > waitingGrace }
+
+func (w *trialWatch) isLastPoll() bool { return w.hasTimedOut && (w.watched == 0 || w.isComplete()) }
+
 // awaitEvidence polls the trial until its counts justify a promotion. An error says why they do not.
 func (r canaryRun) awaitEvidence(ctx context.Context, plugin, digest string) (api.Trial, error) {
 	waiting := r.out.LoggedProgress("waiting for the canary of " + plugin)
@@ -156,14 +173,12 @@ func (r canaryRun) awaitEvidence(ctx context.Context, plugin, digest string) (ap
 	defer deadline.Stop()
 	poll := time.NewTicker(trialPollInterval)
 	defer poll.Stop()
-	var watched time.Duration // with a provisional verdict
-	for isLast := false; ; {
+	var watch trialWatch
+	for {
 		trial, err := r.admin.PluginTrial(ctx, plugin)
 		verdict := r.verdict(&trial)
-		if verdict == rollout.Provisional {
-			watched += trialPollInterval
-		}
-		isGraceOver := isLast || watched > waitingGrace
+		watch.observe(verdict)
+		isLast := watch.isLastPoll()
 		switch {
 		case isTemporary(err) && !isLast: // such as a host that restarts behind a proxy
 		case errors.Is(err, broker.ErrNoTrial):
@@ -176,19 +191,19 @@ func (r canaryRun) awaitEvidence(ctx context.Context, plugin, digest string) (ap
 			return trial, errors.New("it was aborted after it failed " + failuresText(&trial))
 		case trial.Status == api.RolloutRefused:
 			return trial, errors.New("every host rejects it (parley plugin list shows why)")
-		case verdict == rollout.Promote, verdict == rollout.Provisional && isGraceOver:
+		case verdict == rollout.Promote, verdict == rollout.Provisional && watch.isComplete():
 			return trial, nil
 		case isLast:
 			return trial, fmt.Errorf("in %v, %s", r.timeout, r.shortfall(&trial))
 		case verdict == rollout.Provisional:
-			waiting.Describe(fmt.Sprintf("canary of %s: watching %s", plugin, english.Plural(trial.Waiting, "waiting workflow")))
+			waiting.Describe(fmt.Sprintf("canary of %s: watching %s", plugin, english.Plural(trial.Waiting, "provisional result")))
 		default:
 			waiting.Describe(fmt.Sprintf("canary of %s: %d of %d attempts succeeded, %d failed", plugin, trial.Units-trial.Failed, r.minAttempts, trial.Failed))
 		}
 		select {
 		case <-poll.C:
 		case <-deadline.C:
-			isLast = true
+			watch.hasTimedOut = true
 		case <-ctx.Done():
 			return trial, ctx.Err()
 		}

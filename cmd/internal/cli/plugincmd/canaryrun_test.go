@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"parley/api"
+	"parley/host/rollout"
 )
 
 func TestWhichCountsJustifyAPromotion(t *testing.T) {
@@ -24,6 +25,19 @@ func TestWhichCountsJustifyAPromotion(t *testing.T) {
 	} {
 		if shortfall := f.shortfall(&c.trial); (shortfall == "") != c.want {
 			t.Errorf("%s: got %q, want a promotion: %v", name, shortfall, c.want)
+		}
+	}
+}
+
+func TestTheTimeoutDoesNotShortenAWatch(t *testing.T) {
+	fullWatch := int(waitingGrace / trialPollInterval)
+	for verdict, want := range map[rollout.Verdict]int{rollout.TooFew: 0, rollout.Provisional: fullWatch} {
+		watch, polls := trialWatch{hasTimedOut: true}, 0
+		for watch.observe(verdict); !watch.isLastPoll() && polls <= fullWatch; polls++ {
+			watch.observe(rollout.TooFew) // as when a waiting workflow goes on
+		}
+		if polls != want {
+			t.Errorf("verdict %v at the timeout: %d more polls, want %d", verdict, polls, want)
 		}
 	}
 }

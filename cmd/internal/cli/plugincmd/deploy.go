@@ -41,9 +41,9 @@ effects are discarded. Check the results with plugin trial, then run plugin prom
 
 With --canary and --promote, the command waits for the result. It promotes the canary once --min-attempts of its first
 attempts have succeeded, and its failure rate is at most 2 percentage points above the running version's. A workflow
-counts once, by how it ends; one in a long wait counts as a success. If a host
-rejects the canary, it is aborted, --trial-timeout passes or the command is interrupted, the trial ends and the exit
-code is 1. So too little traffic fails.
+counts once, by how it ends; one in a long wait counts as a success after a minute, which may outlast the timeout.
+If a host rejects the canary, it is aborted, --trial-timeout passes or the command is interrupted, the trial ends and
+the exit code is 1. So too little traffic fails.
 
 plugin history shows who deployed a version, its --note, and its git commit: that of a --dir or --file that git tracks,
 with -dirty if there are uncommitted changes, or else the one that CI names, as in GITHUB_SHA. --git-commit overrides both.`

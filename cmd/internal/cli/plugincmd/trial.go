@@ -83,7 +83,7 @@ func (g commands) printTrial(cmd *cobra.Command, t *api.Trial) error {
 	}
 	pairs = append(pairs, "failed", api.Failures(t.Units, t.Failed), "beside it", broker.ShortDigest(t.Kept), "of that failed", api.Failures(t.KeptUnits, t.KeptFailed))
 	if t.Waiting > 0 {
-		pairs = append(pairs, "still waiting", english.Plural(t.Waiting, "workflow"))
+		pairs = append(pairs, "still waiting", english.Plural(t.Waiting, "provisional result"))
 	}
 	for _, warning := range t.Warnings {
 		pairs = append(pairs, "warning", warning)

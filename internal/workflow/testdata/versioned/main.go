@@ -123,6 +123,9 @@ func run(w *flow.Workflow, input string) (string, error) {
 	if how, isDetour := strings.CutPrefix(input, "detour "); isDetour {
 		return detour(w, how)
 	}
+	if request, isRequest := strings.CutPrefix(input, "ask "); isRequest {
+		return ask(w, request)
+	}
 	if order, isPayment := strings.CutPrefix(input, "pay "); isPayment {
 		return pay(w, strings.Fields(order))
 	}
@@ -193,7 +196,7 @@ func run(w *flow.Workflow, input string) (string, error) {
 
 func init() {
 	sdk.Handle(sdk.ByType{
-		"plain": plain, "charge": charge, "renamed": charge, "relay": flow.Handler(relay), "reserve": flow.Handler(reserve), "*": flow.Handler(run),
+		"plain": plain, "charge": charge, "renamed": charge, "relay": flow.Handler(relay), "reserve": flow.Handler(reserve), "*": serveOrRun,
 	}.Handle)
 }
 

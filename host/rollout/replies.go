@@ -1,0 +1,53 @@
+package rollout
+
+import (
+	"slices"
+	"time"
+
+	"parley/broker"
+)
+
+// replyGrace is how long a reply of the canary is only a provisional success. Without it, a burst of wrong replies would be promoted
+// before their callers have failed.
+const replyGrace = 10 * time.Second
+
+// recentReplies counts the replies of the last replyGrace, by the second.
+type recentReplies []replyBucket
+
+type replyBucket struct {
+	began time.Time
+	count int64
+}
+
+func (r *recentReplies) add(now time.Time) {
+	if len(*r) == 0 || now.Sub((*r)[len(*r)-1].began) >= time.Second {
+		r.expire(now)
+		*r = append(*r, replyBucket{began: now})
+	}
+	(*r)[len(*r)-1].count++
+}
+
+func (r *recentReplies) expire(now time.Time) {
+	*r = slices.DeleteFunc(*r, func(b replyBucket) bool { return now.Sub(b.began) >= replyGrace })
+}
+
+func (r *recentReplies) count(now time.Time) (sum int64) {
+	r.expire(now)
+	for _, b := range *r {
+		sum += b.count
+	}
+	return sum
+}
+
+// noteReply is for a commit of the canary. A side that ends its conversation hears no more, so its success is final.
+func (c *Canary) noteReply(u *broker.Unit, effects []broker.Effect) {
+	m := &u.Messages[len(u.Messages)-1]
+	has := func(kind broker.EffectKind) bool {
+		return slices.ContainsFunc(effects, func(e broker.Effect) bool { return e.Kind == kind && e.Conversation == m.Conversation })
+	}
+	if m.Conversation != "" && has(broker.EffectSend) && !has(broker.EffectEnd) {
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		c.replies.add(time.Now())
+	}
+}

@@ -1,0 +1,60 @@
+package workflow
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"parley/broker"
+	"parley/broker/sbxml"
+	"parley/internal/workflow/journal"
+)
+
+// A wrong reply fails in its caller, so a service's trial learns of it only from how the conversation ends.
+
+// The codes of the broker's Errors that no reply has caused.
+const (
+	codeServiceDropped   = -8470
+	codeLifetimeExceeded = -8489
+)
+
+// HasOnlyEndings reports whether all messages of u are an EndDialog or an Error. To handle those is no success in a trial.
+func HasOnlyEndings(u *broker.Unit) bool {
+	for i := range u.Messages {
+		if kind := u.Messages[i].Kind; kind != broker.KindEndDialog && kind != broker.KindError {
+			return false
+		}
+	}
+	return true
+}
+
+// FarFailure finds the first Error of u that says that the far side has failed. handle is "" without one.
+func FarFailure(u *broker.Unit) (handle, text string) {
+	for i := range u.Messages {
+		m := &u.Messages[i]
+		if m.Kind != broker.KindError || m.Dead != nil {
+			continue
+		}
+		code, description, err := sbxml.Parse(m.Body)
+		if err == nil && !slices.Contains([]int{journal.CodeJobCancelled, codeServiceDropped, codeLifetimeExceeded}, code) {
+			return m.Conversation, fmt.Sprintf("the conversation with %s ended with error %d: %s", m.FarService, code, description)
+		}
+	}
+	return "", ""
+}
+
+// CountFarFailure counts a failure of the far side against the version that has handled its Error. A conversation stays on one version, so
+// that one has served it, unless it began before the trial. s is of a first attempt, and is not yet settled.
+func (e *Engine) CountFarFailure(ctx context.Context, t *Trial, digest string, s *broker.Settlement) {
+	handle, _ := FarFailure(s.Unit)
+	store, hasDialogs := e.Store.(broker.Dialogs)
+	hasFailedItself := s.Verdict != broker.VerdictCommit || broker.Buries(s) || broker.DialogError(s) != nil
+	if handle == "" || !hasDialogs || hasFailedItself {
+		return
+	}
+	endpoint, err := store.Endpoint(ctx, handle)
+	hasServed := !endpoint.Initiator || endpoint.NextReceive > 0 // either version may have begun it
+	if err == nil && hasServed && !endpoint.CreatedAt.Before(t.Began) {
+		t.Move(digest, Undecided, Failed)
+	}
+}

@@ -71,7 +71,7 @@ func (p *plugin) commitRejected(s *broker.Settlement) {
 	case wasFailure:
 	case s.Trial && p.versions != nil:
 		p.versions.Refused(s.Unit)
-	case p.trial != nil && countsAsUnit && workflow.HasOnlyEndings(s.Unit):
+	case p.trial != nil && countsAsUnit && workflow.HasOnlyErrors(s.Unit):
 		p.trial.Move(p.digest, workflow.Undecided, workflow.Failed)
 	case p.trial != nil && countsAsUnit:
 		p.trial.Count(p.digest, broker.Tally{Failed: 1}, 0)

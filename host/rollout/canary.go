@@ -45,7 +45,7 @@ func (t *tally) add(failed bool) {
 
 // addUnit leaves a job to countJob.
 func (t *tally) addUnit(u *broker.Unit, failed bool) {
-	isEvidence := failed || !workflow.HasOnlyEndings(u)
+	isEvidence := failed || !workflow.HasOnlyErrors(u)
 	if isEvidence && !isJob(u) {
 		t.add(failed)
 	}
@@ -158,7 +158,7 @@ func deadLetterText(s *broker.Settlement) string {
 
 // Refused implements host.Versioned.
 func (c *Canary) Refused(u *broker.Unit) {
-	if workflow.HasOnlyEndings(u) {
+	if workflow.HasOnlyErrors(u) {
 		c.canary.add(true)
 	} else if !isJob(u) {
 		c.canary.failed.Add(1) // it was counted as a commit

@@ -18,10 +18,10 @@ const (
 	codeLifetimeExceeded = -8489
 )
 
-// HasOnlyEndings reports whether all messages of u are an EndDialog or an Error. To handle those is no success in a trial.
-func HasOnlyEndings(u *broker.Unit) bool {
+// HasOnlyErrors reports whether all messages of u are Errors. To handle those is no success in a trial.
+func HasOnlyErrors(u *broker.Unit) bool {
 	for i := range u.Messages {
-		if kind := u.Messages[i].Kind; kind != broker.KindEndDialog && kind != broker.KindError {
+		if u.Messages[i].Kind != broker.KindError {
 			return false
 		}
 	}

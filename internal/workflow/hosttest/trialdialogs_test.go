@@ -103,9 +103,9 @@ func TestATrialCountsTheErrorsOfAServicesCallers(t *testing.T) {
 					return want == broker.Tally{Units: t.Units + t.KeptUnits, Failed: t.Failed + t.KeptFailed}
 				}
 			}
-			x.awaitTrial(counts(broker.Tally{Units: 3}))
+			x.awaitTrial(counts(broker.Tally{Units: 4})) // three requests and an EndDialog
 			x.signal("failed", "paid", `"no"`)
-			x.awaitTrial(counts(broker.Tally{Units: 4, Failed: 1}))
+			x.awaitTrial(counts(broker.Tally{Units: 5, Failed: 1}))
 			if version == "canary" {
 				x.awaitTrial(func(t api.Trial) bool { return t.Failed == 1 })
 				x.awaitFailure("error 128: job failed has failed")

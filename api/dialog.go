@@ -77,7 +77,7 @@ type Dialog struct {
 	Attempts  int         `json:"delivery_count"` // the highest count among waiting messages
 	LastError string      `json:"last_error"`
 	TraceID   string      `json:"trace_id"`
-	Job       *JobRef     `json:"job,omitempty"` // the workflow that began it
+	Job       *JobRef     `json:"begun_by,omitempty"` // the workflow that began it
 
 	Sides []broker.DialogSide `json:"-"`
 }

@@ -17,7 +17,7 @@ type JobStep struct {
 	Attempts int             `json:"attempts,omitempty"` // of a step
 	Child    *JobRef         `json:"child,omitempty"`    // without a uid
 
-	Conversation *JobConversation `json:"conversation,omitempty"` // of a call on a dialog that has begun
+	Conversation *JobConversation `json:"in_conversation,omitempty"` // of a call on a dialog that has begun
 
 	ChildStatus broker.JobStatus `json:"child_status,omitempty" enum:"scheduled,queued,running,retrying,waiting,completed,failed,cancelled"` // of the job of a child that the workflow waits for, if it can be read
 

@@ -119,9 +119,9 @@ export interface JobStep {
   attempts?: number;
   child?: JobRef;
   child_status?: "scheduled" | "queued" | "running" | "retrying" | "waiting" | "completed" | "failed" | "cancelled" | (string & {});
-  conversation?: JobConversation;
   due_time: string | null;
   finished_time: string | null;
+  in_conversation?: JobConversation;
   kind: "step" | "undo" | "sleep" | "signal" | "child" | "cancel" | "rerun" | "send" | "receive" | "end" | (string & {});
   last_error?: string;
   name: string;

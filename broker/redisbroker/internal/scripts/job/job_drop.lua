@@ -1,6 +1,6 @@
 -- job_drop: ask the host of a workflow to drop calls that have not completed, and to move it to the deployed version. The host checks the
 -- request against the journal, so a repeated one has no effect.
--- lib: names base entry lock stored scheduled foreign waits notify park giveback dialog transmit reach gate fairindex jobview
+-- lib: names base entry lock stored scheduled foreign waits notify park giveback dialog transmit reach gate fairindex
 -- KEYS 1: meta of the queue.
 -- ARGV 1: now in ms, '' for the server's  2: the job's uid  3: the request.
 -- RETURNS OK, or ENDED.

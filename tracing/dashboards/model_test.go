@@ -24,7 +24,6 @@ import (
 
 // scraped returns telemetry and a Prometheus that scrapes it.
 func scraped(t *testing.T) (*tracing.Telemetry, prometheus) {
-	tier.Slow(t)
 	t.Parallel()
 	telemetry, err := tracing.Setup(t.Context(), tracing.Options{Namespace: "ns", Prometheus: "127.0.0.1:0"})
 	if err != nil {
@@ -64,6 +63,7 @@ func pick[T any](dice *rand.Rand, from ...T) T { return from[dice.IntN(len(from)
 
 // The model draws a series as Prometheus has it, and the plugin then spells that in one of many ways.
 func TestAPluginsSumsAreThoseOfAModel(t *testing.T) {
+	tier.Slow(t)
 	telemetry, p := scraped(t)
 	dice, want := rand.New(rand.NewPCG(7, 7)), map[string]float64{}
 	spellings := map[string][]attribute.Value{
@@ -112,6 +112,7 @@ func TestAPluginsSumsAreThoseOfAModel(t *testing.T) {
 }
 
 func TestTheP95OfJobsIsWithinHalf(t *testing.T) {
+	tier.Slow(t)
 	telemetry, p := scraped(t)
 	query := strings.ReplaceAll(panelQuery(t, "operations.json", "Job duration, p95"), "(orders)", ".*")
 	durations := []time.Duration{12 * time.Second, 310 * time.Second, 10 * time.Minute}

@@ -122,6 +122,9 @@ func (a *attempts) attempt(ctx context.Context, own *attemptSlot, u *broker.Unit
 	}
 	broker.AutoEnd(&res.Settlement)
 	if span != nil {
+		if reported := res.Telemetry; reported != nil {
+			reported.Stable = reported.Digest == a.plugin.Load().digest
+		}
 		span.Ran(res)
 	}
 	if len(res.Settlement.Effects) > 0 {

@@ -134,3 +134,31 @@ type spySpan struct {
 func (s *spySpan) Traceparent() string { return s.tp }
 func (s *spySpan) Ran(*Result)         { s.o.say("ran") }
 func (s *spySpan) Settled(e Settled)   { s.o.say("settled %d", e.Consequence) }
+
+// reportsTelemetry is a plugin whose attempts report each of these in turn.
+type reportsTelemetry struct {
+	*fakeRunner
+	reports []GuestTelemetry
+}
+
+func (r reportsTelemetry) Run(ctx context.Context, inv *Invocation) Result {
+	res := r.fakeRunner.Run(ctx, inv)
+	res.Telemetry = &r.reports[r.runs.Load()-1]
+	return res
+}
+
+func TestTelemetrySaysWhetherItsVersionIsStable(t *testing.T) {
+	onEachBroker(t, func(t *testing.T, e *env) {
+		f := &fakeRunner{}
+		reports := []GuestTelemetry{{Digest: f.Digest()}, {Digest: "canary"}}
+		r := e.start(func(c *Config) {
+			one(PluginConfig{Runner: reportsTelemetry{f, reports}, MaxReaders: 1})(c)
+			c.Observer = &spyObserver{}
+		})
+		e.send("q", "", 2)
+		e.committed(2, "q", r)
+		if r.halt(); !reports[0].Stable || reports[1].Stable {
+			t.Errorf("got %+v", reports)
+		}
+	})
+}

@@ -32,6 +32,7 @@ func (c *counters) turn(units int, waiting int64) {
 type MonitorInfo struct {
 	Queue, Plugin string
 	Digest        string // of the plugin's module
+	OnTrial       string // digest of its canary or shadow; only deploy.Manager.Monitors sets it
 	State         State
 	Off           bool // the queue is off
 	Paused        bool // activation is off

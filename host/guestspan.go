@@ -65,6 +65,10 @@ type GuestTelemetry struct {
 	Metrics []GuestSeries
 	Digest  string // of the module
 	Dropped int    // spans, attributes, events and measurements that were invalid or beyond a limit
+	Trimmed int    // the part of Dropped that made room for slower or failed spans
+	Stable  bool   // set by the host: Digest was the plugin's stable version when the attempt ended
+
+	DroppedLines int // log lines beyond the rate limit
 
 	SpanPositions []int32 // see SpanPosition; nil unless spans were dropped
 }

@@ -14,7 +14,7 @@ type dropCount struct {
 // countDrop counts items, and logs why they were dropped at a limited rate.
 func (t *Telemetry) countDrop(count *dropCount, items int, why string) {
 	total := count.Add(int64(items))
-	if now, _ := count.lines.may(); now {
+	if now, _ := count.lines.may(""); now { // why may quote an error, so it is no kind
 		t.opt.Log.Warn("telemetry is being dropped", slog.String("reason", why), slog.Int64("total", total))
 	}
 }
@@ -27,6 +27,6 @@ func (t *Telemetry) dropsByReason() map[string]int64 {
 	return map[string]int64{
 		"queue_full": t.full.Load(), "export_failed": t.failed.Load(), "log_record": t.unlogged.Load(),
 		"failure_limit": t.overFailureLimit.Load(), "plugin_limit": t.ofPlugins.Load(), "statement_limit": t.omittedStatements.Load(),
-		"storage_limit": t.unstored.Load(), "storage_failed": t.lostSteps.Load(),
+		"storage_limit": t.unstored.Load(), "storage_failed": t.lostSteps.Load(), "span_limit": t.trimmedSpans.Load(), "log_limit": t.overLogLimit.Load(),
 	}
 }

@@ -16,26 +16,29 @@ import (
 
 // exportSpans sends a batch to Options.Exporter and to the collector.
 func (t *Telemetry) exportSpans(batch []finishedSpan, bytes int) {
-	spans := len(batch)
-	done := func(err error, to *endpoint) {
+	done := func(spans int, err error, to *endpoint) {
 		if err != nil {
 			t.failed.Add(int64(rejected(err, spans)))
 			t.trouble.export(t.life, "spans could not be exported and are dropped", err, to)
 		}
 	}
 	if t.exporter != nil {
-		done(t.exportWhole(batch), nil)
+		done(len(batch), t.exportWhole(batch), nil)
 	}
 	if t.otlp == nil {
 		return
 	}
+	t.pipe.requests.start(bytes, func() {
+		t.pipe.sendSplitting(batch, t.uploadSpans, func(spans int, err error) { done(spans, err, t.pipe.requests.to) })
+	})
+}
+
+func (t *Telemetry) uploadSpans(ctx context.Context, batch []finishedSpan) error {
 	request, err := requestOf(batch)
 	if err != nil {
-		done(err, nil)
-		return
+		return err
 	}
-	send := func(ctx context.Context) error { return t.otlp.UploadTraces(ctx, request) }
-	t.pipe.requests.start(bytes, send, func(err error) { done(err, t.pipe.requests.to) })
+	return t.otlp.UploadTraces(ctx, request)
 }
 
 func (t *Telemetry) exportWhole(batch []finishedSpan) error {

@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"net/url"
 	"reflect"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -50,18 +51,48 @@ func (t *Telemetry) newRequests(what string, to *endpoint, most int, timeout tim
 	return &exportRequests{t: t, what: what, to: to, timeout: timeout, retryFor: maxRetryTime, slots: make(chan struct{}, most), lines: trouble{log: t.opt.Log}}
 }
 
-// start waits for room, and then sends in the background. done gets the final result. Only one goroutine may call start and wait.
-func (r *exportRequests) start(bytes int, send func(context.Context) error, done func(error)) {
+// start waits for room, and then calls send in the background. Only one goroutine may call start and wait.
+func (r *exportRequests) start(bytes int, send func()) {
 	slots := min(1+bytes/requestBytes, cap(r.slots))
 	for range slots {
 		r.slots <- struct{}{}
 	}
 	r.running.Go(func() {
-		done(r.retry(send))
+		send()
 		for range slots {
 			<-r.slots
 		}
 	})
+}
+
+// minSplitBytes bounds the number of requests to a receiver that rejects every size.
+const minSplitBytes = 16 << 10
+
+// sendSplitting sends a batch, or its halves if it is too large for the receiver. done gets the final result of each part.
+func (p *pipe[T]) sendSplitting(batch []T, send func(context.Context, []T) error, done func(items int, err error)) {
+	err := p.requests.retry(func(ctx context.Context) error { return send(ctx, batch) })
+	if half := len(batch) / 2; half > 0 && isTooLarge(err) && p.sizeOfAll(batch) > minSplitBytes {
+		p.sendSplitting(batch[:half], send, done)
+		p.sendSplitting(batch[half:], send, done)
+		return
+	}
+	done(len(batch), err)
+}
+
+func (p *pipe[T]) sizeOfAll(batch []T) (bytes int) {
+	for _, item := range batch {
+		bytes += p.size(item)
+	}
+	return bytes
+}
+
+// isTooLarge reads the text, because the HTTP clients have no type for 413, and gRPC has the same code for an exhausted quota.
+func isTooLarge(err error) bool {
+	if err == nil || partial.MatchString(err.Error()) {
+		return false
+	}
+	text := err.Error()
+	return strings.Contains(text, ": 413 ") || status.Code(err) == codes.ResourceExhausted && strings.Contains(text, "large")
 }
 
 // wait returns when no request is in flight. r may be nil.

@@ -112,13 +112,8 @@ func makeHostGauges(k *maker) hostGauges {
 
 // read is the collection callback.
 func (g *gauges) read(ctx context.Context, o metric.Observer) error {
-	g.m.mu.Lock()
-	monitors := g.m.monitors
-	g.m.mu.Unlock()
-	if monitors != nil {
-		for _, i := range monitors() {
-			g.readMonitor(&i, o)
-		}
+	for _, i := range g.m.watched() {
+		g.readMonitor(&i, o)
 	}
 	if pools := g.m.pools.Load(); pools != nil {
 		for _, p := range (*pools)() {

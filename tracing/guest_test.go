@@ -104,7 +104,7 @@ func TestAGuestsMetricsAreExportedAndCannotPassForParleys(t *testing.T) {
 	latency := measured("histogram", "http.client.request.duration", 0.7)
 	latency.Unit, latency.Bounds = "s", []float64{0.5, 1}
 	for range 2 {
-		b.deliver([]broker.Message{message("m1", 0, nil)}, host.Result{Telemetry: &host.GuestTelemetry{Dropped: 10, Metrics: []host.GuestSeries{
+		b.deliver([]broker.Message{message("m1", 0, nil)}, host.Result{Telemetry: &host.GuestTelemetry{Dropped: 13, Trimmed: 3, DroppedLines: 4, Metrics: []host.GuestSeries{
 			measured("counter", "orders.paid", 2, attribute.String("parley_plugin", "other"), attribute.String("plan", "pro")),
 			measured("gauge", "depth", 7), measured("updowncounter", "open", -1), latency,
 			measured("counter", "parley_attempts", 100), measured("histogram", "depth", 1),
@@ -119,6 +119,8 @@ func TestAGuestsMetricsAreExportedAndCannotPassForParleys(t *testing.T) {
 		`plugin_http_client_request_duration_seconds_bucket{` + own + `service_namespace="shop",le="1"} 2`,
 		`plugin_parley_attempts_total{` + own + `service_namespace="shop"} 200`,
 		`parley_telemetry_dropped_total{parley_reason="plugin_limit",service_namespace="shop"} 24`,
+		`parley_telemetry_dropped_total{parley_reason="span_limit",service_namespace="shop"} 6`,
+		`parley_telemetry_dropped_total{parley_reason="log_limit",service_namespace="shop"} 8`,
 	} {
 		if !strings.Contains(text, "\n"+want+"\n") {
 			t.Errorf("the endpoint lacks %s", want)
@@ -161,16 +163,17 @@ func TestAPluginsSeriesAreBoundedUntilItIsReplaced(t *testing.T) {
 	}
 	record("stock", "v2", "fixed", 1) // as a canary
 	record("mail", "v1", "m0", 1)
-	want(maxSeriesOfPlugin+1, 5)
+	want(maxSeriesOfPlugin+2, 8)
+	wantSamples(t, b, `^m\d_total.*overflow`, "otel_metric_overflow", "true 1", "true 1", "true 1", "true 4") // the last is at the plugin's limit
 	if n := b.log.count(`the metric \"m0\" has more than 500 series`); n != 1 {
 		t.Errorf("logged %s", b.log)
 	}
 	g.plugins["stock"].swept = time.Time{}
 	g.forgetWhere(func(s *guestSeries) bool { s.updated = s.updated.Add(-replacedAfter); return false })
 	record("stock", "v2", "fixed", 1)
-	want(2, 5)
+	want(2, 8)
 	g.forget(func(string) bool { return true })
-	want(0, 5)
+	want(0, 8)
 }
 
 // BenchmarkAMillionAttributeValues reports how much the heap grows after the first tenth of a million attempts, each with another customer

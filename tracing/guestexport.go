@@ -25,6 +25,7 @@ type guestPoint = metricdata.HistogramDataPoint[float64]
 
 // read copies all series, so that attempts do not wait while they are encoded.
 func (g *guestMetrics) read() map[scopedFamily][]guestPoint {
+	g.forgetOrphanedGauges(g.monitors(), time.Now())
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	all, now := map[scopedFamily][]guestPoint{}, time.Now()

@@ -42,28 +42,77 @@ func TestAMeasurementCanWaitForTheCommit(t *testing.T) {
 
 func TestADeployChangesBucketsAndKinds(t *testing.T) {
 	b := setup(t, func(o *Options) { o.Prometheus = "127.0.0.1:0" })
-	g := &b.metrics.guests
+	g, stable := &b.metrics.guests, "v1"
 	record := func(digest, kind, name string, value float64, bounds ...float64) {
 		m := measured(kind, name, value)
 		m.Bounds = bounds
-		g.record("orders", "stock", &host.GuestTelemetry{Digest: digest, Metrics: []host.GuestSeries{m}})
+		g.record("orders", "stock", &host.GuestTelemetry{Digest: digest, Stable: digest == stable, Metrics: []host.GuestSeries{m}})
 	}
-	record("v1", "histogram", "size", 7, 1, 10)
-	record("v2", "histogram", "size", 3, 5, 10)
-	record("v1", "histogram", "size", 4, 1, 10) // beside the canary
-	wantSamples(t, b, "^size_bucket", "le", "5 2", "10 3", "+Inf 3")
+	record("v1", "histogram", "cart", 7, 10, 100)
+	record("v1", "gauge", "level", 1)
+	record("v2", "histogram", "cart", 7, 5, 50, 500) // as a canary
+	record("v2", "histogram", "level", 2)
+	wantSamples(t, b, "^cart_bucket", "le", "10 2", "100 2", "+Inf 2")
+	wantSamples(t, b, "^level", "parley_plugin", "stock 1")
 
-	g.families["size"].ofPlugin["stock"].used = time.Now().Add(-replacedAfter) // it was rolled back
-	record("v1", "histogram", "size", 1, 1, 10)
-	wantSamples(t, b, "^size_bucket", "le", "1 1", "10 4", "+Inf 4")
+	stable = "v2"
+	record("v2", "histogram", "cart", 7, 5, 50, 500)
+	record("v2", "histogram", "level", 2)
+	record("v1", "histogram", "cart", 7, 10, 100) // in a pinned workflow
+	wantSamples(t, b, "^cart_bucket", "le", "5 0", "50 2", "500 2", "+Inf 2")
 
-	record("v1", "gauge", "size.count", 99)
-	wantSamples(t, b, "^size_count", "parley_plugin", "stock 4")
-	record("v3", "gauge", "size", 8)
-	wantSamples(t, b, "^size", "parley_plugin", "stock 8")
-	if dropped := b.ofPlugins.Load(); dropped != 1 {
-		t.Errorf("dropped %d, want the gauge that collides", dropped)
+	stable = "v1"
+	record("v1", "histogram", "cart", 7, 10, 100)
+	record("v1", "gauge", "level", 3)
+	wantSamples(t, b, "^cart_bucket", "le", "10 1", "100 1", "+Inf 1")
+	wantSamples(t, b, "^level", "parley_plugin", "stock 3")
+
+	stable = "v3"
+	record("v3", "histogram", "cart", 7, 10, 100)
+	record("v3", "gauge", "cart.count", 99)
+	wantSamples(t, b, "^cart_(count|sum)", "parley_plugin", "stock 2", "stock 14")
+	if dropped := b.ofPlugins.Load(); dropped != 2 || b.log.count("of another version") != 1 {
+		t.Errorf("dropped %d, want the canary's histogram and the gauge that collides: %s", dropped, b.log)
 	}
+}
+
+func TestAGaugeGoesWithItsVersions(t *testing.T) {
+	b := setup(t, func(o *Options) { o.Prometheus = "127.0.0.1:0" })
+	g := &b.metrics.guests
+	watch := func(stable, onTrial string, units int64) {
+		b.Watch(func() []host.MonitorInfo {
+			return []host.MonitorInfo{{Queue: "orders", Plugin: "stock", Digest: stable, OnTrial: onTrial, Units: units}}
+		})
+	}
+	set := func(digest string, isStable bool) {
+		g.record("orders", "stock", &host.GuestTelemetry{Digest: digest, Stable: isStable, Metrics: []host.GuestSeries{
+			measured("gauge", "lag", 1, attribute.String("src", digest)), measured("gauge", "lag", 1, attribute.String("src", "all")),
+		}})
+	}
+	wantLater := func(want ...string) {
+		t.Helper()
+		page(t, b)
+		g.forgetOrphanedGauges(g.monitors(), time.Now().Add(replacedAfter))
+		wantSamples(t, b, "^lag", "src", want...)
+	}
+	watch("v1", "v2", 2)
+	set("v1", true)
+	set("v2", false)
+	wantLater("all 1", "v1 1", "v2 1")
+	watch("v1", "", 2) // the canary is aborted
+	wantLater("all 1", "v1 1")
+	watch("v3", "", 2) // it has had no message yet
+	wantLater("all 1", "v1 1")
+	set("v3", true)
+	wantLater("all 1", "v3 1")
+	watch("v4", "", 3) // it records no metrics
+	wantLater("all 1", "v3 1")
+	watch("v4", "", 4)
+	wantLater()
+	set("v4", true)
+	wantLater("all 1", "v4 1")
+	b.Watch(func() []host.MonitorInfo { return nil })
+	wantLater()
 }
 
 // seriesCounter counts the histogram series of the meter shop.
@@ -88,7 +137,7 @@ func TestManySeriesFitTheRequestsOfGRPC(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s, got := grpc.NewServer(), new(seriesCounter)
+	s, got := grpc.NewServer(grpc.MaxRecvMsgSize(256<<10)), new(seriesCounter)
 	metricspb.RegisterMetricsServiceServer(s, got)
 	go func() { _ = s.Serve(l) }()
 	defer s.Stop()

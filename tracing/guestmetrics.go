@@ -15,7 +15,7 @@ import (
 	"parley/host"
 )
 
-// Limits on the series that plugins record. A measurement that needs one more is dropped and counted.
+// Limits on the series that plugins record. A measurement that needs one more is counted, and goes to an overflow series if it can.
 const (
 	maxSeriesOfMetric = 500 // in one plugin, so that one attribute with many values leaves room for its other metrics
 	maxSeriesOfPlugin = 2_000
@@ -30,7 +30,8 @@ var defaultBounds = []float64{0, 5, 10, 25, 50, 75, 100, 250, 500, 750, 1000, 25
 
 // guestMetrics adds up what the attempts of all plugins record. Unlike the SDK's instruments, it can forget series and change buckets.
 type guestMetrics struct {
-	t *Telemetry
+	t        *Telemetry
+	monitors func() []host.MonitorInfo
 
 	mu       sync.Mutex                     // guards the rest
 	families map[string]*guestFamily        // by name on the Prometheus endpoint
@@ -55,13 +56,12 @@ type familyShare struct {
 	count  int       // of series
 	bounds []float64 // of a histogram. All series have the same, or else they could not be summed
 	digest string    // of the version that has defined it
-	used   time.Time // by that version
 }
 
 type pluginSeries struct {
-	count    int
-	swept    time.Time
-	versions []string // the latest digests, in the order in which they appeared
+	count int
+	swept time.Time
+	deployment
 }
 
 type guestSeries struct {
@@ -71,6 +71,7 @@ type guestSeries struct {
 	start, updated        time.Time
 	value                 float64       // the sum, or a gauge's last value
 	counts                []uint64      // of a histogram
+	setBy                 []string      // the digests of the latest versions that have set a gauge
 	mirror                func(float64) // nil without Options.MeterProvider
 }
 
@@ -81,7 +82,9 @@ func countsOnCommit(res *host.Result) bool {
 
 // record adds what counts whether or not the attempt commits.
 func (g *guestMetrics) record(queue, plugin string, reported *host.GuestTelemetry) {
-	g.t.ofPlugins.Add(int64(reported.Dropped))
+	g.t.ofPlugins.Add(int64(reported.Dropped - reported.Trimmed))
+	g.t.trimmedSpans.Add(int64(reported.Trimmed))
+	g.t.overLogLimit.Add(int64(reported.DroppedLines))
 	g.add(queue, plugin, reported, false)
 }
 
@@ -92,6 +95,7 @@ type measurement struct {
 	at                    time.Time
 	set                   attribute.Set
 	key                   string
+	isStable, overflows   bool
 }
 
 // add adds the measurements that have that OnCommit.
@@ -100,7 +104,7 @@ func (g *guestMetrics) add(queue, plugin string, reported *host.GuestTelemetry, 
 		if reported.Metrics[i].OnCommit != onCommit {
 			continue
 		}
-		m := measurement{GuestSeries: &reported.Metrics[i], queue: queue, plugin: plugin, digest: reported.Digest, at: time.Now()}
+		m := measurement{GuestSeries: &reported.Metrics[i], queue: queue, plugin: plugin, digest: reported.Digest, isStable: reported.Stable, at: time.Now()}
 		m.set = g.labels(queue, plugin, m.Attributes)
 		m.key = seriesKey(m.set)
 		if problem := g.addOne(&m); problem != "" {
@@ -120,18 +124,23 @@ func (g *guestMetrics) addOne(m *measurement) (problem string) {
 	if problem != "" && g.forgetReplaced(m.plugin, m.digest, m.at) {
 		f, s, problem = g.seriesOf(m)
 	}
-	if problem != "" {
+	if canOverflow := f != nil && f.kind != "gauge" && f.ofPlugin[m.plugin] != nil; s == nil && canOverflow {
+		m.set = g.labels(m.queue, m.plugin, []attribute.KeyValue{attr.MetricOverflow.Bool(true)})
+		m.key, m.overflows = seriesKey(m.set), true
+		f, s, _ = g.seriesOf(m)
+	}
+	if s == nil {
 		return problem
 	}
 	share := f.ofPlugin[m.plugin]
-	if g.supersedes(m, share) {
+	if m.supersedes(share) {
 		f.redefine(share, m)
 	}
-	if share.digest == m.digest {
-		share.used = m.at
-		if s.digest != m.digest {
-			s.scope = scopeOf(m.GuestSeries)
-		}
+	if share.digest == m.digest && s.digest != m.digest {
+		s.scope = scopeOf(m.GuestSeries)
+	}
+	if f.kind == "gauge" && !slices.Contains(s.setBy, m.digest) {
+		s.setBy = append(s.setBy[max(len(s.setBy)+1-maxKnownVersions, 0):], m.digest)
 	}
 	s.digest, s.updated = m.digest, m.at
 	for _, value := range m.Values {
@@ -146,10 +155,10 @@ func (g *guestMetrics) addOne(m *measurement) (problem string) {
 			s.mirror(value)
 		}
 	}
-	return ""
+	return problem
 }
 
-// seriesOf finds or creates a series, or says why it cannot.
+// seriesOf finds or creates a series, or says why it cannot. At a limit of the plugin, it still returns the family.
 func (g *guestMetrics) seriesOf(m *measurement) (_ *guestFamily, _ *guestSeries, problem string) {
 	f, problem := g.familyOf(m)
 	if f == nil {
@@ -160,10 +169,10 @@ func (g *guestMetrics) seriesOf(m *measurement) (_ *guestFamily, _ *guestSeries,
 	}
 	own, share := g.plugins[m.plugin], cmp.Or(f.ofPlugin[m.plugin], &familyShare{bounds: boundsOf(m.GuestSeries), digest: m.digest})
 	switch {
-	case share.count >= maxSeriesOfMetric:
-		return nil, nil, fmt.Sprintf("has more than %d series: use attributes with fewer values", maxSeriesOfMetric)
-	case own.count >= maxSeriesOfPlugin:
-		return nil, nil, fmt.Sprintf("exceeds the plugin's limit of %d series: use attributes with fewer values", maxSeriesOfPlugin)
+	case share.count >= maxSeriesOfMetric && !m.overflows:
+		return f, nil, fmt.Sprintf("has more than %d series: use attributes with fewer values", maxSeriesOfMetric)
+	case own.count >= maxSeriesOfPlugin && !m.overflows:
+		return f, nil, fmt.Sprintf("exceeds the plugin's limit of %d series: use attributes with fewer values", maxSeriesOfPlugin)
 	case g.series >= maxGuestSeries:
 		return nil, nil, fmt.Sprintf("exceeds the limit of %d series for all plugins of a host", maxGuestSeries)
 	}
@@ -203,8 +212,11 @@ func (g *guestMetrics) familyOf(m *measurement) (_ *guestFamily, problem string)
 	}
 	for _, other := range g.rivalsOf(onEndpoint, m.Kind) {
 		share := other.ofPlugin[m.plugin]
-		if isOnlyOwn := share != nil && len(other.ofPlugin) == 1; !isOnlyOwn || !g.supersedes(m, share) {
+		if isOnlyOwn := share != nil && len(other.ofPlugin) == 1; !isOnlyOwn || share.digest == m.digest {
 			return nil, fmt.Sprintf("collides with the %s %q of the unit %q: rename one of them", other.kind, other.name, other.unit)
+		}
+		if !m.isStable {
+			return nil, fmt.Sprintf("collides with the %s %q of another version, and is recorded only while its own version is the stable one", other.kind, other.name)
 		}
 		g.forgetIn(other, func(*guestSeries) bool { return true })
 	}

@@ -155,7 +155,7 @@ func guestSpanBytes(s *host.GuestSpan) int {
 // dropOfPlugin counts telemetry that exceeds a plugin's limits, and logs why at a limited rate.
 func (t *Telemetry) dropOfPlugin(plugin string, items int, reason string) {
 	t.ofPlugins.Add(int64(items))
-	if now, _ := t.pluginTrouble.may(); now {
+	if now, _ := t.pluginTrouble.may(plugin); now {
 		t.opt.Log.Warn("some of the plugin's telemetry is dropped", slog.String("plugin", plugin), slog.String("reason", reason))
 	}
 }

@@ -3,16 +3,25 @@ package tracing
 import (
 	"maps"
 	"slices"
-	"sort"
 	"time"
+
+	"parley/host"
 )
 
 // This file adapts a plugin's metrics to deploys and to deleted queues.
 
-// replacedAfter is how long a plugin's other version must be idle before it counts as gone. During a canary, both are in use.
+// replacedAfter is how long the series of a plugin's other version must be idle before they go. Pinned workflows may still run it.
 const replacedAfter = time.Minute
 
-const maxKnownVersions = 32
+const maxKnownVersions = 8
+
+// deployment is what the host has reported about a plugin's versions.
+type deployment struct {
+	stable, onTrial      string    // digests
+	workingSince         time.Time // when stable was first seen to handle messages; zero before that
+	unitsBefore          int64     // those of earlier versions
+	isWatched, isRemoved bool
+}
 
 func (g *guestMetrics) noteVersion(m *measurement) {
 	own := g.plugins[m.plugin]
@@ -20,22 +29,58 @@ func (g *guestMetrics) noteVersion(m *measurement) {
 		own = new(pluginSeries)
 		g.plugins[m.plugin] = own
 	}
-	if !slices.Contains(own.versions, m.digest) {
-		own.versions = append(own.versions[max(len(own.versions)+1-maxKnownVersions, 0):], m.digest)
+	if m.isStable && (own.stable != m.digest || own.workingSince.IsZero()) {
+		own.stable, own.workingSince = m.digest, m.at
 	}
 }
 
-// supersedes reports whether the version of m may redefine a metric: it is newer, or the other was rolled back.
-func (g *guestMetrics) supersedes(m *measurement, share *familyShare) bool {
-	if m.digest == share.digest {
-		return false
+// follow takes the versions from the plugin's monitor, which is nil if the host has none.
+func (d *deployment) follow(monitor *host.MonitorInfo, now time.Time) {
+	if monitor == nil {
+		d.isRemoved = d.isWatched
+		return
 	}
-	versions := g.plugins[m.plugin].versions
-	return slices.Index(versions, m.digest) > slices.Index(versions, share.digest) || m.at.Sub(share.used) >= replacedAfter
+	d.isWatched, d.isRemoved, d.onTrial = true, false, monitor.OnTrial
+	if d.stable != monitor.Digest {
+		d.stable, d.workingSince, d.unitsBefore = monitor.Digest, time.Time{}, monitor.Units
+	}
+	if d.workingSince.IsZero() && monitor.Units != d.unitsBefore {
+		d.workingSince = now
+	}
 }
 
-// redefine gives the plugin's series the buckets of m. Earlier values count at the upper bound of their old bucket. So the sum, the count and the
-// bounds that stay go on without a reset, which Prometheus could miss.
+// hasOrphaned reports whether no deployed version sets a gauge. A new version first gets time to set it, so that a deploy leaves no gap.
+func (d *deployment) hasOrphaned(gauge *guestSeries, now time.Time) bool {
+	isIdle := now.Sub(gauge.updated) >= replacedAfter
+	hasHadTime := !d.workingSince.IsZero() && now.Sub(d.workingSince) >= replacedAfter
+	isInUse := slices.Contains(gauge.setBy, d.stable) || slices.Contains(gauge.setBy, d.onTrial)
+	return isIdle && (d.isRemoved || hasHadTime && !isInUse)
+}
+
+// forgetOrphanedGauges runs before each collection. Counters and histograms stay, since their totals remain true.
+func (g *guestMetrics) forgetOrphanedGauges(monitors []host.MonitorInfo, now time.Time) {
+	byPlugin := make(map[string]*host.MonitorInfo, len(monitors))
+	for i := range monitors {
+		byPlugin[monitors[i].Plugin] = &monitors[i]
+	}
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	for name, own := range g.plugins {
+		own.follow(byPlugin[name], now)
+	}
+	for _, f := range g.families {
+		if f.kind == "gauge" {
+			g.forgetIn(f, func(s *guestSeries) bool { return g.plugins[s.plugin].hasOrphaned(s, now) })
+		}
+	}
+}
+
+// supersedes reports whether m may redefine a metric. A canary and the version of a pinned workflow may not.
+func (m *measurement) supersedes(share *familyShare) bool {
+	return m.isStable && m.digest != share.digest
+}
+
+// redefine gives the plugin's series the buckets of m. Earlier values cannot be sorted into other buckets, so the series restart from zero.
 func (f *guestFamily) redefine(share *familyShare, m *measurement) {
 	old := share.bounds
 	share.digest, share.bounds = m.digest, boundsOf(m.GuestSeries)
@@ -43,15 +88,9 @@ func (f *guestFamily) redefine(share *familyShare, m *measurement) {
 		return
 	}
 	for _, s := range f.series {
-		if s.plugin != m.plugin {
-			continue
+		if s.plugin == m.plugin {
+			s.start, s.value, s.counts = m.at, 0, make([]uint64, len(share.bounds)+1)
 		}
-		counts := make([]uint64, len(share.bounds)+1)
-		counts[len(share.bounds)] = s.counts[len(old)]
-		for i, bound := range old {
-			counts[sort.SearchFloat64s(share.bounds, bound)] += s.counts[i]
-		}
-		s.counts = counts
 	}
 }
 

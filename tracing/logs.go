@@ -108,12 +108,12 @@ func (l *logs) Shutdown(context.Context) error { return nil }
 func (l *logs) ForceFlush(context.Context) error { return nil }
 
 func (l *logs) export(records []sdklog.Record, bytes int) {
-	send := func(ctx context.Context) error {
+	send := func(ctx context.Context, part []sdklog.Record) error {
 		exporter := <-l.exporters
 		defer func() { l.exporters <- exporter }()
-		return exporter.Export(ctx, records)
+		return exporter.Export(ctx, part)
 	}
-	l.pipe.requests.start(bytes, send, func(err error) { l.exported(len(records), err) })
+	l.pipe.requests.start(bytes, func() { l.pipe.sendSplitting(records, send, l.exported) })
 }
 
 // exported counts what a request has lost. A collector that has no route for logs, such as Jaeger, loses none until it turns out to have one.

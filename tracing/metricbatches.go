@@ -14,14 +14,27 @@ import (
 type batchedMetrics struct{ sdkmetric.Exporter }
 
 // Export implements sdkmetric.Exporter. A rejected request does not stop the others.
-func (b batchedMetrics) Export(ctx context.Context, all *metricdata.ResourceMetrics) (err error) {
+func (b batchedMetrics) Export(ctx context.Context, all *metricdata.ResourceMetrics) error {
+	return b.exportWithin(ctx, all, maxBatchBytes)
+}
+
+// send splits a request further if it is too large for the receiver.
+func (b batchedMetrics) send(ctx context.Context, request *metricdata.ResourceMetrics, bytes int) error {
+	err := b.Exporter.Export(ctx, request)
+	if isTooLarge(err) && bytes > minSplitBytes {
+		return b.exportWithin(ctx, request, bytes/2)
+	}
+	return err
+}
+
+func (b batchedMetrics) exportWithin(ctx context.Context, all *metricdata.ResourceMetrics, limit int) (err error) {
 	request, bytes := &metricdata.ResourceMetrics{Resource: all.Resource}, 0
 	for _, of := range all.ScopeMetrics {
 		for _, m := range of.Metrics {
-			for _, part := range partsOf(m.Data) {
+			for _, part := range partsOf(m.Data, limit) {
 				part.bytes += itemOverhead + len(m.Name) + len(m.Description) + len(of.Scope.Name) + len(of.Scope.Version)
-				if bytes+part.bytes > maxBatchBytes {
-					err = cmp.Or(err, b.Exporter.Export(ctx, request))
+				if bytes > 0 && bytes+part.bytes > limit {
+					err = cmp.Or(err, b.send(ctx, request, min(bytes, limit)))
 					request, bytes = &metricdata.ResourceMetrics{Resource: all.Resource}, 0
 				}
 				if n := len(request.ScopeMetrics); n == 0 || request.ScopeMetrics[n-1].Scope != of.Scope {
@@ -33,7 +46,7 @@ func (b batchedMetrics) Export(ctx context.Context, all *metricdata.ResourceMetr
 			}
 		}
 	}
-	return cmp.Or(err, b.Exporter.Export(ctx, request))
+	return cmp.Or(err, b.send(ctx, request, min(bytes, limit)))
 }
 
 // metricPart has some of a metric's series.
@@ -42,18 +55,18 @@ type metricPart struct {
 	bytes int
 }
 
-func partsOf(data metricdata.Aggregation) []metricPart {
+func partsOf(data metricdata.Aggregation, limit int) []metricPart {
 	switch d := data.(type) {
 	case metricdata.Sum[int64]:
-		return split(&d, &d.DataPoints, pointBytes)
+		return split(&d, &d.DataPoints, limit, pointBytes)
 	case metricdata.Sum[float64]:
-		return split(&d, &d.DataPoints, pointBytes)
+		return split(&d, &d.DataPoints, limit, pointBytes)
 	case metricdata.Gauge[int64]:
-		return split(&d, &d.DataPoints, pointBytes)
+		return split(&d, &d.DataPoints, limit, pointBytes)
 	case metricdata.Gauge[float64]:
-		return split(&d, &d.DataPoints, pointBytes)
+		return split(&d, &d.DataPoints, limit, pointBytes)
 	case metricdata.Histogram[float64]:
-		return split(&d, &d.DataPoints, func(p metricdata.HistogramDataPoint[float64]) int {
+		return split(&d, &d.DataPoints, limit, func(p metricdata.HistogramDataPoint[float64]) int {
 			const bucketBytes, exemplarBytes = 16, 64
 			return seriesBytes(p.Attributes) + bucketBytes*len(p.BucketCounts) + exemplarBytes*len(p.Exemplars)
 		})
@@ -62,10 +75,10 @@ func partsOf(data metricdata.Aggregation) []metricPart {
 }
 
 // split returns copies of data that each fit a request. points is the field of data that has its series.
-func split[Data metricdata.Aggregation, Point any](data *Data, points *[]Point, size func(Point) int) (parts []metricPart) {
+func split[Data metricdata.Aggregation, Point any](data *Data, points *[]Point, limit int, size func(Point) int) (parts []metricPart) {
 	for rest := *points; len(rest) > 0; {
 		n, bytes := 0, 0
-		for ; n < len(rest) && bytes < maxBatchBytes/4; n++ {
+		for ; n < len(rest) && bytes < limit/4; n++ {
 			bytes += size(rest[n])
 		}
 		*points, rest = slices.Clip(rest[:n]), rest[n:]

@@ -50,7 +50,7 @@ type attemptSeries struct {
 
 func (t *Telemetry) setupMetrics(ctx context.Context, e *endpoint, res *resource.Resource) error {
 	m := &metrics{counted: newCounted()}
-	m.guests.t = t
+	m.guests.t, m.guests.monitors = t, m.watched
 	var readers []sdkmetric.Option
 	if provider := t.opt.MeterProvider; provider != nil {
 		meter := provider.Meter(scope)
@@ -200,4 +200,15 @@ func (t *Telemetry) Watch(monitors func() []host.MonitorInfo) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.monitors = monitors
+}
+
+// watched returns the state of the monitors, or nil before Watch.
+func (m *metrics) watched() []host.MonitorInfo {
+	m.mu.Lock()
+	monitors := m.monitors
+	m.mu.Unlock()
+	if monitors == nil {
+		return nil
+	}
+	return monitors()
 }

@@ -104,6 +104,7 @@ var attr = struct {
 	Malformed, Step, Setting, TerminalFailure                       attribute.Key
 	Reader, Plugin, PluginDigest, LinesLeftOut, Link, State, Reason attribute.Key
 	LogMessage, LogSeverity, LogStream, TelemetryDropped            attribute.Key
+	MetricOverflow                                                  attribute.Key
 	Server, Script, Version, Webhook                                attribute.Key
 	ExceptionType, ExceptionMessage, ExceptionStack                 attribute.Key
 	Method, Scheme, Port, HTTPStatus, Route                         attribute.Key
@@ -165,6 +166,7 @@ var attr = struct {
 	LogSeverity:      "log.severity",
 	LogStream:        "log.stream",
 	TelemetryDropped: "parley.telemetry_dropped",
+	MetricOverflow:   "otel.metric.overflow",
 }
 
 // lineNames maps log attribute names to the matching span attribute names.

@@ -171,6 +171,9 @@ func TestOperationsTellsEveryAttribute(t *testing.T) {
 			note("link", l.Attributes)
 		}
 	}
+	for i := range maxSeriesOfMetric + 1 {
+		b.metrics.guests.record("orders", "stock", &host.GuestTelemetry{Metrics: []host.GuestSeries{measured("counter", "paid", 1, attribute.Int("id", i))}})
+	}
 	metrics := page(t, b)
 	for _, name := range fields(attr) {
 		if strings.Contains(metrics, strings.ReplaceAll(name, ".", "_")+`="`) && has[name]["all"] == false {

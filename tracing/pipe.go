@@ -2,8 +2,8 @@ package tracing
 
 import "time"
 
-// maxBatchBytes limits one export request. By default, collectors reject requests above 4 MiB.
-const maxBatchBytes = 3 << 20
+// maxBatchBytes limits one export request. By default, nginx rejects requests above 1 MiB.
+const maxBatchBytes = 1_000_000
 
 // pipe takes finished items to an exporter, in batches and on a goroutine of its own. An item that could not be exported is counted by export.
 type pipe[T any] struct {

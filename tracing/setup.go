@@ -77,6 +77,8 @@ type Telemetry struct {
 	unstored          atomic.Int64 // steps and traces of successes; that is routine under load
 
 	ofPlugins     atomic.Int64 // items of plugins' own telemetry that were dropped
+	trimmedSpans  atomic.Int64 // see host.GuestTelemetry.Trimmed
+	overLogLimit  atomic.Int64 // plugins' log lines
 	pluginTrouble trouble
 	waiting       waitingSpans
 	libraries     reasonLimit

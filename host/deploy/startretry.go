@@ -127,6 +127,9 @@ func (mgr *Manager) Monitors() []host.MonitorInfo {
 		if v := mgr.queues[all[i].Queue]; v != nil && v.fault.cause != "" {
 			all[i].Fault, all[i].LastError, all[i].RetryAt = v.fault.cause, v.fault.cause, v.fault.retryAt
 		}
+		if v := mgr.queues[all[i].Queue]; v != nil && v.trial != nil {
+			all[i].OnTrial = v.trial.next.Digest()
+		}
 	}
 	return all
 }

@@ -83,6 +83,7 @@ func (in *instance) trimSpans() {
 			return false
 		}
 		t.spans[number-1], t.spanBytes = spanSlot{heir: s.Parent}, t.spanBytes-detailBytes(s)
+		t.trimmed++
 		in.drop("an attempt has more than %d spans; the failed and the slowest are kept", maxSpans)
 		return true
 	})
@@ -128,6 +129,7 @@ func (in *instance) makeRoom(bytes int) bool {
 		t.spanBytes -= detailBytes(least)
 		details := least.Details
 		for range len(details.Attributes) + len(details.Events) {
+			t.trimmed++
 			in.drop("the attributes and events of an attempt exceed %d KiB; those of its quickest spans are dropped", maxSpanBytes>>10)
 		}
 		for i := range details.Events {

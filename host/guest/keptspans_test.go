@@ -54,7 +54,8 @@ func TestASpanBeyondThoseHeldGivesItsCallsToItsParent(t *testing.T) {
 		p.with("span_start", "open")
 	}
 	wantEqual(t, p.in.activeSpan(), maxHeldSpans)
-	wantEqual(t, p.collect().Telemetry.Dropped, maxHeldSpans+5-maxSpans)
+	reported := p.collect().Telemetry
+	wantEqual(t, []int{reported.Dropped, reported.Trimmed}, []int{maxHeldSpans + 5 - maxSpans, maxHeldSpans - maxSpans})
 }
 
 func TestARootSpanBeginsATraceForItsChildren(t *testing.T) {

@@ -12,7 +12,7 @@ import (
 )
 
 // Rate limits on what one plugin's guests write to the host's log. Excess lines are dropped and counted; an attempt's span has more of
-// them.
+// them. Errors, warnings and other lines each have this allowance.
 const (
 	linesPerSecond = 100
 	bytesPerSecond = 64 << 10
@@ -24,11 +24,14 @@ type logSink struct {
 	log *slog.Logger // nil: lines are discarded
 
 	mu      sync.Mutex
-	second  int64 // the second that written and bytes count for; protected by mu
-	written int   // lines; protected by mu
-	bytes   int   // protected by mu
-	skipped int   // lines since the last report; protected by mu
+	second  int64        // the second that used counts for; protected by mu
+	used    usageByLevel // protected by mu
+	skipped int          // lines since the last report; protected by mu
 }
+
+type usageByLevel struct{ errors, warnings, others logUsage }
+
+type logUsage struct{ lines, bytes int }
 
 func newLogSink(log *slog.Logger, plugin string) *logSink {
 	if log != nil {
@@ -56,23 +59,29 @@ func leading(messages []broker.Message) string {
 
 // share reports whether a line fits in that second's quota, and how many dropped lines of earlier seconds to report first. It counts a line that
 // does not fit.
-func (s *logSink) share(text string, second int64) (allowed bool, skipped int) {
+func (s *logSink) share(level slog.Level, text string, second int64) (allowed bool, skipped int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if second != s.second {
 		skipped, s.skipped = s.skipped, 0
-		s.second, s.written, s.bytes = second, 0, 0
+		s.second, s.used = second, usageByLevel{}
 		if skipped > 0 {
-			s.written++
+			s.used.others.lines++
 		}
 	}
+	used := &s.used.others
+	if level >= slog.LevelError {
+		used = &s.used.errors
+	} else if level >= slog.LevelWarn {
+		used = &s.used.warnings
+	}
 	size := loggedBytes(text)
-	if s.written >= linesPerSecond || s.bytes+size > bytesPerSecond {
+	if used.lines >= linesPerSecond || used.bytes+size > bytesPerSecond {
 		s.skipped++
 		return false, skipped
 	}
-	s.bytes += size
-	s.written++
+	used.bytes += size
+	used.lines++
 	return true, skipped
 }
 

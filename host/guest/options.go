@@ -31,7 +31,7 @@ type Options struct {
 	Instances      Instances         // "": Pooled
 	MaxInvocations int               // an instance is closed after so many attempts; 0: never for that reason
 	MaxInstances   int               // Run waits while so many instances run; 0: as many as there are callers
-	Log            *slog.Logger      // gets guests' log lines, at most 100 a second; nil: they are discarded
+	Log            *slog.Logger      // gets guests' log lines, at a limited rate; nil: they are discarded
 	Capabilities   []Capability      // what the plugin may do; see Confined
 	Confined       bool              // it has only Capabilities; implied if those include one of Freedoms, such as State or a ToQueue grant
 	Secrets        *Secrets          // values for the SecretOf capabilities; nil: none

@@ -42,7 +42,7 @@ func (o *output) logsNow() bool { return o.in.plugin.logs.log != nil && o.in.han
 // forward writes a line to the host's log while the attempt runs, unless the plugin has used up its share of this second.
 func (o *output) forward(level int, stream, text string, size int) (told bool) {
 	s := o.in.plugin.logs
-	allowed, skipped := s.share(text, mono()/int64(time.Second))
+	allowed, skipped := s.share(logline.PeekLevel(level, text), text, mono()/int64(time.Second))
 	if (allowed || skipped > 0) && o.in.counted { // time spent logging does not count as the guest's
 		defer o.in.endWait(o.in.beginWait())
 	}
@@ -67,15 +67,18 @@ func (o *output) forward(level int, stream, text string, size int) (told bool) {
 	return true
 }
 
-// dropped tells the plugin's recorder of lines beyond the rate limit.
+// dropped counts lines beyond the rate limit.
 func (o *output) dropped(lines int) {
+	o.in.reported().droppedLines += lines
 	if r := o.in.inv.Recorder; r != nil {
 		r.Dropped(lines)
 	}
 }
 
-// print forwards the complete lines in p. Once this second's quota is used up, it only counts the rest, which takes no longer than
-// copying them.
+// floodLines is how many lines an attempt may lose before print stops searching each write for lines of another level.
+const floodLines = 10_000
+
+// print forwards the complete lines in p. In a flood, it only counts those after a dropped one, which takes no longer than copying them.
 func (o *output) print(b *openLine, level int, stream string, p []byte) {
 	for {
 		line, rest, ended := bytes.Cut(p, []byte("\n"))
@@ -84,7 +87,7 @@ func (o *output) print(b *openLine, level int, stream string, p []byte) {
 			return
 		}
 		told := o.endLine(b, level, stream)
-		if p = rest; told {
+		if p = rest; told || o.in.reported().droppedLines < floodLines {
 			continue
 		}
 		if last := bytes.LastIndexByte(p, '\n'); last >= 0 {

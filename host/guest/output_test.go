@@ -70,7 +70,7 @@ func TestOutputFlood(t *testing.T) {
 			t.Errorf("%s: the last line is %q", stream, last)
 		}
 	}
-	if n, seconds := strings.Count(log.String(), "stream="), int(took/time.Second)+2; n > seconds*linesPerSecond {
+	if n, seconds := strings.Count(log.String(), "stream="), int(took/time.Second)+2; n > 2*seconds*linesPerSecond { // stderr has the allowance of warnings
 		t.Errorf("%d lines are in the host's log", n)
 	}
 	if grown := int64(heap()) - int64(before); grown > 16<<20 {
@@ -149,6 +149,27 @@ func TestTail(t *testing.T) {
 	}
 }
 
+func TestErrorsOutlastAFloodOfOtherLines(t *testing.T) {
+	var log bytes.Buffer
+	p := newProxy(t, Options{Log: slog.New(slog.NewTextHandler(&log, nil))}, dialogInvocation())
+	const usual = 300
+	for range usual {
+		p.with("log", int(slog.LevelWarn), "INFO usual") // as log/slog writes to stderr
+	}
+	p.with("log", int(slog.LevelWarn), "declined")
+	for range usual {
+		p.with("log", int(slog.LevelWarn), "usual")
+	}
+	p.with("log", int(slog.LevelError), "declined")
+	p.print(strings.Repeat("usual\n", usual) + `ERROR declined
+level=error msg=declined
+{"severity": "ERROR", "message": "declined"}
+{"level":50,"time":1,"msg":"declined"}
+`)
+	wantEqual(t, strings.Count(log.String(), "msg=declined"), 6)
+	wantEqual(t, p.collect().Telemetry.DroppedLines, 3*usual-strings.Count(log.String(), "msg=usual"))
+}
+
 // TestLogSinkShare: at most 100 lines in a second, and the next second says how many are missing.
 func TestLogSinkShare(t *testing.T) {
 	var log bytes.Buffer
@@ -167,7 +188,7 @@ func TestLogSinkShare(t *testing.T) {
 	} {
 		allowed, skipped := 0, 0
 		for range c.n {
-			may, missing := s.share("", c.second)
+			may, missing := s.share(slog.LevelInfo, "", c.second)
 			if skipped += missing; may {
 				allowed++
 			}
@@ -198,7 +219,7 @@ func TestLogSinkBytes(t *testing.T) {
 		var log bytes.Buffer
 		s := newLogSink(slog.New(slog.NewTextHandler(&log, nil)), "p")
 		for range 100 {
-			if allowed, _ := s.share(c.text, 1); allowed {
+			if allowed, _ := s.share(slog.LevelInfo, c.text, 1); allowed {
 				s.log.Info(cutLine(c.text, len(c.text)), "stream", "log")
 			}
 		}

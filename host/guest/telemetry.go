@@ -51,7 +51,7 @@ type telemetry struct {
 	series       map[[sha256.Size]byte]int // seriesKey -> index in metrics
 	measurements int
 
-	dropped int
+	dropped, trimmed, droppedLines int // as in host.GuestTelemetry
 
 	isShared bool // by the runs of a command
 }
@@ -127,8 +127,11 @@ func (in *instance) collectTelemetry(res *host.Result) {
 	var positions []int32
 	res.Spans, positions = t.keptSpans()
 	res.Attributes = t.own.Attributes()
-	if len(t.own.Events()) > 0 || t.own.Failed || t.own.OK || len(t.metrics) > 0 || t.dropped > 0 {
-		res.Telemetry = &host.GuestTelemetry{Attempt: t.own, Metrics: t.metrics, Digest: in.plugin.Digest(), Dropped: t.dropped, SpanPositions: positions}
+	if len(t.own.Events()) > 0 || t.own.Failed || t.own.OK || len(t.metrics) > 0 || t.dropped+t.droppedLines > 0 {
+		res.Telemetry = &host.GuestTelemetry{
+			Attempt: t.own, Metrics: t.metrics, Digest: in.plugin.Digest(), SpanPositions: positions,
+			Dropped: t.dropped, Trimmed: t.trimmed, DroppedLines: t.droppedLines,
+		}
 		details := *detailsOf(&t.own)
 		details.Attributes, res.Telemetry.Attempt.Details = nil, &details
 	}

@@ -49,6 +49,33 @@ func Parse(level int, line string) Record {
 	return record
 }
 
+// PeekLevel is a cheap estimate of the level that Parse returns, for a rate limit. It does not check the line's syntax.
+func PeekLevel(level int, line string) slog.Level {
+	const maxPrefixBytes = 256
+	if prefix := slogPrefix.FindStringSubmatch(line[:min(len(line), maxPrefixBytes)]); prefix != nil {
+		stated, _ := levelNamed(prefix[1])
+		return stated
+	}
+	for _, key := range [...]string{`"level":`, `"severity":`, `"log.level":`, "level="} {
+		_, value, found := strings.Cut(line[:min(len(line), maxBytes)], key)
+		if !found {
+			continue
+		}
+		value = strings.TrimLeft(value, ` "`)
+		if end := strings.IndexAny(value, ` ",}`); end >= 0 {
+			value = value[:end]
+		}
+		if stated, found := levelNamed(value); found {
+			return stated
+		}
+		number, _ := strconv.ParseInt(value, 10, 64)
+		if stated, found := pinoLevels[number]; found {
+			return stated
+		}
+	}
+	return slog.Level(level)
+}
+
 const pair = ` ([^\s="]+)=("(?:[^"\\]|\\.)*"|[^\s"]*)`
 
 var (

@@ -252,7 +252,7 @@ groups:
           summary: "{{ $value | humanizePercentage }} of the workflow steps of queue {{ $labels.messaging_destination_name }} fail"
           runbook: docs/operations/runbook.md#jobs-or-workflow-steps-fail
       - alert: ParleyTelemetryDropped
-        expr: sum by (service_namespace, instance, parley_reason) (increase(parley_telemetry_dropped_total{parley_reason!~"statement_limit|storage_limit"}[10m])) > 0
+        expr: sum by (service_namespace, instance, parley_reason) (increase(parley_telemetry_dropped_total{parley_reason!~"log_limit|span_limit|statement_limit|storage_limit"}[10m])) > 0
         for: 5m
         labels: {severity: warning}
         annotations:

@@ -674,5 +674,7 @@ tests:
     input_series:
       - {series: 'parley_telemetry_dropped_total{service_namespace="shop",instance="a",parley_reason="queue_full"}', values: '0x5 900x24'}
       - {series: 'parley_telemetry_dropped_total{service_namespace="shop",instance="a",parley_reason="storage_limit"}', values: '0+900x30'}
+      - {series: 'parley_telemetry_dropped_total{service_namespace="shop",instance="a",parley_reason="span_limit"}', values: '0+900x30'}
+      - {series: 'parley_telemetry_dropped_total{service_namespace="shop",instance="a",parley_reason="log_limit"}', values: '0+900x30'}
     alert_rule_test:
       - {eval_time: 30m, alertname: ParleyTelemetryDropped, exp_alerts: []}

@@ -72,8 +72,10 @@ func TestAPluginsSumsAreThoseOfAModel(t *testing.T) {
 		"é\"\n": {attribute.StringValue("é\"\n")},
 		"":      {attribute.StringValue("")},
 	}
+	bucketsOf := map[string]int{} // the version whose buckets a histogram has
 	for i := range 5000 {
 		version, word, value := i/1000+dice.IntN(2), pick(dice, "orders", "refunds"), float64(dice.IntN(100)) // each deploy has a canary
+		isStable := version == i/1000
 		m := host.GuestSeries{
 			Kind: pick(dice, "counter", "histogram", "updowncounter"), Unit: pick(dice, "", "{order}"), Scope: pick(dice, "", "shop", "library"),
 			Values: []float64{value}, Bounds: []float64{float64(version), 50.5}, OnCommit: dice.IntN(2) == 0,
@@ -91,6 +93,14 @@ func TestAPluginsSumsAreThoseOfAModel(t *testing.T) {
 			m.Name += pick(dice, "", ".total")
 			want[name+"_total"+labels] += value
 		case "histogram":
+			if before, exists := bucketsOf[name]; !exists || isStable && before != version {
+				bucketsOf[name] = version
+				for series := range want {
+					if strings.HasPrefix(series, name) {
+						want[series] = 0
+					}
+				}
+			}
 			want[name+"_sum"+labels] += value
 			want[name+"_count"+labels]++
 			if value <= 50.5 {
@@ -99,7 +109,7 @@ func TestAPluginsSumsAreThoseOfAModel(t *testing.T) {
 		default:
 			want[name+labels] += value
 		}
-		commit(telemetry, "orders", host.Result{Telemetry: &host.GuestTelemetry{Digest: fmt.Sprint(version), Metrics: []host.GuestSeries{m}}})
+		commit(telemetry, "orders", host.Result{Telemetry: &host.GuestTelemetry{Digest: fmt.Sprint(version), Stable: isStable, Metrics: []host.GuestSeries{m}}})
 	}
 	commit(telemetry, "last", host.Result{})
 	redistest.Eventually(t, "a whole scrape", func() bool {

@@ -14,7 +14,8 @@ func (g commands) logs() *cobra.Command {
 		Use:   "logs PLUGIN [--follow]",
 		Short: "Show what a plugin logged and printed, on all hosts",
 		Long: `Show a plugin's log lines, stdout, stderr and failed attempts from all hosts, oldest first. Secrets are redacted. Each
-host keeps up to 100 lines a second, and the log says how many it dropped. host.log_storage caps what Redis keeps.`,
+host keeps up to 100 errors, 100 warnings and 100 other lines a second, and the log says how many it dropped.
+host.log_storage caps what Redis keeps.`,
 		Example: `  parley plugin logs shop --follow --level warn
   parley plugin logs shop --id order-7`,
 		Args: cmdutil.Exactly("PLUGIN"),

@@ -1,0 +1,60 @@
+package tracing
+
+import (
+	"errors"
+	"io"
+	"log/slog"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"go.opentelemetry.io/otel/attribute"
+
+	"parley/host"
+)
+
+func TestARequestThatIsTooLargeIsSplit(t *testing.T) {
+	const items, limit, marker = 300, 64 << 10, "needle"
+	var mu sync.Mutex
+	arrived, largest := map[string]int{}, 0
+	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		body, _ := io.ReadAll(r.Body)
+		mu.Lock()
+		defer mu.Unlock()
+		if largest = max(largest, len(body)); len(body) > limit {
+			w.WriteHeader(http.StatusRequestEntityTooLarge)
+			return
+		}
+		arrived[r.URL.Path] += strings.Count(string(body), marker)
+	}))
+	defer s.Close()
+	b := setup(t, func(o *Options) { o.OTLP, o.Exporter, o.Interval = s.URL, nil, time.Hour })
+	b.trouble.say("a warning of another kind", errors.ErrUnsupported)
+	h := NewLogHandler()
+	h.Use(b.Telemetry)
+	text := attribute.String("text", marker+strings.Repeat("x", 4000))
+	for i := range items {
+		reported := &host.GuestTelemetry{Metrics: []host.GuestSeries{measured("counter", "paid", 1, text, attribute.Int("id", i))}}
+		ending{res: host.Result{Attributes: []attribute.KeyValue{text}, Telemetry: reported}}.run(b.Telemetry, "orders", i)
+		slog.New(h).Info(text.Value.AsString())
+	}
+	var neverFits host.Result
+	for range maxEvents {
+		neverFits.Logs = append(neverFits.Logs, host.LogLine{Text: strings.Repeat("x", 1000)})
+	}
+	ending{res: neverFits}.run(b.Telemetry, "orders", items)
+	if err := b.Shutdown(t.Context()); err != nil {
+		t.Error(err)
+	}
+	mu.Lock()
+	defer mu.Unlock()
+	if arrived["/v1/traces"] != items || arrived["/v1/logs"] != items || arrived["/v1/metrics"] != items || largest > 1<<20 {
+		t.Errorf("got %v in requests of up to %d bytes, want %d of each", arrived, largest, items)
+	}
+	if _, lost := b.Dropped(); lost != 1 || b.log.count("spans could not be exported and are dropped") != 1 {
+		t.Errorf("%d spans were lost, want one and a warning: %s", lost, b.log)
+	}
+}

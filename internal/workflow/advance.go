@@ -102,6 +102,7 @@ func (c *Call) addOutcome() bool {
 	if step := c.ended; c.catchingUp() {
 		if !found || next.At >= step.outcome.At {
 			step.recorded = true
+			j.heedEndOfDialog(&step.outcome)
 			j.Add(step.outcome)
 			return true
 		}

@@ -100,8 +100,8 @@ func (c *Call) issue(e journal.Entry) (uint32, error) {
 func (c *Call) match(e *journal.Entry, o *options) (uint32, error) {
 	n := c.function.issued + 1
 	switch recorded := c.journal.Command(n); {
-	case recorded.Kind == e.Kind && recorded.Name == e.Name && recorded.Queue() == e.Queue():
-		if c.test != nil && !bytes.Equal(recorded.Data, e.Data) {
+	case recorded.IssuedKind() == e.Kind && recorded.Name == e.Name && recorded.Queue() == e.Queue():
+		if c.test != nil && recorded.Kind == e.Kind && !bytes.Equal(recorded.Data, e.Data) {
 			return 0, c.breakRule(broker.ReasonJournalMismatch, "%s had the data %.100s, and in a replay has %.100s; outside steps, a workflow may depend only on its input "+
 				"and on what its steps return", e, recorded.Data, e.Data)
 		}
@@ -131,7 +131,7 @@ func (c *Call) record(e journal.Entry, o *options) error {
 		if step := j.UnawaitedStep(c.blockedAt); step != nil && e.Kind != journal.KindThrow {
 			return c.breakRule(broker.ReasonInvalidWorkflow, "the workflow ended without awaiting %s, which would never run; await it", step)
 		}
-		j.Add(e)
+		j.Add(j.checkedEnding(e))
 		return nil
 	}
 	if err := broker.CheckID("name of a "+e.ShownKind(), e.Label(), broker.MaxIDChars); err != nil {

@@ -98,6 +98,23 @@ func (d *delivery) dialogOutcome(ctx context.Context, n int) (outcome *journal.E
 	return outcome, queue, err
 }
 
+// heedEndOfDialog corrects the outcome of a step if mail that was added after dialogOutcome has ended its dialog.
+func (j *liveJournal) heedEndOfDialog(outcome *journal.Entry) {
+	if dialog := j.Dialog(j.Command(outcome.Command).Name); dialog != nil && dialog.Last != 0 {
+		outcome.Data = j.Entries[dialog.Last].Data
+	}
+}
+
+// checkedEnding turns a return or restart into a throw if the function has missed the failure of a dialog.
+func (j *liveJournal) checkedEnding(ending journal.Entry) journal.Entry {
+	failure := j.UnreadFailure()
+	if failure == "" || ending.Kind == journal.KindThrow {
+		return ending
+	}
+	failure += " (the workflow ended without reading this; to handle it, end the dialog and catch the error)"
+	return journal.Entry{Kind: journal.KindThrow, At: ending.At, Number: int64(ending.Kind), Data: []byte(failure)}
+}
+
 // runDialogStep ends the first open step of a worker's dialogs. That waits for a reply of the worker, whose token must allow it.
 func (t *taskRound) runDialogStep(ctx context.Context) error {
 	j := t.journal

@@ -31,7 +31,7 @@ func (j *liveJournal) taskSince(stamp string, fed int) Task {
 			}
 		case e.Kind.IsCommand():
 			calls++
-			event = TaskEvent{Type: "call", Call: calls, Kind: journal.KindNames[e.Kind], Name: e.Name, Queue: e.Queue(), Data: j.fingerprint(i)}
+			event = TaskEvent{Type: "call", Call: calls, Kind: journal.KindNames[e.IssuedKind()], Name: e.Name, Queue: e.Queue(), Data: j.fingerprint(i)}
 		case e.Kind == journal.KindResolved && e.Command != fed:
 			event.Type, event.Data = "resolved", string(journal.TypedResult(e, j.Result(e)))
 		case e.Kind == journal.KindRejected:

@@ -127,6 +127,9 @@ func (t *taskRound) takeCalls(ctx context.Context) error {
 		if i == 0 || made.After != t.reply.Calls[i-1].After {
 			call.blockedAt = len(j.Entries)
 		}
+		if e.Kind.EndsFunction() && j.HasUnansweredSends() {
+			j.AddSignals(t.mail) // an Error may have come during the last step. addNews takes the children
+		}
 		if e.Kind == journal.KindThrow {
 			j.thrown, e.Data = broker.BoundCause(made.Cause), []byte(english.FirstRunes(made.Data, broker.MaxReasonChars))
 			t.report.Stack = StackIn(made.Cause)

@@ -21,6 +21,8 @@ type Dialog struct {
 	w                    *Workflow
 	name, calls, service string // calls is the name of its steps and signals
 	options              DialogOptions
+	isReplyDue           bool // a request has had no reply
+	hasEnded             bool // and the function knows it
 }
 
 // Reply is a message from a service.
@@ -62,7 +64,8 @@ func (w *Workflow) Dialog(name, service string, options DialogOptions) *Dialog {
 		w.dialogs = map[string]int{}
 	}
 	w.dialogs[name]++
-	return &Dialog{w, name, fmt.Sprintf("%s%.8s.%d:%s", abi.DialogPrefix, w.seed, w.dialogs[name], name), service, options}
+	calls := fmt.Sprintf("%s%.8s.%d:%s", abi.DialogPrefix, w.seed, w.dialogs[name], name)
+	return &Dialog{w: w, name: name, calls: calls, service: service, options: options}
 }
 
 // Send sends a message once. A string or a []byte is sent as it is, nil as no body, and any other value as JSON. The type "" is DEFAULT.
@@ -95,22 +98,35 @@ func (d *Dialog) Receive(timeout time.Duration) (Reply, error) {
 }
 
 // Request is Send and then Receive. The dialog stays open, so the service hears if the workflow fails later.
+// After a timeout, it fails until Receive has taken the late reply.
 func (d *Dialog) Request(messageType string, body any, timeout time.Duration) (Reply, error) {
+	if d.isReplyDue && !d.hasEnded {
+		return Reply{}, fmt.Errorf("dialog %q has an earlier request without a reply; receive the late reply first, or end the dialog and begin another", d.name)
+	}
+	d.isReplyDue = true
 	if err := d.Send(messageType, body); err != nil {
 		return Reply{}, err
 	}
 	return d.Receive(timeout)
 }
 
-// End ends the dialog before the workflow does, unless it has already ended.
-func (d *Dialog) End() { d.w.block(d.step(object{"end": true})) }
+// End ends the dialog before the workflow does, unless it has already ended. It returns a *DialogError that no call has returned yet.
+func (d *Dialog) End() error {
+	wasKnown := d.hasEnded
+	_, err := d.outcome(d.step(object{"end": true}))
+	if wasKnown || errors.Is(err, ErrDialogEnded) {
+		return nil
+	}
+	return err
+}
 
-// EndWithError is End with an Error for the service. The code must be positive.
+// EndWithError ends the dialog with an Error for the service, unless it has already ended. The code must be positive.
 func (d *Dialog) EndWithError(code int, description string) {
 	if code <= 0 {
 		d.w.reject(fmt.Errorf("the error code for dialog %q must be positive, but is %d", d.name, code))
 	}
 	d.w.block(d.step(object{"end": true, "code": code, "description": description}))
+	d.hasEnded = true
 }
 
 // OnReply is chosen when d.Receive would return, and gives then what that returns.
@@ -153,10 +169,14 @@ func (d *Dialog) outcome(command uint32) (Reply, error) {
 	}
 	switch reply, _ := abi.DecodeReply(data); reply.Kind {
 	case abi.ReplyEnd:
+		d.hasEnded = true
 		return Reply{}, fmt.Errorf("dialog %q: %w", d.name, ErrDialogEnded)
 	case abi.ReplyError:
+		d.hasEnded = true
 		return Reply{}, &DialogError{d.name, reply.Code, string(reply.Body)}
-	default:
-		return Reply{reply.Type, bytes.Clone(reply.Body)}, err // in a native handler, data is the journal's own
+	case abi.ReplyMessage:
+		d.isReplyDue = false
+		return Reply{reply.Type, bytes.Clone(reply.Body)}, nil // in a native handler, data is the journal's own
 	}
+	return Reply{}, err
 }

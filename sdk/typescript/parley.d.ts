@@ -81,10 +81,10 @@ declare module "parley" {
     /** Resolves with the next message, or with undefined after the timeout. If it loses a race, it takes none. */
     receive<Value = unknown>(): Promise<Reply<Value>>;
     receive<Value = unknown>(options: { timeout?: number }): Promise<Reply<Value> | undefined>;
-    /** Sends and then receives. The dialog stays open, so the service hears if the workflow fails later. */
+    /** Sends and then receives, and leaves the dialog open. It rejects while an earlier request has had no reply. */
     request<Value = unknown>(body?: unknown, options?: { type?: string; timeout?: undefined }): Promise<Reply<Value>>;
     request<Value = unknown>(body: unknown, options: { type?: string; timeout?: number }): Promise<Reply<Value> | undefined>;
-    /** Ends it before the workflow does, unless it has already ended. An error's code is above 0. */
+    /** Ends it early. An error's code is above 0. Without one, it rejects if the dialog has failed and no call has said so. */
     end(error?: { code: number; description: string }): Promise<void>;
   }
 

@@ -26,7 +26,6 @@ var (
 	lostSender        = newExcuse("lost-sender", "The receiver's commit stays even if the sender never runs again.")
 	lostRelative      = newExcuse("lost-relative", "If only one of a parent and its child has a database, the other can run again with another outcome than the first has seen.")
 	lostSide          = newExcuse("lost-side", "If only one of a workflow and its service has a database, the other can run again and end their dialog in another way than the first has seen.")
-	lostError         = newExcuse("lost-error", "If Redis loses a dead letter or an operator's END whose Error a workflow with a database has read, the service gets that Error.")
 	otherSignals      = newExcuse("other-signals", "A step that follows other signals is other work.")
 	sharedStepName    = newExcuse("shared-step-name", "Steps that share a name can get new keys when they run again.")
 	restoredRecord    = newExcuse("restored-record", "Receipts restore no input, output or time of the first attempt.")

@@ -33,7 +33,7 @@ var endingsOfOrders = map[program.Ending]struct{ workflow, service string }{
 	program.AwaitsCancel:   {"", "error 129"},
 	program.IsRefused:      {fmt.Sprint("error ", program.RefusalCode), ""},
 	program.IsHungUpOn:     {"end", ""},
-	program.IsDeadLettered: {"error 127", ""},
+	program.IsDeadLettered: {"error 127", "error 127"},
 }
 
 const orderIDs, ordersPerID = 6, 3
@@ -223,8 +223,8 @@ func (c *checker) checkBookings(o *stockOrder, workflow string, service []string
 		return
 	}
 	metLoss := c.lostBetween(start.begin, time.Now())
-	gotErrorBack := o.Order.Ending == program.IsDeadLettered && workflow == ending.workflow && slices.Equal(service, append(want, workflow))
-	if gotErrorBack && c.excused(lostError.onlyIf(metLoss && c.entity(program.Orders).database), o.ID) {
+	gotNoError := o.Order.Ending == program.IsDeadLettered && workflow == ending.workflow && slices.Equal(service, want[:requests])
+	if gotNoError && c.has["release"] { // an older host ends the service's side with the dead letter
 		return
 	}
 	hasOneDatabase := c.entity(program.Orders).database != c.entity(program.Warehouse).database

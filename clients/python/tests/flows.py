@@ -126,6 +126,12 @@ async def haggle(w: Workflow, last: str) -> list[str]:
     await asyncio.wait([seller.receive()], timeout=0.001)
     for patience in 0.001, 0.5:
         await asyncio.wait([seller.request("quiet")], timeout=patience)
+        try:
+            await seller.request("early")
+        except RuntimeError:
+            heard.append("due")
+        await seller.send("late")
+        await seller.receive()
     binary = await seller.request(b"\xff\n")
     heard.append(f"{binary.type} {binary.body.hex()}")
     heard.append(" ".join(reply.text() for reply in await asyncio.gather(seller.request("a"), asyncio.create_task(other.request("b")))))
@@ -139,6 +145,20 @@ async def haggle(w: Workflow, last: str) -> list[str]:
         except DialogError as error:
             heard.append(f"{error.code} {len(error.description)}")
     return heard
+
+
+async def unread(w: Workflow, ends: bool) -> int:
+    w.undo("release", note(w, "release"))
+    seller = w.dialog("seller", "Seller", contract="Sale")
+    await seller.send(f"{w.id} rejected")
+    await w.signal("go")
+    try:
+        if ends:
+            await seller.end()
+    except DialogError as error:
+        await seller.end()
+        return error.code
+    return 0
 
 
 async def nested(w: Workflow) -> None:
@@ -160,7 +180,7 @@ async def nan(w: Workflow) -> None:
 logging.getLogger("parley_client").disabled = True
 flows: dict[str, Any] = {
     flow.__name__: flow
-    for flow in (echo, hex, count, retry, order, timers, review, steer, parent, countdown, digest, replay, nested, nan, haggle)
+    for flow in (echo, hex, count, retry, order, timers, review, steer, parent, countdown, digest, replay, nested, nan, haggle, unread)
 }
 if sys.argv[1] == "asyncio":
     asyncio.run(AsyncClient().workflow("asyncio", flows, mismatch_grace=0))

@@ -115,6 +115,7 @@ func startNative(t *testing.T, options parley.Options) {
 		"replay":    parley.Workflow(f.Replay),
 		"nested":    parley.Workflow(f.Nested),
 		"haggle":    parley.Workflow(f.Haggle),
+		"unread":    parley.Workflow(f.Unread),
 		"nan":       parley.Workflow(f.Nan),
 	})
 	server.HandleFunc("latin1", func(_ context.Context, m *parley.Message) error { return m.SetResult([]byte("\xfc")) })
@@ -136,6 +137,11 @@ func sell(_ context.Context, m *parley.Message) error {
 		return nil
 	case body == "quiet":
 		return nil
+	case strings.HasSuffix(body, " rejected"):
+		if err := m.Send("notes", parley.Outgoing{Body: m.Body}); err != nil {
+			return err
+		}
+		fallthrough
 	case body == "error":
 		return m.Conversation().EndWithError(42, "<sold> & gone")
 	case body == "end":

@@ -74,10 +74,14 @@ var workflowScenarios = map[string]func(flowJob){
 		j.post("step-result?force=true", "0.5").awaitStatus("completed") // a step that ran again would park it again
 	},
 	"dialogs": func(j flowJob) {
-		const heard = `["a 100% offer 7","timeout","DEFAULT ff0a","a b",`
+		const heard = `["a 100% offer 7","timeout","due","due","DEFAULT ff0a","a b",`
 		j.sub("error").start("haggle", `"error"`).returns(heard + `"42 13","42 13"]`)
 		j.sub("end").start("haggle", `"end"`).returns(heard + `"0 0","0 0"]`)
 		j.start("haggle", `"wait"`).noted("waits").post("cancel", "").ends("cancelled").noted("waits", "compensated")
+	},
+	"dialogs with an unread Error": func(j flowJob) {
+		j.sub("ends").start("unread", "true").noted("rejected").post("signals/go", "1").returns("42")
+		j.sub("returns").start("unread", "false").noted("rejected").post("signals/go", "1").ends("failed", "error 42").noted("rejected", "release")
 	},
 	"drained signals": drainedSignals,
 	"an unknown type": func(j flowJob) {

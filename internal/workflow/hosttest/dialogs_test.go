@@ -180,7 +180,7 @@ func TestAFailedDialogThrows(t *testing.T) {
 			return "", err
 		})
 		for _, c := range [][4]string{
-			{"dead", "dead", "error 127: a message of the conversation was dead-lettered", ""},
+			{"dead", "dead", "error 127: message 1 of queue kids was dead-lettered: Unwanted", "127"},
 			{"invalid", "{", "error -8430", ""},
 			{"flooded", "flood", "does not fit in the workflow's journal", "128"},
 		} {

@@ -46,6 +46,9 @@ type Dialog struct {
 	First   int    // its first step
 	ID      string // of its conversation; "" until that step has begun it
 	Last    int    // the entry whose data is the reply that ends it, or 0. Every later call gets that reply
+
+	unanswered int  // sends that no message has followed, one for each
+	isLastRead bool // a call has had Last as its outcome
 }
 
 // IsDialog reports whether e is a step, wait or signal of a dialog.
@@ -101,12 +104,43 @@ func (j *Journal) addDialogStep(n int) {
 func (j *Journal) closeDialogStep(index int) {
 	outcome := &j.Entries[index]
 	step := j.Command(outcome.Command)
-	switch dialog := j.dialogs[step.Name]; {
-	case len(outcome.Data) > 0:
+	dialog := j.dialogs[step.Name]
+	if len(outcome.Data) > 0 {
 		j.endDialog(dialog, index)
-	case dialog.ID == "": // it is the same if Redis loses this commit, unless the request differs
+		dialog.isLastRead = true
+		return
+	}
+	dialog.unanswered++
+	if dialog.ID == "" { // it is the same if Redis loses this commit, unless the request differs
 		dialog.ID = "00000000" + broker.IdempotencyKey(j.Key(outcome.Command), "dialog", string(step.Data))[8:]
 	}
+}
+
+// closeDialogWait is for the outcome of any wait for a signal.
+func (j *Journal) closeDialogWait(outcome *Entry) {
+	if dialog := j.dialogs[j.Command(outcome.Command).Name]; dialog != nil && dialog.Last != 0 && dialog.Last == outcome.SignalIndex() {
+		dialog.isLastRead = true
+	}
+}
+
+// HasUnansweredSends reports whether an Error of an open dialog would be an UnreadFailure.
+func (j *Journal) HasUnansweredSends() bool {
+	return slices.ContainsFunc(j.OpenDialogs, func(dialog *Dialog) bool { return dialog.unanswered > 0 })
+}
+
+// UnreadFailure describes the first Error that has left sends unanswered, and that the function was not given. It is "" without one.
+func (j *Journal) UnreadFailure() string {
+	first, failure := len(j.Entries), ""
+	for _, dialog := range j.dialogs {
+		last := &j.Entries[dialog.Last]
+		if last.Kind != KindSignal || dialog.isLastRead || dialog.unanswered == 0 {
+			continue
+		}
+		if reply, _ := abi.DecodeReply(last.Data); reply.Kind == abi.ReplyError && dialog.Last < first {
+			first, failure = dialog.Last, fmt.Sprintf("dialog %q failed with %s", last.Label(), errorText(reply))
+		}
+	}
+	return failure
 }
 
 // addReply is for the entry of a signal. It ignores one for a dialog from before a restart.
@@ -118,6 +152,7 @@ func (j *Journal) addReply(index int) {
 	case !isReply || dialog == nil || dialog.Last != 0:
 	case reply.Kind == abi.ReplyMessage:
 		j.Unread = append(j.Unread, index)
+		dialog.unanswered = max(dialog.unanswered-1, 0)
 	default:
 		j.endDialog(dialog, index)
 	}

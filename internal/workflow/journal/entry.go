@@ -18,7 +18,7 @@ const (
 	KindChild   Kind = abi.DoChild   // text: its queue; number: as in the command; data: its input
 	KindChanged Kind = abi.DoChanged // a call of changed; name: its label
 	KindReturn  Kind = abi.DoReturn  // data: the result
-	KindThrow   Kind = abi.DoThrow   // data: the message
+	KindThrow   Kind = abi.DoThrow   // data: the message; number: see IssuedKind
 	KindRestart Kind = abi.DoRestart // data: the input
 
 	KindStart    Kind = 32 // text: the seed; name: the message type, and keys of the latest signals before a restart; data: the input; number: its type
@@ -65,6 +65,14 @@ type Entry struct {
 	Name    string // the name of a command or signal; see Kind for other uses
 	Text    string // a queue, seed, signal key or reason; see Kind
 	Data    []byte // an input, result, signal body or error message
+}
+
+// IssuedKind is the kind with which the function makes a command. The host records a return or restart after an UnreadFailure as a throw.
+func (e *Entry) IssuedKind() Kind {
+	if replaced := Kind(e.Number); e.Kind == KindThrow && (replaced == KindReturn || replaced == KindRestart) {
+		return replaced
+	}
+	return e.Kind
 }
 
 // String names a command for people.

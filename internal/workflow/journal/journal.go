@@ -173,6 +173,7 @@ func (j *Journal) close(outcome int) {
 		j.round++
 		if j.Waits = without(j.Waits, e.Command); k == KindAwait {
 			j.Unread = without(j.Unread, e.SignalIndex())
+			j.closeDialogWait(e)
 		}
 	case KindChild:
 		j.round++

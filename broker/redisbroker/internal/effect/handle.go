@@ -3,6 +3,7 @@ package effect
 import (
 	"context"
 	"errors"
+	"strings"
 
 	"parley/broker"
 	"parley/broker/redisbroker/internal/record"
@@ -94,7 +95,10 @@ func (en *Encoder) checkSend(ctx context.Context, unit *broker.Unit, eff *broker
 	}
 	ep := info[eff.Conversation]
 	if unit != nil && unit.EndpointState != "" && holds(unit, eff.Conversation) && !unit.EndpointState.CanSend() {
-		return broker.ErrConversationEnded.With("conversation %s is in state %s", eff.Conversation, unit.EndpointState)
+		servesWorkflow := ep != nil && strings.HasPrefix(ep.FarService, record.WorkflowService)
+		if isLateReply := servesWorkflow && unit.EndpointState == broker.StateDisconnectedInbound; !isLateReply { // the script discards one
+			return broker.ErrConversationEnded.With("conversation %s is in state %s", eff.Conversation, unit.EndpointState)
+		}
 	}
 	if ep == nil { // begun in this very unit: the script checks it
 		return nil

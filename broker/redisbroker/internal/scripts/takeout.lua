@@ -60,7 +60,8 @@ local function refused(m)
     if place > first then return {'EARLIER', m.owner, int(place), int(first)} end
   end
   local holder = lock_parse(lock_get(c, m.g))
-  if buries and holder ~= '' and (c.odl == 'park' or c.odl == 'end' and m.dialog) then return held(holder) end
+  local may_end_dialog = m.dialog and (c.odl == 'end' or serves_workflow(c, m.owner))
+  if buries and holder ~= '' and (c.odl == 'park' or may_end_dialog) then return held(holder) end
 end
 
 -- take_out removes m, which waits, and its counts.
@@ -141,7 +142,7 @@ local queue = c.kind == 'q' and c or open(sub(P, 1, -3))
 local id = string.match(fields(m.h)[7] or '', '^[^,]*')
 if buries then
   bury(c, now, m.ref, with_changes(m.h, changes), m.b, ARGV[6], ARGV[7], d, p, last, m.g)
-  if m.dialog then after_bury(c, now, m.owner, m.h) end
+  if m.dialog then after_bury(c, now, m.owner, m.h, ARGV[6], m.ref) end
   if m.g ~= '' and c.odl == 'park' then park().hold(c, now, m.g, m.owner, m.ref) end
   event(queue, now, 'message_dead_lettered', 'sequence_number', number, 'message_id', id, 'reason', ARGV[6], 'client', ARGV[9])
 else

@@ -23,10 +23,10 @@ export interface Dialog {
   /** Resolves with the next message, or with undefined after the timeout. If it loses a race, it takes none. */
   receive<Value = unknown>(): Promise<Reply<Value>>;
   receive<Value = unknown>(options: { timeout?: number }): Promise<Reply<Value> | undefined>;
-  /** Sends and then receives. The dialog stays open, so the service hears if the workflow fails later. */
+  /** Sends and then receives, and leaves the dialog open. It rejects while an earlier request has had no reply. */
   request<Value = unknown>(body?: unknown, options?: { type?: string; timeout?: undefined }): Promise<Reply<Value>>;
   request<Value = unknown>(body: unknown, options: { type?: string; timeout?: number }): Promise<Reply<Value> | undefined>;
-  /** Ends it before the workflow does, unless it has already ended. An error's code is above 0. */
+  /** Ends it early. An error's code is above 0. Without one, it rejects if the dialog has failed and no call has said so. */
   end(error?: { code: number; description: string }): Promise<void>;
 }
 
@@ -47,14 +47,15 @@ export interface DialogRuntime {
 
 const LINE_FEED = 10;
 const FOREVER = -1;
+const REPLY_IS_DUE = "has an earlier request without a reply; receive the late reply first, or end the dialog and begin another";
 
-function replyOf(runtime: DialogRuntime, name: string, outcome: Outcome): Reply | undefined {
+function replyOf(runtime: DialogRuntime, name: string, outcome: Outcome): Reply | DialogError | undefined {
   if (outcome === undefined) return undefined;
   const textOf = (part: string | Uint8Array) => (typeof part === "string" ? part : runtime.decode(part));
   const lineEnd = typeof outcome === "string" ? outcome.indexOf("\n") : outcome.indexOf(LINE_FEED);
   const [kind, detail = ""] = textOf(outcome.slice(0, lineEnd)).split(" ");
   const body = outcome.slice(lineEnd + 1);
-  if (kind !== "message") throw new DialogError(name, Number(detail), textOf(body));
+  if (kind !== "message") return new DialogError(name, Number(detail), textOf(body));
   return {
     type: decodeURIComponent(detail) || "DEFAULT",
     text: () => textOf(body),
@@ -93,7 +94,17 @@ export function dialogsOf(seed: string, runtime: DialogRuntime) {
     const settings = runtime.valid(() => settingsOf(name, service, dialogOptions));
     counts.set(name, (counts.get(name) ?? 0) + 1);
     const calls = `parley.dialog:${seed.slice(0, 8)}.${counts.get(name)}:${name}`;
-    const read = (outcome: Outcome) => replyOf(runtime, name, outcome);
+    let isReplyDue = false;
+    let hasEnded = false; // and the function knows it
+    const read = (outcome: Outcome) => {
+      const reply = replyOf(runtime, name, outcome);
+      if (reply instanceof DialogError) {
+        hasEnded = true;
+        throw reply;
+      }
+      if (reply) isReplyDue = false;
+      return reply;
+    };
     const step = (own: () => object) => runtime.call("step", calls, () => ({ data: JSON.stringify({ ...settings, ...own() }) }));
     const wait = (command: Command) => runtime.call("signal", calls, () => command).then(read);
     const post = (body: unknown, type: unknown) =>
@@ -112,9 +123,16 @@ export function dialogsOf(seed: string, runtime: DialogRuntime) {
       receive: (options: { timeout?: number } = {}) => wait(check("receive", options, "timeout")),
       request(body: unknown, options: { type?: string } = {}) {
         const command = check("request", options, "type", "timeout");
+        if (isReplyDue && !hasEnded) return Promise.reject(new Error(`dialog "${name}" ${REPLY_IS_DUE}`));
+        isReplyDue = true;
         return post(body, options.type).then(() => wait(command));
       },
-      end: (error) => step(() => endingOf(name, error)).then(() => undefined),
+      end: (error) =>
+        step(() => endingOf(name, error)).then((outcome) => {
+          const unread = hasEnded || error ? undefined : replyOf(runtime, name, outcome);
+          hasEnded = true;
+          if (unread instanceof DialogError && unread.code !== 0) throw unread;
+        }),
     } as Dialog;
   };
 }

@@ -38,6 +38,19 @@ function far_handle(t, h) return t.qn .. sub(h, 9, 14) .. '8' .. sub(h, 16) end
 -- workflow_queue returns the queue whose workflows have that service name (record.WorkflowService), or nil.
 function workflow_queue(service) return string.match(service, '^parley/workflow/(.*)') end
 
+function serves_workflow(queue, handle)
+  local endpoint = ep_get(queue, handle)
+  return endpoint and workflow_queue(endpoint.far) ~= nil
+end
+
+function has_unhandled_error(conversation) return conversation.st == 'ER' and conversation.w > conversation.tp end
+
+-- is_late_reply reports whether a send is for a workflow that has ended the dialog, which the service has yet to handle. A caller may give up at
+-- any time, so that is no failure of the service.
+function is_late_reply(queue, handle, conversation)
+  return (conversation.st == 'DI' or has_unhandled_error(conversation)) and serves_workflow(queue, handle)
+end
+
 -- lane_for rates an endpoint once, at its creation (PR-2, PR-3): the rules stand in pr as contract|local|remote → level.
 function lane_for(c, contract, loc, rem)
   if rawget(c, 'has_priorities') == nil then c.has_priorities = call('EXISTS', c.P .. 'pr') == 1 end
@@ -196,6 +209,13 @@ local function count_unread(queue, handle, conversation)
   return unread
 end
 
+-- skip_unread counts the application's messages among so many unread ones as skipped.
+local function skip_unread(queue, handle, conversation, unread)
+  local errors, endings = call('LLEN', line(queue, conversation.g, handle) .. 'e'), conversation.st == 'DI' and 1 or 0
+  local skipped = unread - conversation.tp - errors - endings
+  if skipped > 0 then count_skipped(queue, handle, skipped) end
+end
+
 -- leave removes everything of the local side that END removes: waiting messages, timer, lifetime, membership. The counter of ready messages goes
 -- down at once; the entries are deleted later, by lazy/cleanup.lua or by the reader that meets them.
 function leave(c, h, conv)
@@ -204,6 +224,7 @@ function leave(c, h, conv)
   c.retrying = c.retrying - rested
   local unread = count_unread(c, h, conv)
   c.ready = c.ready - unread + rested
+  if unread > 0 and (conv.keeps_unread or conv.skips_unread) then skip_unread(c, h, conv, unread) end
   if conv.keeps_unread and unread > 0 then -- for drop, which meets them later
     call('ZADD', c.P .. 'cl', int(the_time + WEEK), 'unread:' .. h)
     setdue(c, the_time + WEEK)

@@ -54,7 +54,10 @@ local check = {}
 function check.S(c, X, own, h)
   local s = shadow(X, c, h)
   if not s then return '8426' end
-  if s.st ~= 'SO' and s.st ~= 'CO' then return '8429' end
+  if s.st ~= 'SO' and s.st ~= 'CO' then
+    if is_late_reply(c, h, conv_get(c, h)) then return nil end
+    return '8429'
+  end
   if s.expires ~= '' and tonumber(s.expires) <= X.now then return '8429' end -- whoever keeps house has not been there yet
   local has_committed = X.receipts and X.receipts[X.unit] -- so it cannot be tried again once the queue is back
   if c.retention and not can_send(c) and not has_committed then return '9618' end
@@ -317,6 +320,10 @@ end
 function apply.S(c, X, h, rest, body, code, text)
   local conv = conv_get(c, h)
   if c.retention then retain_sent(c, X.now, h, conv, rest, body) end
+  if conv.st ~= 'CO' and is_late_reply(c, h, conv) then
+    conv.snd, c.cvd[h] = conv.snd + 1, true
+    return conv.snd - 1
+  end
   return send_on(c, X.now, X.ns, X.direct, h, conv, 'S', rest, body, code, text)
 end
 function apply.Q(c, X, q, owner, ttl, delay, rest, body)
@@ -350,7 +357,11 @@ function apply.E(c, X, h, code, text, cleanup, context)
     return
   end
   if c.jobs then ended_by_operator(c, h, code, text) end
-  conv.keeps_unread = cleanup == 'keep'
+  -- A receipt can outlive the dead letter whose Error its handler has compensated. The workflow must not take that for a plain end.
+  local has_lost_error = conv.st == 'CO' and X.handled and find(X.handled, '/e|' .. h .. '|-1|', 1, true)
+  local follows_workflows_error = (conv.st == 'ER' or has_lost_error) and cleanup ~= '1' and serves_workflow(c, h)
+  if follows_workflows_error and has_lost_error then code, text = '127', 'Redis has lost a dead letter of the conversation in a failover' end
+  conv.keeps_unread = cleanup == 'keep' or follows_workflows_error
   end_conversation(c, X.now, X.ns, X.direct, h, conv, code, text, cleanup == '1', context)
 end
 function apply.T(c, X, h, due, cron, context)

@@ -189,7 +189,7 @@ local function dead_letter_message(c, message)
   local header = with_changes(message.header, changes)
   local attempts = buried(message.errors or '', the_time, '|' .. message.host, message.reason)
   bury(c, the_time, message.ref, header, message.body, message.reason, message.description, deliveries, rollbacks, attempts, group)
-  if message.handle ~= '' then after_bury(c, the_time, message.handle, header, message.reason) end
+  if message.handle ~= '' then after_bury(c, the_time, message.handle, header, message.reason, message.ref) end
   if parks then
     park().hold(c, the_time, group, owner_of(header), message.ref)
     resume_group(c, group, false)

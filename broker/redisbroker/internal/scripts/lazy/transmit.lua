@@ -142,23 +142,33 @@ function drop_waiting(c, h, conv, ep)
   c.cvd[h] = true
 end
 
--- cannot_continue reports whether a dead letter ends its conversation despite on_dead_letter: continue. A workflow would wait for a reply that
--- never comes, and after an Error that has no handler, nothing would ever end this side.
-local function cannot_continue(queue, handle, conversation, header, reason)
-  if queue.odl ~= 'continue' then return false end
-  if conversation.st == 'CO' then return workflow_queue(ep_get(queue, handle).far) end
-  return reason == 'UnknownMessageType' and fields(header)[6] == 'E'
+local DEAD_LETTERED = '127'
+
+-- fail_both_sides is for a dead letter of a workflow's service. That side stays open, so that the handler of its Error can compensate.
+local function fail_both_sides(queue, now, handle, conversation, header, reason, ref)
+  reason = plain_text(reason)
+  if #reason > 200 then reason = string.gsub(sub(reason, 1, 200), '[\192-\255][\128-\191]*$', '') end
+  local text = fmt('message %d of queue %s was dead-lettered', seq_of(ref), plain_text(queue.name)) .. (reason ~= '' and ': ' .. reason or '')
+  send_on(queue, now, namespace(queue.P), queue.direct, handle, conversation, 'E', T_ERROR .. context_in(header), error_body(DEAD_LETTERED, text))
+  conversation.txn = 0 -- the END of a failed side, on any release, would discard what it counts as in transmission
+  broker_error(queue, now, handle, conversation, DEAD_LETTERED, text, header)
 end
 
--- after_bury does what the queue says about a conversation h one of whose messages, with that header, was dead-lettered.
-function after_bury(c, now, h, header, reason)
-  if fields(header)[6] == 'S' then count_skipped(c, h, 1) end
+-- after_bury does what the queue says about a conversation h whose message ref, with that header, was dead-lettered.
+function after_bury(c, now, h, header, reason, ref)
+  local kind = fields(header)[6]
+  if kind == 'S' then count_skipped(c, h, 1) end
   local conv = conv_get(c, h)
-  if not conv then return end
-  if c.odl ~= 'end' and not cannot_continue(c, h, conv, header, reason) then return end
-  conv.keeps_unread = c.odl ~= 'end'
+  if not conv or c.odl == 'park' then return end
+  local of_workflow = serves_workflow(c, h)
+  if of_workflow and conv.st == 'CO' then return fail_both_sides(c, now, h, conv, header, reason, ref) end
+  if of_workflow and kind ~= 'E' and has_unhandled_error(conv) then return end
+  local is_unhandled_type = kind == 'E' and reason == 'UnknownMessageType'
+  local would_stay_open = is_unhandled_type or of_workflow and (kind == 'E' or kind == 'D')
+  if c.odl ~= 'end' and not would_stay_open then return end
+  conv.keeps_unread, conv.skips_unread = of_workflow or c.odl ~= 'end', true
   local text, cleanup, keeps_sent = 'a message of the conversation was dead-lettered', false, true
-  end_conversation(c, now, namespace(c.P), c.direct, h, conv, '127', text, cleanup, context_in(header), keeps_sent)
+  end_conversation(c, now, namespace(c.P), c.direct, h, conv, DEAD_LETTERED, text, cleanup, context_in(header), keeps_sent)
 end
 
 -- archive_rows moves rows from the stream key to the archive while the budget lasts, and returns how many. Sizes of rows are not known ahead.

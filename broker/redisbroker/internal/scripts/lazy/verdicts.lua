@@ -42,7 +42,7 @@ local function follow_dead_letter(settlement, group, ref, header, reason)
   local queue, owner = settlement.queue, owner_of(header)
   if owner == '' or group == '' then return end -- a deferred message has left its group
   local of_dialog = sub(owner, 1, 2) ~= 's:'
-  if of_dialog then after_bury(queue, settlement.now, owner, header, reason) end
+  if of_dialog then after_bury(queue, settlement.now, owner, header, reason, ref) end
   if queue.odl == 'park' and (not of_dialog or conv_get(queue, owner)) then park().hold(queue, settlement.now, group, owner, ref) end
 end
 

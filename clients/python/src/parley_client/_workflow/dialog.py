@@ -57,6 +57,8 @@ class Dialog:
     def __init__(self, run: Run, checking: _Checking, name: str, occurrence: int, settings: dict[str, object]) -> None:
         self._run, self._checking, self._name, self._settings = run, checking, name, settings
         self._calls = f"parley.dialog:{run.seed[:8]}.{occurrence}:{name}"
+        self._is_reply_due = False
+        self._has_ended = False  # and the function knows it
 
     def send(self, body: object = None, *, type: str | None = None) -> Outcome[None]:
         """A str or bytes are sent as they are, and any other value as JSON."""
@@ -77,7 +79,11 @@ class Dialog:
     @overload
     def request(self, body: object = None, *, type: str | None = None, timeout: Duration | None) -> Outcome[Reply | None]: ...
     def request(self, body: object = None, *, type: str | None = None, timeout: Duration | None = None) -> "asyncio.Future[Any]":
-        """Sends and then receives. The dialog stays open, so the service hears if the workflow fails later."""
+        """Sends and then receives, and leaves the dialog open. It raises RuntimeError while an earlier request has had no reply."""
+        if self._is_reply_due and not self._has_ended:
+            remedy = "receive the late reply first, or end the dialog and begin another"
+            raise RuntimeError(f'dialog "{self._name}" has an earlier request without a reply; {remedy}')
+        self._is_reply_due = True
         wait, sent = self._wait(timeout), self.send(body, type=type)
 
         async def reply() -> object:
@@ -87,8 +93,14 @@ class Dialog:
         return asyncio.create_task(reply())
 
     def end(self, *, code: int = 0, description: str = "") -> Outcome[None]:
-        """Ends it before the workflow does, unless it has already ended. With a code above 0, the service gets an Error."""
-        return self._step({"end": True, "code": code, "description": description}, lambda _: None)
+        """Ends it early. With a code above 0, the service gets an Error. Without, it raises an Error that no call has raised yet."""
+
+        def read(outcome: bytes) -> None:
+            was_known, self._has_ended = self._has_ended, True
+            if outcome.startswith(b"error ") and not was_known and not code:
+                self._read(outcome)
+
+        return self._step({"end": True, "code": code, "description": description}, read)
 
     def _wait(self, timeout: Duration | None) -> _wire.TaskCall:
         with self._checking({"kind": "signal", "name": self._name}):
@@ -106,5 +118,7 @@ class Dialog:
         line, _, body = outcome.partition(b"\n")
         kind, _, detail = line.decode().partition(" ")
         if kind != "message":
+            self._has_ended = True
             raise DialogError(self._name, int(detail or 0), body.decode(errors="replace"))
+        self._is_reply_due = False
         return Reply(unquote(detail) or "DEFAULT", body)

@@ -180,6 +180,20 @@ func (f Flows) Digest(w *flow.Workflow, queue string) (any, error) {
 	return nil, w.Restart(queue)
 }
 
+// Unread sends a message that fails its dialog, and does not receive.
+func (f Flows) Unread(w *flow.Workflow, ends bool) (int, error) {
+	w.Undo("release", f.note(w, "release"))
+	seller := w.Dialog("seller", "Seller", flow.DialogOptions{Contract: "Sale"})
+	_ = seller.Send("", w.ID()+" rejected")
+	_, _ = flow.Signal[any](w, "go", flow.Forever)
+	if ends {
+		if failure, failed := errors.AsType[*flow.DialogError](seller.End()); failed {
+			return failure.Code, seller.End()
+		}
+	}
+	return 0, nil
+}
+
 // Haggle makes each call of a dialog. Its last request asks for an ending.
 func (f Flows) Haggle(w *flow.Workflow, last string) ([]string, error) {
 	seller := w.Dialog("seller", "Seller", flow.DialogOptions{Contract: "Sale"})
@@ -192,6 +206,14 @@ func (f Flows) Haggle(w *flow.Workflow, last string) ([]string, error) {
 		heard = append(heard, "timeout")
 	}
 	_ = w.Select(flow.OnReply(seller, nil), flow.OnSleep("wins", time.Millisecond, nil))
+	for range 2 {
+		_, _ = seller.Request("", "quiet", time.Millisecond)
+		if _, err := seller.Request("", "early", flow.Forever); err != nil {
+			heard = append(heard, "due")
+		}
+		_ = seller.Send("", "late")
+		_, _ = seller.Receive(flow.Forever)
+	}
 	bytes, _ := seller.Request("", []byte{255, 10}, flow.Forever)
 	_ = seller.Send("", "a")
 	b, _ := other.Request("", "b", flow.Forever)

@@ -30,6 +30,7 @@ func init() {
 		"replay":    flow.Handler(f.Replay),
 		"nested":    flow.Handler(f.Nested),
 		"haggle":    flow.Handler(f.Haggle),
+		"unread":    flow.Handler(f.Unread),
 		"nan":       flow.Handler(f.Nan),
 	}.Handle)
 }

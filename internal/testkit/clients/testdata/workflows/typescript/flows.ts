@@ -88,7 +88,12 @@ export const flows = {
     const offer = await seller.request<{ cents: number }>({ cents: 7 }, { type: "a 100% offer" });
     const heard = [`${offer.type} ${offer.json().cents}`, (await seller.receive({ timeout: 1 }))?.text() ?? "timeout"];
     await Promise.race([seller.receive(), w.sleep("wins", 1)]);
-    for (const patience of [0, 500]) await Promise.race([seller.request("quiet"), w.sleep("wins", patience)]);
+    for (const patience of [0, 500]) {
+      await Promise.race([seller.request("quiet"), w.sleep("wins", patience)]);
+      await seller.request("early").catch(() => heard.push("due"));
+      await seller.send("late");
+      await seller.receive();
+    }
     const bytes = await seller.request(new Uint8Array([255, 10]));
     heard.push(`${bytes.type} ${[...bytes.bytes()].map((byte) => byte.toString(16).padStart(2, "0")).join("")}`);
     heard.push((await Promise.all([seller.request("a"), other.request("b")])).map((reply) => reply.text()).join(" "));
@@ -101,6 +106,16 @@ export const flows = {
       await call().catch((error) => heard.push(error instanceof DialogError ? `${error.code} ${error.description.length}` : String(error)));
     }
     return heard;
+  },
+  async unread(w: Workflow, ends: boolean) {
+    w.undo("release", note(w, "release"));
+    const seller = w.dialog("seller", "Seller", { contract: "Sale" });
+    await seller.send(`${w.id} rejected`);
+    await w.signal("go");
+    if (!ends) return 0;
+    const code = await seller.end().catch((error: DialogError) => error.code);
+    await seller.end();
+    return code;
   },
   async nested(w: Workflow) {
     await w.step("outer", () => w.step("inner", () => 1));

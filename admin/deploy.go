@@ -177,7 +177,7 @@ func (d *rollout) store(ctx context.Context) (before string, err error) {
 	_, err = d.changeDeployment(ctx, current, func(current broker.Deployment) (broker.Deployment, error) {
 		return d.hosts.effective(current).Deploy(d.version), nil
 	})
-	return current.Digest, err
+	return d.hosts.effective(current).Digest, err
 }
 
 // nameWarnings warns if the module's manifest has another name than that of the version it replaces or runs beside, which suggests the wrong
@@ -209,6 +209,17 @@ func manifestName(code []byte) string {
 	return ""
 }
 
+// withRefusal records whether every host rejects the version that d replaces, because the hosts will forget that.
+func (a *Admin) withRefusal(ctx context.Context, d broker.Deployment, replaced string) broker.Deployment {
+	i := slices.IndexFunc(d.History, func(v broker.DeployedVersion) bool { return v.Digest == replaced })
+	if i >= 0 && replaced != d.Digest {
+		hosts, _ := a.hostsOfPlugin(ctx, d.Plugin) // a status in the history must not prevent a rollback
+		d.History = slices.Clone(d.History)
+		d.History[i].Refused = hosts.allReject(replaced)
+	}
+	return d
+}
+
 // changeDeployment applies change with compare-and-set. It retries after hosts' own updates of the record, but not after another version was deployed.
 func (a *Admin) changeDeployment(ctx context.Context, was broker.Deployment, change func(broker.Deployment) (broker.Deployment, error)) (broker.Deployment, error) {
 	for {
@@ -216,7 +227,7 @@ func (a *Admin) changeDeployment(ctx context.Context, was broker.Deployment, cha
 		if err != nil {
 			return was, err
 		}
-		to, err = a.broker.ChangeDeployment(ctx, was, to)
+		to, err = a.broker.ChangeDeployment(ctx, was, a.withRefusal(ctx, to, was.Digest))
 		if !errors.Is(err, broker.ErrDeployedMeanwhile) {
 			return to, err
 		}

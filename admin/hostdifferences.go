@@ -18,6 +18,15 @@ func (a *Admin) HostDifferences(ctx context.Context) ([]api.HostDifference, erro
 	return hostsettings.Differences(hostsettings.Decode(stored)), err
 }
 
+// FailedReloads returns the running hosts that have rejected their config file at the last reload.
+func (a *Admin) FailedReloads(ctx context.Context) ([]string, error) {
+	if err := mayRead(ctx, wholeNamespace); err != nil {
+		return nil, err
+	}
+	stored, err := a.broker.HostSettings(ctx)
+	return hostsettings.FailedReloads(hostsettings.Decode(stored)), err
+}
+
 // pluginDifferences returns a warning for each setting in which the hosts of a plugin differ.
 func (a *Admin) pluginDifferences(ctx context.Context, plugin string, hosts pluginHosts) (warnings []string, err error) {
 	if len(hosts) < 2 {
@@ -46,7 +55,11 @@ func describeDifference(d api.HostDifference) string {
 }
 
 func differenceFindings(stored map[string]string) (findings []api.Finding) {
-	for _, d := range hostsettings.Differences(hostsettings.Decode(stored)) {
+	hosts := hostsettings.Decode(stored)
+	if failed := hostsettings.FailedReloads(hosts); len(failed) > 0 {
+		findings = append(findings, api.Finding{Check: "config reload", Level: api.LevelWarning, Value: "failed on " + someOf(failed), Advice: hostsettings.ReloadAdvice})
+	}
+	for _, d := range hostsettings.Differences(hosts) {
 		findings = append(findings, api.Finding{
 			Check: "hosts differ", Level: api.LevelWarning, Value: describeDifference(d), Advice: "give them the same config file, and reload or restart them",
 		})

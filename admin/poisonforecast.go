@@ -3,10 +3,14 @@ package admin
 import (
 	"context"
 	"fmt"
+	"strings"
 
 	"parley/broker"
 	"parley/internal/english"
 )
+
+// workflowService precedes the name of a job queue in the service name of its workflows.
+const workflowService = "parley/workflow/"
 
 // poisonForecast says what further failures of the message that turned a queue OFF would do. It is "" once that message is gone.
 func (a *Admin) poisonForecast(ctx context.Context, q *broker.QueueInfo) (string, error) {
@@ -31,7 +35,7 @@ func afterDeadLetter(q *broker.QueueInfo, m *broker.Message) string {
 		return ", and the messages behind it wait until it is resubmitted or purged"
 	case m.Conversation == "":
 		return ", and its session goes on without it"
-	case q.OnDeadLetter == "end":
+	case q.OnDeadLetter == "end", strings.HasPrefix(m.FarService, workflowService):
 		return ", and its conversation ends. " + m.FarService + " then receives Error 127"
 	}
 	return ", and its conversation goes on without it. " + m.FarService + " is not told, unless you end the conversation with an error or set on_dead_letter: end"

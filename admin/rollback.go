@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strings"
@@ -115,9 +116,11 @@ func (a *Admin) checkCanary(ctx context.Context, d *broker.Deployment) error {
 	if err != nil || canary.Judge(&counts, 0) > canary.Reject {
 		return err
 	}
-	return conflict{fmt.Errorf("canary %s is not promoted, since it failed %s, versus %s on the stable version; parley plugin rollback %s ends its trial, "+
+	failures := fmt.Sprintf("it failed %s, versus %s on the stable version",
+		api.Failures(counts.Canary.Units, counts.Canary.Failed), api.Failures(counts.Current.Units, counts.Current.Failed))
+	return conflict{fmt.Errorf("canary %s is not promoted, since %s; parley plugin rollback %s ends its trial, "+
 		"and parley plugin deploy without --canary ships it regardless", broker.ShortDigest(d.Canary.Digest),
-		api.Failures(counts.Canary.Units, counts.Canary.Failed), api.Failures(counts.Current.Units, counts.Current.Failed), english.ShellWord(d.Plugin))}
+		cmp.Or(canary.Unanswered(&counts), failures), english.ShellWord(d.Plugin))}
 }
 
 // promoteFrom returns the change that promotes the version on trial in seen, and no other that has replaced it since.

@@ -173,6 +173,9 @@ func (u *treeUpgrade) check(ctx context.Context, job *broker.Job, history *journ
 	var drop workflow.Drop
 	if obstacle == nil {
 		member.position = history.Position()
+		if u.req.Recover {
+			member.UnhandledBy = workflow.UnhandledBy(ctx, u.admin.broker, history)
+		}
 		if obstacle = u.target.Replay(ctx, job, history); obstacle != nil && u.req.Recover {
 			drop, obstacle = u.target.PlanDrop(ctx, job, history)
 		}

@@ -74,7 +74,8 @@ type JobUpgrade struct {
 	Outcome string `json:"outcome"` // one of the Upgrade constants
 	Error   string `json:"refusal,omitempty"`
 
-	Dropped string `json:"dropped_calls,omitempty"` // by Recover, as in step "screen", sleep "pause"
+	Dropped     string `json:"dropped_calls,omitempty"` // by Recover, as in step "screen", sleep "pause"
+	UnhandledBy string `json:"unhandled_by,omitempty"`  // with Recover, a service that has yet to handle a request of the job
 }
 
 // Outcomes of an upgrade.

@@ -60,6 +60,9 @@ func (v PluginVersion) ShortCommit() string {
 // NewPluginVersion converts version v of deployment d.
 func NewPluginVersion(d *broker.Deployment, v *broker.DeployedVersion) PluginVersion {
 	status, promotedBy := "kept", ""
+	if v.Refused {
+		status = RolloutRefused
+	}
 	if v.Aborted {
 		status = "aborted"
 	}
@@ -108,6 +111,12 @@ type Trial struct {
 	Waiting  int64    `json:"canary_waiting,omitempty"` // those of the canary's successes that are workflows in a long wait or recent replies
 	Warnings []string `json:"warnings,omitempty"`       // what an aborted canary leaves behind
 
+	// Of a service: the requests that each version has committed, and those without an answer.
+	Requests       int64 `json:"canary_requests,omitempty"`
+	Unanswered     int64 `json:"canary_unanswered,omitempty"`
+	KeptRequests   int64 `json:"kept_requests,omitempty"`
+	KeptUnanswered int64 `json:"kept_unanswered,omitempty"`
+
 	// Set only by a deploy.
 	Added   []string `json:"added_capabilities,omitzero"`
 	Dropped []string `json:"dropped_capabilities,omitzero"`
@@ -126,6 +135,8 @@ func NewTrial(d *broker.Deployment, counts *broker.Trial) *Trial {
 	j := Trial{
 		Plugin: d.Plugin, SHA256: d.OnTrial(), Status: "canary", Share: d.Canary.Share, Units: counts.Canary.Units, Failed: counts.Canary.Failed,
 		Kept: d.Digest, KeptUnits: counts.Current.Units, KeptFailed: counts.Current.Failed, Waiting: counts.Waiting,
+		Requests: counts.CanaryRequests.Units, Unanswered: counts.CanaryRequests.Failed,
+		KeptRequests: counts.CurrentRequests.Units, KeptUnanswered: counts.CurrentRequests.Failed,
 		Compared: counts.Compared, Different: counts.Different, LeftOut: counts.LeftOut, Differences: []FieldDifference{},
 	}
 	switch {

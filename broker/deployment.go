@@ -50,11 +50,12 @@ type DeployedVersion struct {
 	Time   time.Time `json:"time"`             // when it was deployed last, by the broker's clock; zero in a change: now
 	Client string    `json:"client"`           // who deployed it; "" in a change: this client
 
-	// An older build that changes the deployment drops these four.
+	// An older build that changes the deployment drops these five.
 	Commit    string     `json:"commit,omitempty"` // the git commit that it was built from, as its deployer reported it
 	Note      string     `json:"note,omitempty"`
 	Promotion *Promotion `json:"promotion,omitempty"` // nil unless it was promoted from a trial
 	Aborted   bool       `json:"aborted,omitempty"`   // it was a canary, and its trial ended without a promotion
+	Refused   bool       `json:"refused,omitempty"`   // every host rejected it at the time that it was replaced
 
 	// Signatures are stored with the module, so that hosts can verify what they load from the broker. They are unverified here.
 	Signatures []ModuleSignature `json:"signatures,omitempty"`

@@ -36,6 +36,10 @@ type Trial struct {
 	Current Tally `json:"current"`           // the version that runs beside the canary, in the same time
 	Waiting int64 `json:"waiting,omitempty"` // those of the canary's successes that are workflows in a long wait or recent replies
 
+	// The requests that each version of a service has committed. Failed counts those without an answer.
+	CanaryRequests  Tally `json:"canary_requests,omitzero"`
+	CurrentRequests Tally `json:"current_requests,omitzero"`
+
 	Compared    int64                      `json:"compared"`    // attempts that the shadow repeated
 	Different   int64                      `json:"different"`   // compared attempts in which the shadow's result differed
 	LeftOut     int64                      `json:"left_out"`    // attempts that the shadow skipped because it was busy
@@ -143,6 +147,7 @@ func DialogError(s *Settlement) *Effect {
 func (t *Trial) Add(o *Trial) {
 	t.Canary, t.Current = t.Canary.Plus(o.Canary), t.Current.Plus(o.Current)
 	t.Waiting += o.Waiting
+	t.CanaryRequests, t.CurrentRequests = t.CanaryRequests.Plus(o.CanaryRequests), t.CurrentRequests.Plus(o.CurrentRequests)
 	t.Compared, t.Different, t.LeftOut = t.Compared+o.Compared, t.Different+o.Different, t.LeftOut+o.LeftOut
 	if t.Differences == nil {
 		t.Differences = map[string]FieldDifference{}

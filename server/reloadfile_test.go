@@ -19,6 +19,7 @@ import (
 	"parley/client"
 	"parley/host/deploy"
 	"parley/host/native"
+	"parley/internal/hostsettings"
 	"parley/internal/testkit/redistest"
 )
 
@@ -259,4 +260,19 @@ func TestReloadRaisesTheStorageFormatUnlessNothingIsApplied(t *testing.T) {
 	applying.must(applying.reloadWith("storage_format: 4\n" + onePlugin))
 	wantFormat(4)
 	applying.handles("p", "q")
+}
+
+func TestAFailedReloadIsPublishedUntilOneSucceeds(t *testing.T) {
+	t.Parallel()
+	x := newReloadRig(t).start(onePlugin, Options{})
+	redistest.Eventually(t, "the host's report", func() bool { return x.listed() == "p@q" })
+	for _, yaml := range []string{"hunter2: 1\n" + onePlugin, onePlugin} {
+		hasFailed := x.reloadWith(yaml) != nil
+		stored, err := x.broker.HostSettings(t.Context())
+		x.must(err)
+		pending := strings.Join(hostsettings.Pending(hostsettings.Of(x.opt.Config), hostsettings.Decode(stored)), "\n")
+		if strings.Contains(pending, "the last reload failed") != hasFailed || strings.Contains(stored[x.opt.Name], "hunter2") {
+			t.Errorf("after %q, apply says %q of %v", yaml, pending, stored)
+		}
+	}
 }

@@ -19,8 +19,8 @@ const (
 
 // publishedSettings is what operators see of the host's config file.
 type publishedSettings struct {
-	mu   sync.Mutex // also held while text is sent, so that a renewal cannot overwrite a reload's
-	text string
+	mu     sync.Mutex // also held while report is sent, so that a renewal cannot overwrite a reload's
+	report hostsettings.Report
 }
 
 // checkEnvironment keeps a host from applying its file to the namespace of another environment, and from taking its messages.
@@ -43,9 +43,16 @@ func (s *Server) publishSettings(ctx context.Context, f *config.File) {
 	report.Redis = hostsettings.RedisID(s.opt.Redis.URL)
 	// That of the start, so that hosts which reload a file with new environments can be restarted into one of them, one by one.
 	report.Environment = hostsettings.EnvironmentOf(s.opt.Config)
-	text, _ := json.Marshal(report) // strings always encode
 	s.settings.mu.Lock()
-	s.settings.text = string(text)
+	s.settings.report = report
+	s.settings.mu.Unlock()
+	s.sendSettings(ctx)
+}
+
+// publishFailedReload marks the settings until the next publishSettings.
+func (s *Server) publishFailedReload(ctx context.Context) {
+	s.settings.mu.Lock()
+	s.settings.report.ReloadFailed = true
 	s.settings.mu.Unlock()
 	s.sendSettings(ctx)
 }
@@ -56,7 +63,8 @@ func (s *Server) sendSettings(ctx context.Context) {
 	}
 	s.settings.mu.Lock()
 	defer s.settings.mu.Unlock()
-	if err := s.broker.PublishHostSettings(ctx, s.opt.Name, s.settings.text, settingsTTL); err != nil {
+	text, _ := json.Marshal(s.settings.report) // strings always encode
+	if err := s.broker.PublishHostSettings(ctx, s.opt.Name, string(text), settingsTTL); err != nil {
 		s.log.Debug("failed to publish the host's settings", slog.Any("error", err)) // the heartbeat warns of an outage
 	}
 }

@@ -25,7 +25,9 @@ func (mgr *Manager) logOverride(ctx context.Context, v *pluginState, d *broker.D
 		remedy = "parley plugin rollback " + v.name + " --to " + broker.ShortDigest(v.source.Digest)
 	}
 	text := "the deployed version overrides the config file's unchanged source"
-	if isEarlierSource(d, v.source.Digest) {
+	if known, _ := d.Version(v.source.Digest); known.Aborted {
+		text = "the config file's source did not pass its trial as a canary, so the deployed version runs"
+	} else if isEarlierSource(d, v.source.Digest) {
 		text = "the config file's source is an earlier version, which a starting host does not roll back to"
 		remedy = "parley apply --allow-rollback with this file, or " + remedy
 	}

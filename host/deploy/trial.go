@@ -137,6 +137,8 @@ func (t *trial) exchange(ctx context.Context) error {
 		counts := t.canary.Trial()
 		own.Canary, own.Current = counts.Canary.Less(t.reported.Canary), counts.Current.Less(t.reported.Current)
 		own.Waiting = counts.Waiting - t.reported.Waiting
+		own.CanaryRequests = counts.CanaryRequests.Less(t.reported.CanaryRequests)
+		own.CurrentRequests = counts.CurrentRequests.Less(t.reported.CurrentRequests)
 		own.WentBack = t.canary.WentBack(len(t.reported.WentBack))
 	} else {
 		counted := t.shadow.Take()

@@ -27,6 +27,8 @@ type Canary struct {
 	canary, current tally
 	back            [Parts / 64]atomic.Uint64 // bitmap of the group partitions that fell back to the current version
 
+	canaryRequests, currentRequests tally
+
 	mu        sync.Mutex
 	jobCounts broker.Trial  // protected by mu
 	replies   recentReplies // protected by mu
@@ -62,7 +64,7 @@ func NewCanary(current, canary host.Runner, of float64) *Canary {
 	c := &Canary{
 		versions: versions{current, canary}, share: Share{Digest: canary.Digest(), Of: of}, alarm: make(chan struct{}, 1),
 	}
-	c.jobs.Count = c.countJob
+	c.jobs.Count, c.jobs.Canary = c.countJob, canary.Digest()
 	return c
 }
 
@@ -102,6 +104,9 @@ func (c *Canary) Run(ctx context.Context, inv *host.Invocation) host.Result {
 	res := c.versions[0].Run(ctx, inv)
 	if res.Settlement.Verdict != broker.VerdictRelease && !inv.Workflow.IsPinned() && mayTry(inv.Queue, inv.Attempt) {
 		c.current.addUnit(inv.Unit, failed(&res.Settlement) || broker.DialogError(&res.Settlement) != nil)
+		if isEarlyRequest(inv.Unit) && !failed(&res.Settlement) {
+			c.currentRequests.add(!hasReply(inv.Unit, res.Settlement.Effects))
+		}
 	}
 	return res
 }
@@ -124,6 +129,9 @@ func (c *Canary) onTrial(res host.Result, u *broker.Unit) host.Result {
 	}
 	if !failed(s) {
 		c.noteReply(u, s.Effects)
+		if isEarlyRequest(u) {
+			c.canaryRequests.add(!slices.ContainsFunc(s.Effects, mayLeadToAnswer))
+		}
 		endsWithError := broker.DialogError(s) != nil // it commits, since that may be the right answer
 		if c.canary.addUnit(u, endsWithError); endsWithError {
 			c.judge(u)

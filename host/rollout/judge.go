@@ -1,6 +1,7 @@
 package rollout
 
 import (
+	"fmt"
 	"math"
 
 	"parley/broker"
@@ -22,7 +23,7 @@ type Verdict int
 
 // The verdicts, from the worst.
 const (
-	Abort       Verdict = iota // it fails more than the current version, beyond chance
+	Abort       Verdict = iota // it fails more than the current version, or answers less, beyond chance
 	Reject                     // it very likely does, so not even an operator promotes it
 	Failing                    // it fails more, perhaps by chance
 	TooFew                     // it lacks successes
@@ -39,9 +40,9 @@ func Judge(counts *broker.Trial, successes int64) Verdict {
 		baseline = broker.Tally{Units: MinUnits}
 	}
 	switch succeeded := canary.Units - canary.Failed; {
-	case canary.Units >= MinUnits && failsMore(canary, current, surprise):
+	case canary.Units >= MinUnits && failsMore(canary, current, surprise), failsMore(counts.CanaryRequests, counts.CurrentRequests, surprise):
 		return Abort
-	case failsMore(canary, baseline, doubt):
+	case failsMore(canary, baseline, doubt), Unanswered(counts) != "":
 		return Reject
 	case canary.FailureShare() > baseline.FailureShare()+Margin:
 		return Failing
@@ -51,6 +52,15 @@ func Judge(counts *broker.Trial, successes int64) Verdict {
 		return Provisional
 	}
 	return Promote
+}
+
+// Unanswered describes a canary that very likely leaves more requests unanswered than the current version. It is "" for any other.
+func Unanswered(counts *broker.Trial) string {
+	canary, current := counts.CanaryRequests, counts.CurrentRequests
+	if !failsMore(canary, current, doubt) {
+		return ""
+	}
+	return fmt.Sprintf("it left %d of %d requests unanswered, versus %d of %d on the stable version", canary.Failed, canary.Units, current.Failed, current.Units)
 }
 
 // Worse reports whether the verdict of Judge is Abort.

@@ -51,3 +51,23 @@ func (c *Canary) noteReply(u *broker.Unit, effects []broker.Effect) {
 		c.replies.add(time.Now())
 	}
 }
+
+// earlyRequests is how many messages of a conversation count as requests. A conversation stays on one version, so a long one-way
+// conversation would otherwise decide the trial.
+const earlyRequests = 3
+
+func isEarlyRequest(u *broker.Unit) bool {
+	m := &u.Messages[0]
+	return m.Conversation != "" && m.Kind == broker.KindApp && m.MessageSeq < earlyRequests
+}
+
+func hasReply(u *broker.Unit, effects []broker.Effect) bool {
+	return slices.ContainsFunc(effects, func(e broker.Effect) bool {
+		return e.Kind == broker.EffectSend && e.Conversation == u.Messages[0].Conversation
+	})
+}
+
+// mayLeadToAnswer asks less of the canary than hasReply does of the stable version, because a new version may answer later.
+func mayLeadToAnswer(e broker.Effect) bool {
+	return e.Kind == broker.EffectSend || e.Kind == broker.EffectEnd || e.Kind == broker.EffectTimer || e.Kind == broker.EffectDefer
+}

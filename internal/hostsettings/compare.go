@@ -137,20 +137,31 @@ func difference(setting string, hosts []Report, valueOf func(*Report) string) []
 	return []api.HostDifference{{Setting: setting, Values: values}}
 }
 
+// ReloadAdvice follows the names of hosts whose reload has failed.
+const ReloadAdvice = "the previous config keeps running, and a restart may fail; the host's log has the cause, and parley apply --dry-run --check-plugins tests a fix"
+
+// FailedReloads returns the hosts whose last reload has failed.
+func FailedReloads(hosts []Report) (names []string) {
+	for _, h := range hosts {
+		if h.ReloadFailed {
+			names = append(names, h.Host)
+		}
+	}
+	return names
+}
+
 // Pending describes what the running hosts lack of a file, which applying it does not change.
 func Pending(file Report, hosts []Report) (lines []string) {
 	type need struct{ action, changes string }
 	var needs []need
 	names := map[need][]string{}
 	var silent []string
-	hasOwnHost := false
 	for _, h := range hosts {
 		if h.Sections == nil {
 			silent = append(silent, h.Host)
 			continue
 		}
 		isOwn := sharesFile(&file, &h)
-		hasOwnHost = hasOwnHost || isOwn
 		reload, restart := changes(file, h, isOwn)
 		for _, n := range []need{{"reload", strings.Join(reload, "; ")}, {"restart", strings.Join(restart, "; ")}} {
 			if n.changes != "" && names[n] == nil {
@@ -158,6 +169,10 @@ func Pending(file Report, hosts []Report) (lines []string) {
 			}
 			names[n] = append(names[n], h.Host)
 		}
+	}
+	own := slices.DeleteFunc(slices.Clone(hosts), func(h Report) bool { return !sharesFile(&file, &h) })
+	if failed := FailedReloads(own); len(failed) > 0 {
+		lines = append(lines, "the last reload failed on "+hostList(failed)+": "+ReloadAdvice)
 	}
 	for _, n := range needs {
 		lines = append(lines, fmt.Sprintf("not applied until you %s %s with this file: %s", n.action, hostList(names[n]), n.changes))
@@ -168,7 +183,7 @@ func Pending(file Report, hosts []Report) (lines []string) {
 	switch {
 	case len(silent) > 0 && len(served) > 0:
 		lines = append(lines, "the settings of "+hostList(silent)+" are unknown, as with an older release; changes to plugins and webhooks need a reload there")
-	case len(hosts) > 0 && !hasOwnHost && len(unserved) > 0:
+	case len(hosts) > 0 && len(own) == 0 && len(unserved) > 0:
 		lines = append(lines, "not applied until a host runs this file: "+strings.Join(unserved, "; "))
 	}
 	return lines

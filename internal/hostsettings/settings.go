@@ -23,6 +23,9 @@ type Report struct {
 	Path        string `json:"path,omitempty"`        // of the file, hashed
 	Redis       string `json:"redis,omitempty"`       // see RedisID
 
+	// ReloadFailed says that the host has rejected its file, and runs an earlier one. The error may quote a value, so only its log has that.
+	ReloadFailed bool `json:"reload_failed,omitempty"`
+
 	// Sections has the stated keys by section, such as "host" or "plugin worker". It is nil for a host that publishes none.
 	Sections map[string]Section `json:"sections"`
 }

@@ -37,6 +37,7 @@ const maxSampledChildren = 8
 // Trial judges the jobs of a canary and of the stable version.
 type Trial struct {
 	Number int64     // as broker.Deployment.Trial
+	Canary string    // its digest
 	Began  time.Time // by the broker's clock
 	// Count adds to the tally of a version, and to the number of its jobs that are Waiting. Each change may be negative.
 	Count func(digest string, change broker.Tally, waiting int64)

@@ -82,6 +82,57 @@ func (d *delivery) requestStanding(ctx context.Context, dialog *journal.Dialog) 
 	}
 	if stable, _ := d.Code.Current(d.digest); d.digest != stable {
 		d.report.BlockedRequest = fmt.Sprintf("service %s has not handled a request: %s (see parley dialog show %s)", dialog.Service, obstacle, dialog.ID)
+	} else if d.isStoppedByCanary(ctx, dialog.Service) {
+		return Waiting // as a failure, it would excuse the canary's
 	}
 	return Retrying
+}
+
+// poisonTracer finds the job whose request has turned a service's queue OFF.
+type poisonTracer interface {
+	JobStore
+	broker.DialogInspector
+	ServiceStatus(ctx context.Context, service string) (queue string, status broker.QueueStatus, last int64, err error)
+	Queue(ctx context.Context, name string) (broker.QueueInfo, error)
+	Peek(ctx context.Context, path string, from int64, limit int) ([]broker.Message, error)
+}
+
+// isStoppedByCanary reports whether the queue of a service is OFF because of a request of the canary.
+func (d *delivery) isStoppedByCanary(ctx context.Context, service string) bool {
+	store, canTrace := d.engine.Store.(poisonTracer)
+	if !canTrace {
+		return false
+	}
+	queue, status, _, err := store.ServiceStatus(ctx, service)
+	if err != nil || status.CanReceive() {
+		return false
+	}
+	info, err := store.Queue(ctx, queue)
+	if err != nil || info.Disabled == nil || info.Disabled.Reason != broker.DisabledByPoison {
+		return false
+	}
+	found, err := store.Peek(ctx, queue, info.Disabled.SequenceNumber, 1)
+	if err != nil || len(found) == 0 || found[0].SequenceNumber != info.Disabled.SequenceNumber {
+		return false
+	}
+	sides, err := store.InspectDialog(ctx, found[0].Conversation, 0)
+	if err != nil || sides[0].JobID == "" {
+		return false
+	}
+	sender, err := store.Job(ctx, sides[0].JobQueue, sides[0].JobID, sides[0].JobUID)
+	return err == nil && sender.Version == d.Trial.Canary
+}
+
+// UnhandledBy returns a service that is known to have yet to handle a request of the workflow, or "".
+func UnhandledBy(ctx context.Context, store broker.DialogInspector, j *journal.Journal) string {
+	for _, dialog := range unansweredDialogs(j) {
+		sides, err := store.InspectDialog(ctx, dialog.ID, 0)
+		if err != nil {
+			continue
+		}
+		if isQueued := len(sides) > 1 && sides[1].Waiting > 0; isQueued || sides[0].InTransmission > 0 {
+			return dialog.Service
+		}
+	}
+	return ""
 }

@@ -15,6 +15,7 @@ type hostsPage struct {
 
 	Differences     []api.HostDifference
 	MoreDifferences int
+	FailedReloads   []string
 }
 
 const maxDifferences = 20
@@ -42,6 +43,11 @@ func showHosts(v *visit) error {
 	p.Workers = slices.DeleteFunc(p.Workers, func(w api.Worker) bool { return !v.matchesSearch(append([]string{w.Name, w.Client}, w.Queues...)...) })
 	if p.Databases, err = v.databases(); err != nil {
 		return err
+	}
+	if v.user.Unscoped() {
+		if p.FailedReloads, err = v.admin.FailedReloads(v.ctx); err != nil {
+			return err
+		}
 	}
 	if len(hosts) > 1 && v.user.Unscoped() {
 		all, err := v.admin.HostDifferences(v.ctx)

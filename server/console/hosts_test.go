@@ -30,3 +30,11 @@ func TestPagesNameTheHostThatDiffers(t *testing.T) {
 	b.get("plugin?name=p").want(200, "top is 2 on one; 3 on two")
 	b.get("hosts").want(200, "revision", "9 on two", "plugin p: top")
 }
+
+func TestTheHostsPageShowsAFailedReload(t *testing.T) {
+	t.Parallel()
+	s := withQueues(t, "q")
+	s.ok(s.broker.PublishHost(s.ctx, broker.HostReport{Name: "one"}, time.Hour))
+	s.ok(s.broker.PublishHostSettings(s.ctx, "one", `{"reload_failed": true}`, time.Hour))
+	s.login(api.RoleRead).get("hosts").want(200, "The last reload failed on one")
+}

@@ -172,6 +172,19 @@ func TestVersionsThatCannotRun(t *testing.T) {
 	})
 }
 
+func TestARejectedVersionStaysRefusedAfterTheNextDeploy(t *testing.T) {
+	t.Parallel()
+	d := deployments(t)
+	source := handlerModule(1, "parley_handle")
+	d.run("plugin", "deploy", "shop", "--file", d.module("trap", startTrap()))
+	if next := d.must("plugin", "deploy", "shop", "--file", d.module("next", variant(source, "2"))).object(t); next["before_sha256"] != sha256Of(source) {
+		t.Errorf("deploy: %v", next)
+	}
+	if v := d.must("plugin", "history", "shop").lines(t)[1]; v["status"] != "refused" {
+		t.Errorf("history: %v", v)
+	}
+}
+
 // asks writes a module whose manifest lists capabilities, and returns its path.
 func (d *deployment) asks(name, capabilities string) string {
 	d.t.Helper()

@@ -131,5 +131,6 @@ func TestNeitherARollbackNorAReloadFollowsUpAFailedPromotion(t *testing.T) {
 	wantContains(t, d.run("plugin", "rollback", "shop").err, "already aborted")
 	d.module("source", bad)
 	redistest.Eventually(t, "the host's warning", func() bool { return strings.Contains(host.err.String(), "it was aborted as a canary") })
+	wantContains(t, d.run("apply", "-f", d.yaml).err, "did not pass its trial")
 	d.wantRuns(good)
 }

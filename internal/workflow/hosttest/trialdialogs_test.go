@@ -104,11 +104,45 @@ func TestATrialCountsTheErrorsOfAServicesCallers(t *testing.T) {
 				}
 			}
 			x.awaitTrial(counts(broker.Tally{Units: 4})) // three requests and an EndDialog
+			x.awaitTrial(func(t api.Trial) bool { return t.Requests+t.KeptRequests == 3 && t.Unanswered+t.KeptUnanswered == 0 })
 			x.signal("failed", "paid", `"no"`)
 			x.awaitTrial(counts(broker.Tally{Units: 5, Failed: 1}))
 			if version == "canary" {
 				x.awaitTrial(func(t api.Trial) bool { return t.Failed == 1 })
 				x.awaitFailure("error 128: job failed has failed")
+			}
+		})
+	}
+}
+
+func TestAPoisonRequestOfTheCanaryIsNoFailureOfTheStableVersion(t *testing.T) {
+	tier.Slow(t)
+	const all, none = 1, 1e-9
+	for sender, c := range map[string]struct {
+		shares     [2]float64
+		keptFailed int64
+	}{"canary": {[2]float64{all, none}, 0}, "stable": {[2]float64{none, all}, 1}} {
+		t.Run(sender, func(t *testing.T) {
+			x := newRig(t)
+			x.hostWithPluginOn("in", nil, x.warehouse())
+			for i, input := range []string{"ask poison", "ask lamp"} {
+				x.startCanary(c.shares[i])
+				x.start(fmt.Sprint("o", i), input)
+				x.awaitTrial(func(t api.Trial) bool { return t.Units+t.KeptUnits == int64(i+1) })
+			}
+			a := admin.New(x.client)
+			if trial, err := a.PluginTrial(x.ctx, "p"); err != nil || trial.Failed != 1 || trial.KeptFailed != c.keptFailed {
+				t.Errorf("the trial is %+v, %v", trial, err)
+			}
+			_, err := a.RollBackPlugin(x.ctx, api.RollbackRequest{Plugin: "p", Wait: api.DefaultRolloutWait}, nil)
+			x.check(err)
+			var moved api.JobUpgrade
+			x.check(a.UpgradeJobs(x.ctx, api.UpgradeRequest{Queue: "in", Recover: true}, compiled.Dir(), func(u api.JobUpgrade) error {
+				moved = u
+				return nil
+			}))
+			if moved.UnhandledBy != "Warehouse" {
+				t.Errorf("the recovery omits the unhandled request: %+v", moved)
 			}
 		})
 	}

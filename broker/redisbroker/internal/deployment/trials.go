@@ -19,6 +19,9 @@ const (
 	canaryWaiting               = "canary_waiting"
 	leftOut                     = "left_out"
 	differs, seen               = "differs:", "seen:"
+
+	canaryRequests, canaryUnanswered   = "canary_requests", "canary_unanswered"
+	currentRequests, currentUnanswered = "current_requests", "current_unanswered"
 )
 
 // CountTrial implements broker.Deployments.
@@ -79,6 +82,10 @@ func countsOf(t *broker.Trial) (counts []any) {
 	add(currentUnits, t.Current.Units)
 	add(currentFailed, t.Current.Failed)
 	add(canaryWaiting, t.Waiting)
+	add(canaryRequests, t.CanaryRequests.Units)
+	add(canaryUnanswered, t.CanaryRequests.Failed)
+	add(currentRequests, t.CurrentRequests.Units)
+	add(currentUnanswered, t.CurrentRequests.Failed)
 	add(compared, t.Compared)
 	add(different, t.Different)
 	add(leftOut, t.LeftOut)
@@ -101,6 +108,9 @@ func trialOf(stored map[string]string) broker.Trial {
 		Waiting:  number(canaryWaiting),
 		Compared: number(compared), Different: number(different), LeftOut: number(leftOut),
 		Differences: map[string]broker.FieldDifference{},
+
+		CanaryRequests:  broker.Tally{Units: number(canaryRequests), Failed: number(canaryUnanswered)},
+		CurrentRequests: broker.Tally{Units: number(currentRequests), Failed: number(currentUnanswered)},
 	}
 	for name := range stored {
 		if field, ok := strings.CutPrefix(name, differs); ok {

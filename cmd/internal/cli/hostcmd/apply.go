@@ -154,7 +154,11 @@ func warnOfEarlierSources(ctx context.Context, store broker.Deployments, f *conf
 		}
 		digest := deploy.Digest(code)
 		if d, _ = d.Meet(broker.DeployedVersion{Digest: digest}, true); d.Source != "" && d.Source != digest && d.Digest != digest {
-			warn("the source of plugin " + plugin.Name + " is an earlier version; to run it, apply with --allow-rollback")
+			why := "is an earlier version; to run it, apply with --allow-rollback"
+			if known, _ := d.Version(digest); known.Aborted {
+				why = "did not pass its trial as a canary, so hosts do not run it; fix it, or restore the previous source"
+			}
+			warn("the source of plugin " + plugin.Name + " " + why)
 		}
 	}
 }

@@ -1,8 +1,11 @@
 package jobcmd
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"maps"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -133,6 +136,8 @@ or repeats a completed step. It shows its plan and asks for confirmation, or tak
 				lastColumn, versions = "DETAIL", "a withdrawn version"
 			}
 			p, staying := g.Out.Rows(cmd, "JOB ID", "FROM", "TO", "OUTCOME", lastColumn), 0
+			unhandled := map[string]int{}
+			defer g.warnOfUnhandledRequests(unhandled)
 			err := g.upgradeJobs(cmd.Context(), c.Admin, req, configFile, func(u api.JobUpgrade) error {
 				if u.Outcome == api.UpgradeStays {
 					staying++
@@ -140,6 +145,10 @@ or repeats a completed step. It shows its plan and asks for confirmation, or tak
 				why, _, _ := strings.Cut(term.FirstFrame(u.Error), "; ") // the remedy is for a job that has failed
 				if u.Dropped != "" {
 					why = "drops " + u.Dropped
+				}
+				if u.UnhandledBy != "" {
+					unhandled[u.UnhandledBy]++
+					why = cmp.Or(why, "service "+u.UnhandledBy+" has not handled its request")
 				}
 				p.Row(u, u.ID, broker.ShortDigest(u.From), broker.ShortDigest(u.To), u.Outcome, why)
 				return p.Err
@@ -160,6 +169,14 @@ or repeats a completed step. It shows its plan and asks for confirmation, or tak
 	cmd.Flags().StringVar(&source, "module", "", "with --dry-run: a module, plugin folder or registry reference that is not deployed yet")
 	cmd.Flags().StringVar(&configFile, "config", "", "host config file that defines the plugin")
 	return cmd
+}
+
+func (g commands) warnOfUnhandledRequests(jobsByService map[string]int) {
+	for _, service := range slices.Sorted(maps.Keys(jobsByService)) {
+		g.Out.Warn("service " + service + " has yet to handle what the old version sent for " + english.Plural(jobsByService[service], "job") +
+			", and a move does not change those requests. If one turns its queue OFF, run parley message dead-letter and parley queue enable; " +
+			"for many, turn the queue's poison_message_handling off until they are dead-lettered. Then rerun the jobs that fail with Error 127")
+	}
 }
 
 func (g commands) upgradeJobs(ctx context.Context, a *remote.UseCases, req api.UpgradeRequest, configFile string, report func(api.JobUpgrade) error) error {

@@ -1,6 +1,7 @@
 package plugincmd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -59,15 +60,24 @@ func (f *promotionFlags) check(flags *pflag.FlagSet, s *cmdutil.Settings, trial 
 }
 
 func (f *promotionFlags) verdict(t *api.Trial) rollout.Verdict {
-	canary, stable := broker.Tally{Units: t.Units, Failed: t.Failed}, broker.Tally{Units: t.KeptUnits, Failed: t.KeptFailed}
-	return rollout.Judge(&broker.Trial{Canary: canary, Current: stable, Waiting: t.Waiting}, f.minAttempts)
+	return rollout.Judge(countsOf(t), f.minAttempts)
+}
+
+func countsOf(t *api.Trial) *broker.Trial {
+	return &broker.Trial{
+		Canary:          broker.Tally{Units: t.Units, Failed: t.Failed},
+		Current:         broker.Tally{Units: t.KeptUnits, Failed: t.KeptFailed},
+		Waiting:         t.Waiting,
+		CanaryRequests:  broker.Tally{Units: t.Requests, Failed: t.Unanswered},
+		CurrentRequests: broker.Tally{Units: t.KeptRequests, Failed: t.KeptUnanswered},
+	}
 }
 
 // shortfall says why the counts do not justify a promotion, or is "" if they do.
 func (f *promotionFlags) shortfall(t *api.Trial) string {
 	switch succeeded := t.Units - t.Failed; {
 	case f.verdict(t) <= rollout.Failing:
-		return "it failed " + failuresText(t)
+		return cmp.Or(rollout.Unanswered(countsOf(t)), "it failed "+failuresText(t))
 	case f.verdict(t) != rollout.TooFew:
 		return ""
 	case t.Failed > 0:
@@ -176,7 +186,7 @@ func (r canaryRun) awaitEvidence(ctx context.Context, plugin, digest string) (ap
 	var watch trialWatch
 	for {
 		trial, err := r.admin.PluginTrial(ctx, plugin)
-		verdict := r.verdict(&trial)
+		verdict, unanswered := r.verdict(&trial), rollout.Unanswered(countsOf(&trial))
 		watch.observe(verdict)
 		isLast := watch.isLastPoll()
 		switch {
@@ -191,6 +201,8 @@ func (r canaryRun) awaitEvidence(ctx context.Context, plugin, digest string) (ap
 			return trial, errors.New("it was aborted after it failed " + failuresText(&trial))
 		case trial.Status == api.RolloutRefused:
 			return trial, errors.New("every host rejects it (parley plugin list shows why)")
+		case verdict == rollout.Abort && unanswered != "": // hosts abort only for failures
+			return trial, errors.New(unanswered + " (their callers still wait, until parley dialog end --error tells them)")
 		case verdict == rollout.Promote, verdict == rollout.Provisional && watch.isComplete():
 			return trial, nil
 		case isLast:

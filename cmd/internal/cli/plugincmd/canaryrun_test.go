@@ -13,6 +13,7 @@ func TestWhichCountsJustifyAPromotion(t *testing.T) {
 		trial api.Trial
 		want  bool
 	}{
+		"it never replies":                 {api.Trial{Units: 100, Requests: 100, Unanswered: 100, KeptUnits: 900, KeptRequests: 900}, false},
 		"no traffic":                       {api.Trial{}, false},
 		"one attempt too few":              {api.Trial{Units: 99, KeptUnits: 900}, false},
 		"enough":                           {api.Trial{Units: 100, KeptUnits: 900}, true},

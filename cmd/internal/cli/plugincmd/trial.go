@@ -9,6 +9,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/cmd/internal/cli/cmdutil"
+	"parley/host/rollout"
 	"parley/internal/english"
 )
 
@@ -84,6 +85,9 @@ func (g commands) printTrial(cmd *cobra.Command, t *api.Trial) error {
 	pairs = append(pairs, "failed", api.Failures(t.Units, t.Failed), "beside it", broker.ShortDigest(t.Kept), "of that failed", api.Failures(t.KeptUnits, t.KeptFailed))
 	if t.Waiting > 0 {
 		pairs = append(pairs, "still waiting", english.Plural(t.Waiting, "provisional result"))
+	}
+	if unanswered := rollout.Unanswered(countsOf(t)); unanswered != "" {
+		pairs = append(pairs, "warning", unanswered)
 	}
 	for _, warning := range t.Warnings {
 		pairs = append(pairs, "warning", warning)

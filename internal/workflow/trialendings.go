@@ -14,6 +14,7 @@ import (
 
 // The codes of the broker's Errors that no reply has caused.
 const (
+	codeDeadLettered     = 127
 	codeServiceDropped   = -8470
 	codeLifetimeExceeded = -8489
 )
@@ -36,7 +37,8 @@ func FarFailure(u *broker.Unit) (handle, text string) {
 			continue
 		}
 		code, description, err := sbxml.Parse(m.Body)
-		if err == nil && !slices.Contains([]int{journal.CodeJobCancelled, codeServiceDropped, codeLifetimeExceeded}, code) {
+		isOfOwnDeadLetter := code == codeDeadLettered && m.MessageSeq < 0 // its request has counted already
+		if err == nil && !isOfOwnDeadLetter && !slices.Contains([]int{journal.CodeJobCancelled, codeServiceDropped, codeLifetimeExceeded}, code) {
 			return m.Conversation, fmt.Sprintf("the conversation with %s ended with error %d: %s", m.FarService, code, description)
 		}
 	}

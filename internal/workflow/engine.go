@@ -243,7 +243,7 @@ func (d *delivery) rereadMail(ctx context.Context, stepEnd int64) bool {
 	}
 	deadline := j.NextDeadline(nil)
 	deadlinePassed := deadline != 0 && deadline < stepEnd
-	mayHaveMail := stepEnd-d.seen > quickStep && (j.AwaitsMail() || j.HasUnansweredSends())
+	mayHaveMail := stepEnd-d.seen > quickStep && (j.AwaitsMail() || len(j.OpenDialogs) > 0)
 	if d.reread = deadlinePassed || mayHaveMail; !d.reread {
 		return false
 	}

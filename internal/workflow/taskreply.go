@@ -127,7 +127,7 @@ func (t *taskRound) takeCalls(ctx context.Context) error {
 		if i == 0 || made.After != t.reply.Calls[i-1].After {
 			call.blockedAt = len(j.Entries)
 		}
-		if e.Kind.EndsFunction() && j.HasUnansweredSends() {
+		if e.Kind.EndsFunction() && len(j.OpenDialogs) > 0 {
 			j.AddSignals(t.mail) // an Error may have come during the last step. addNews takes the children
 		}
 		if e.Kind == journal.KindThrow {

@@ -171,3 +171,39 @@ func TestADialogRejectsARequestBeforeTheLastReply(t *testing.T) {
 	x.await("o", "receive the late reply")
 	x.dialogsEnd("128")
 }
+
+func TestAPurgedRequestFailsBothSidesOfADialog(t *testing.T) {
+	x := newRig(t)
+	x.config = warehouseConfig
+	x.host(parley.Workflow(x.order))
+	x.start("o", `"lamp"`)
+	x.awaitServiceCounts(1, 0)
+	_, err := x.Purge(x.ctx, "kids")
+	x.check(err)
+	x.await("o", "error 127: message 1 of queue kids was purged")
+	x.host(nil, x.warehouse())
+	x.dialogsEnd("undo 127")
+}
+
+func TestAServiceThatEndsADialogKeepsItsUnreadMessages(t *testing.T) {
+	x := newRig(t)
+	x.config = warehouseConfig
+	x.host(parley.Workflow(x.sendLines))
+	x.start("o", `"bad line"`)
+	x.signal("o", "go", `"return"`)
+	x.awaitServiceCounts(3, 0)
+	x.host(nil, parley.HandlerFunc(func(_ context.Context, m *parley.Message) error { return m.Conversation().End() }))
+	x.awaitServiceCounts(0, 1)
+	x.equal("skipped", x.skippedByService(), 1)
+}
+
+func TestAnUnreadErrorAfterTheReplyOfADialogFailsItsJob(t *testing.T) {
+	x := newRig(t)
+	x.hostWithWarehouse(x.order)
+	x.start("o", `"lamp"`)
+	x.await("o", `waiting: signal "paid"`)
+	x.check(x.End(x.ctx, x.endpoints("kids")[0].Handle, broker.Ending{Code: 410, Text: "the hold has expired"}, time.Minute))
+	x.signal("o", "paid", `"yes"`)
+	x.await("o", "error 410: the hold has expired")
+	x.dialogsEnd("undo")
+}

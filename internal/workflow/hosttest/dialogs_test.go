@@ -331,17 +331,6 @@ func TestAFullJobQueueTakesReplies(t *testing.T) {
 	x.await("o", `waiting: signal "paid"`)
 }
 
-func TestAJobSaysThatItsRequestWasPurged(t *testing.T) {
-	x := newRig(t)
-	x.config = warehouseConfig
-	x.host(parley.Workflow(x.order))
-	x.start("o", `"lamp"`)
-	x.await("o", "waiting: a reply")
-	_, err := x.Purge(x.ctx, "kids")
-	x.check(err)
-	x.equal("waits for", x.shown("o").WaitsFor, `a reply on dialog "stock" (service Warehouse has skipped 1 message; end the conversation if no reply will come)`)
-}
-
 func TestAWorkersDialogNeedsTheServicesQueueInScope(t *testing.T) {
 	x := newRig(t)
 	x.config = warehouseConfig

@@ -123,20 +123,17 @@ func (j *Journal) closeDialogWait(outcome *Entry) {
 	}
 }
 
-// HasUnansweredSends reports whether an Error of an open dialog would be an UnreadFailure.
-func (j *Journal) HasUnansweredSends() bool {
-	return slices.ContainsFunc(j.OpenDialogs, func(dialog *Dialog) bool { return dialog.unanswered > 0 })
-}
-
-// UnreadFailure describes the first Error that has left sends unanswered, and that the function was not given. It is "" without one.
+// UnreadFailure describes the first Error that the function was not given. It is "" without one.
 func (j *Journal) UnreadFailure() string {
 	first, failure := len(j.Entries), ""
 	for _, dialog := range j.dialogs {
 		last := &j.Entries[dialog.Last]
-		if last.Kind != KindSignal || dialog.isLastRead || dialog.unanswered == 0 {
+		if last.Kind != KindSignal || dialog.isLastRead {
 			continue
 		}
-		if reply, _ := abi.DecodeReply(last.Data); reply.Kind == abi.ReplyError && dialog.Last < first {
+		reply, _ := abi.DecodeReply(last.Data)
+		isHarmless := reply.Code < 0 && dialog.unanswered == 0 // as when a long workflow outlives a dialog that has done its work
+		if reply.Kind == abi.ReplyError && !isHarmless && dialog.Last < first {
 			first, failure = dialog.Last, fmt.Sprintf("dialog %q failed with %s", last.Label(), errorText(reply))
 		}
 	}

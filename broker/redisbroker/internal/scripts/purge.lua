@@ -34,9 +34,9 @@ local function purge_entry(lane, id, h, b)
     return true
   end
   local owner = owner_of(h)
-  local g = owner
+  local g, conv = owner, nil
   if owner ~= '' and byte(owner, 2) ~= 58 then
-    local conv = conv_get(c, owner)
+    conv = conv_get(c, owner)
     if not conv then -- END took it off the counters. Where its list is not known, it stays for the reader that gets there.
       if not who or unfile(c, call('HGET', c.P .. 'gc', owner) or 'g:' .. owner, owner, ref) then drop(c, ref, h, b) end
       return false
@@ -49,6 +49,8 @@ local function purge_entry(lane, id, h, b)
   local stays = c.jobs and job_deleted(c, h)
   drop(c, ref, h, b)
   if who == 'retry' then c.retrying = c.retrying - 1 else c.ready = c.ready - 1 end
+  local strands_workflow = conv and conv.st == 'CO' and fields(h)[6] == 'S' and serves_workflow(c, owner)
+  if strands_workflow then fail_both_sides(c, now, owner, conv, h, 'purged', ref) end
   return not stays
 end
 

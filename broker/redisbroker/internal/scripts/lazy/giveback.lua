@@ -93,7 +93,7 @@ function group_of(c, head)
 end
 
 -- drop consumes one message for good, with what is kept of its attempts. ready and retrying are the caller's: they do not have one of a conversation
--- that has ended. If that was the automatic END, an application's message becomes a dead letter.
+-- that has ended. If that was the automatic END, or one of a workflow's service, an application's message becomes a dead letter.
 function drop(c, ref, h, b)
   charge(SINGLY, 0)
   consume(c, {ref}, 1, 1)
@@ -101,7 +101,7 @@ function drop(c, ref, h, b)
   local of_dialog = handle ~= '' and sub(handle, 1, 2) ~= 's:'
   if of_dialog and fields(h)[6] == 'S' and call('ZSCORE', c.P .. 'cl', 'unread:' .. handle) then
     local n, reason = int(seq_of(ref)), 'ConversationUnavailable'
-    local dead_letters = store_dead(c, n, h, b, reason, 'an Error overtook it, and its conversation was then ended automatically')
+    local dead_letters = store_dead(c, n, h, b, reason, 'its conversation was ended before it was handled')
     lazy.first_dead(c, the_time, dead_letters, reason, n, string.match(fields(h)[7], '^[^,]*'))
   end
   call('HDEL', c.P .. 'att', ref, 'e' .. ref)

@@ -144,11 +144,15 @@ end
 
 local DEAD_LETTERED = '127'
 
--- fail_both_sides is for a dead letter of a workflow's service. That side stays open, so that the handler of its Error can compensate.
-local function fail_both_sides(queue, now, handle, conversation, header, reason, ref)
+local function dead_letter_fate(reason)
   reason = plain_text(reason)
   if #reason > 200 then reason = string.gsub(sub(reason, 1, 200), '[\192-\255][\128-\191]*$', '') end
-  local text = fmt('message %d of queue %s was dead-lettered', seq_of(ref), plain_text(queue.name)) .. (reason ~= '' and ': ' .. reason or '')
+  return 'dead-lettered' .. (reason ~= '' and ': ' .. reason or '')
+end
+
+-- fail_both_sides is for a message that a workflow's service will never handle. That side stays open, so that the handler of its Error can compensate.
+function fail_both_sides(queue, now, handle, conversation, header, fate, ref)
+  local text = fmt('message %d of queue %s was ', seq_of(ref), plain_text(queue.name)) .. fate
   send_on(queue, now, namespace(queue.P), queue.direct, handle, conversation, 'E', T_ERROR .. context_in(header), error_body(DEAD_LETTERED, text))
   conversation.txn = 0 -- the END of a failed side, on any release, would discard what it counts as in transmission
   broker_error(queue, now, handle, conversation, DEAD_LETTERED, text, header)
@@ -161,7 +165,7 @@ function after_bury(c, now, h, header, reason, ref)
   local conv = conv_get(c, h)
   if not conv or c.odl == 'park' then return end
   local of_workflow = serves_workflow(c, h)
-  if of_workflow and conv.st == 'CO' then return fail_both_sides(c, now, h, conv, header, reason, ref) end
+  if of_workflow and conv.st == 'CO' then return fail_both_sides(c, now, h, conv, header, dead_letter_fate(reason), ref) end
   if of_workflow and kind ~= 'E' and has_unhandled_error(conv) then return end
   local is_unhandled_type = kind == 'E' and reason == 'UnknownMessageType'
   local would_stay_open = is_unhandled_type or of_workflow and (kind == 'E' or kind == 'D')

@@ -5,9 +5,11 @@ import (
 	"encoding/binary"
 	"math"
 	"regexp"
+	"strconv"
 	"strings"
 
 	"github.com/tetratelabs/wazero/api"
+	"go.opentelemetry.io/otel/attribute"
 
 	"parley/host"
 	"parley/sdk/abi"
@@ -71,10 +73,6 @@ func (in *instance) seriesOf(kind uint32, name, attributes, details []byte) (*ho
 	if i, known := t.series[key]; known {
 		return &t.metrics[i], 0
 	}
-	if len(t.metrics) >= maxSeries {
-		in.drop("an attempt records more than %d series: use attributes with fewer values", maxSeries)
-		return nil, 0
-	}
 	s := host.GuestSeries{Name: in.telemetryText(name, maxTelemetryName), Kind: metricKinds[kind]}
 	if !metricName.MatchString(s.Name) {
 		in.drop("the metric name %q is invalid: begin with a letter, and use at most 255 letters, digits and _ . / -", s.Name)
@@ -88,14 +86,33 @@ func (in *instance) seriesOf(kind uint32, name, attributes, details []byte) (*ho
 		in.drop("the attribute %s of the metric %q is %q: use true or false", onCommitOption, s.Name, onCommit)
 		return nil, abi.ErrInvalid
 	}
+	overflows := len(t.metrics) >= maxSeries && t.seriesByName[s.Name] >= minSeriesOfMetric
+	if overflows {
+		in.drop("the metric %q exceeds an attempt's limit of %d series: use attributes with fewer values", s.Name, maxSeries)
+		if kind == abi.MetricGauge { // it has no total
+			return nil, 0
+		}
+		key = seriesKey(kind, name, strconv.AppendBool(nil, s.OnCommit), details) // no valid attribute list has these bytes
+		if i, known := t.series[key]; known {
+			return &t.metrics[i], 0
+		}
+		s.Attributes, attributes = []attribute.KeyValue{attribute.Bool("otel.metric.overflow", true)}, nil
+	}
+	if len(t.metrics) >= maxHeldSeries {
+		if !overflows { // or else it is already counted
+			in.drop("the metric %q is not recorded, because the attempt already has %d series: use fewer metric names", s.Name, maxHeldSeries)
+		}
+		return nil, 0
+	}
 	in.describe(&s, details)
 	in.setAttributes(&attributeSet{
 		all: &s.Attributes, most: maxMetricAttributes, textLimit: maxTelemetryName, bytes: new(int), byteLimit: maxAttemptBytes,
 		dropped: new(int), option: onCommitOption,
 	}, attributes)
 	if t.series == nil {
-		t.series = map[[sha256.Size]byte]int{}
+		t.series, t.seriesByName = map[[sha256.Size]byte]int{}, map[string]int{}
 	}
+	t.seriesByName[s.Name]++
 	t.series[key], t.metrics = len(t.metrics), append(t.metrics, s)
 	return &t.metrics[len(t.metrics)-1], 0
 }

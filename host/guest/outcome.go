@@ -92,6 +92,10 @@ func (in *instance) settleError(res *host.Result, err error) {
 	limits := &in.plugin.opts.Limits
 	var exit *sys.ExitError
 	var stopped *outbound.StoppedError
+	hasReturned := false // by way of an exit code
+	if t := in.telemetry; t != nil {
+		defer func() { t.isCutShort = !hasReturned }()
+	}
 	switch {
 	case errors.As(err, &stopped):
 		in.rollback(res, broker.ReasonHandlerError, in.redact(stopped.Error()))
@@ -126,9 +130,11 @@ func (in *instance) settleError(res *host.Result, err error) {
 	case errors.Is(err, errReplyLimit):
 		in.rollback(res, broker.ReasonOutputLimit, fmt.Sprintf("a reply may have at most %d bytes; %s", limits.Reply, limittext.RaiseSize("reply", max(int64(limits.Reply), in.stdout.total))))
 	case errors.As(err, &exit) && exit.ExitCode() == 0:
+		hasReturned = true
 		in.flushOutput()
 		res.Settlement.Verdict, res.Settlement.Effects = broker.VerdictCommit, in.effects
 	case exit != nil && exit.ExitCode() == uint32(abi.DeadLetter) && in.reason != "": // without a reason, 2 is a Go panic
+		hasReturned = true
 		res.Settlement.Verdict, res.Settlement.Reason, res.Settlement.Description = broker.VerdictDeadLetter, in.reason, in.description
 	case in.memory.refused:
 		res.Trap = trapText(err)
@@ -137,6 +143,7 @@ func (in *instance) settleError(res *host.Result, err error) {
 	case exit != nil:
 		in.rollback(res, broker.ReasonHandlerError, in.exitText(exit.ExitCode()))
 		if exit.ExitCode() == 1 { // how a command, or AssemblyScript, returns a rollback; a Go panic exits with 2
+			hasReturned = true
 			in.postponeReturned(res)
 		}
 	default:

@@ -9,6 +9,7 @@ import (
 
 	"parley/broker"
 	"parley/host"
+	"parley/sdk/abi"
 )
 
 // Limits on the telemetry of one attempt. What exceeds them is dropped and counted.
@@ -20,7 +21,9 @@ const (
 	maxSpanEvents       = 128     // with its links
 	maxSpanBytes        = 256 << 10
 	maxAttemptBytes     = 16 << 10 // of the attempt's own attributes, which busy spans must not crowd out
-	maxSeries           = 256
+	maxSeries           = 256      // further attribute sets go to overflow series
+	minSeriesOfMetric   = 8        // even beyond maxSeries, so that one metric does not crowd out the others
+	maxHeldSeries       = 1024     // with those and the overflow series
 	maxMetricAttributes = 16
 	maxMeasurements     = 100_000 // of histograms
 	maxBounds           = 64
@@ -49,7 +52,9 @@ type telemetry struct {
 
 	metrics      []host.GuestSeries
 	series       map[[sha256.Size]byte]int // seriesKey -> index in metrics
+	seriesByName map[string]int            // how many each metric has
 	measurements int
+	isCutShort   bool // the guest had no chance to run its finally blocks or deferred calls
 
 	dropped, trimmed, droppedLines int // as in host.GuestTelemetry
 
@@ -121,6 +126,9 @@ func (in *instance) collectTelemetry(res *host.Result) {
 		if !failed && in.inv != nil && in.inv.Workflow.IsWorkflow() {
 			in.drop("the span %q ends with this attempt of its workflow, and gets no later children or attributes: open and end it inside a step", s.Name)
 		}
+	}
+	if t.isCutShort { // an increment without its decrement would stay for ever
+		t.metrics = slices.DeleteFunc(t.metrics, func(s host.GuestSeries) bool { return s.Kind == metricKinds[abi.MetricUpDownCounter] })
 	}
 	t.open = 0
 	in.trimSpans()

@@ -2,6 +2,7 @@ package guest
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"log/slog"
 	"slices"
@@ -10,10 +11,12 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+	"github.com/tetratelabs/wazero/sys"
 	"go.opentelemetry.io/otel/attribute"
 
 	"parley/broker"
 	"parley/host"
+	"parley/host/guest/meter"
 	"parley/sdk/abi"
 )
 
@@ -192,7 +195,7 @@ func TestTelemetryBeyondItsLimitsIsCountedAndFailsNothing(t *testing.T) {
 	res := p.collect()
 	bare := len(slices.DeleteFunc(slices.Clone(res.Spans), func(s host.GuestSpan) bool { return len(s.Attributes()) > 0 }))
 	wantEqual(t, []int{len(res.Spans), len(res.Spans[0].Attributes()), len(res.Spans[0].Events()), len(res.Attributes), len(res.Telemetry.Metrics), res.Telemetry.Dropped},
-		[]int{maxSpans, maxSpanAttributes, maxSpanEvents, 1, maxSeries, 3*extra + bare})
+		[]int{maxSpans, maxSpanAttributes, maxSpanEvents, 1, maxSeries + 1, 3*extra + bare})
 	wantEqual(t, []int{res.Spans[0].Details.DroppedAttributes, res.Spans[0].Details.DroppedEvents}, []int{extra, extra})
 	if bare < maxSpans-maxSpanBytes/maxAttributeText || strings.Count(log.String(), "telemetry is dropped") != 4 {
 		t.Errorf("%d spans lack their attribute, and the log has not one line for each limit:\n%s", bare, &log)
@@ -216,4 +219,52 @@ func TestAnAttemptAddsUpItsMeasurements(t *testing.T) {
 	}
 	wantEqual(t, got, []string{"counter s[0.5 1] [2]", "updowncounter s[0.5 1] [1.5]", "histogram s[0.5 1] [2 -0.5]", "gauge s[0.5 1] [-0.5]"})
 	wantEqual(t, reported.Dropped, 4+1+2)
+}
+
+func TestSeriesBeyondAnAttemptsLimitOverflow(t *testing.T) {
+	var log bytes.Buffer
+	p := newProxy(t, Options{Log: slog.New(slog.NewTextHandler(&log, nil))}, dialogInvocation())
+	for i := range 400 {
+		sku := abi.AppendProperty(nil, "sku", fmt.Sprint(i))
+		p.with("metric_record", abi.MetricCounter, "rows", "1", string(abi.AppendProperty(sku, onCommitOption, fmt.Sprint(i%4 == 0))), "")
+	}
+	p.with("metric_record", abi.MetricCounter, "import.failed", "1", "", "")
+	for i := range 2000 {
+		p.with("metric_record", abi.MetricGauge, "level", "1", string(abi.AppendProperty(nil, "sku", fmt.Sprint(i))), "")
+		p.with("metric_record", abi.MetricCounter, fmt.Sprint("m", i), "0", "", "")
+	}
+	all, sums := p.collect().Telemetry.Metrics, map[string]float64{}
+	for _, s := range all {
+		if slices.Contains(s.Attributes, attribute.Bool("otel.metric.overflow", true)) {
+			s.Name += " overflow"
+		}
+		if s.Values[0] != 0 {
+			sums[fmt.Sprint(s.Name, " ", s.OnCommit)] += s.Values[0]
+		}
+	}
+	wantEqual(t, sums, map[string]float64{
+		"rows true": 64, "rows overflow true": 36, "rows false": 192, "rows overflow false": 108, "import.failed false": 1, "level false": 8,
+	})
+	if len(all) != 1024 || !strings.Contains(log.String(), `\"rows\"`) {
+		t.Errorf("%d series, and the log:\n%s", len(all), &log)
+	}
+}
+
+func TestAnAttemptThatIsCutShortChangesNoUpDownCounter(t *testing.T) {
+	for err, want := range map[error]string{
+		meter.ErrDeadlineExceeded: "tried", errors.New("unreachable"): "tried", sys.NewExitError(2): "tried",
+		sys.NewExitError(0): "inflight tried", sys.NewExitError(1): "inflight tried",
+	} {
+		p := newProxy(t, Options{}, dialogInvocation())
+		p.with("metric_record", abi.MetricUpDownCounter, "inflight", "1", "", "")
+		p.with("metric_record", abi.MetricCounter, "tried", "1", "", "")
+		p.in.settleError(new(host.Result), err)
+		var got []string
+		for _, s := range p.collect().Telemetry.Metrics {
+			got = append(got, s.Name)
+		}
+		if strings.Join(got, " ") != want {
+			t.Errorf("%v: got %v, want %s", err, got, want)
+		}
+	}
 }

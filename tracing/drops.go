@@ -25,7 +25,7 @@ func (t *Telemetry) CountUnstored(traces int) { t.unstored.Add(int64(traces)) }
 // dropsByReason has the values of parley.telemetry.dropped.
 func (t *Telemetry) dropsByReason() map[string]int64 {
 	return map[string]int64{
-		"queue_full": t.full.Load(), "export_failed": t.failed.Load(), "log_record": t.unlogged.Load(),
+		"queue_full": t.full.Load(), "export_failed": t.failed.Load(), "log_record": t.unlogged.Load(), "metric_export": t.failedMetricExports.Load(),
 		"failure_limit": t.overFailureLimit.Load(), "plugin_limit": t.ofPlugins.Load(), "statement_limit": t.omittedStatements.Load(),
 		"storage_limit": t.unstored.Load(), "storage_failed": t.lostSteps.Load(), "span_limit": t.trimmedSpans.Load(), "log_limit": t.overLogLimit.Load(),
 	}

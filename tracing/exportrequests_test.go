@@ -58,3 +58,24 @@ func TestARequestThatIsTooLargeIsSplit(t *testing.T) {
 		t.Errorf("%d spans were lost, want one and a warning: %s", lost, b.log)
 	}
 }
+
+func TestFailedExportsAreCountedAndNameTheEndpoint(t *testing.T) {
+	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path == "/v1/metrics" {
+			w.WriteHeader(http.StatusBadRequest)
+			return
+		}
+		w.WriteHeader(http.StatusServiceUnavailable)
+	}))
+	defer s.Close()
+	withSecrets := strings.Replace(s.URL, "//", "//user:secret@", 1) + "?key=secret"
+	b := setup(t, func(o *Options) { o.OTLP, o.Exporter, o.Interval = withSecrets, nil, time.Hour })
+	ending{}.run(b.Telemetry, "orders", 1)
+	err := b.Shutdown(t.Context())
+	if failed := b.dropsByReason()["metric_export"]; err == nil || failed != 1 {
+		t.Errorf("counted %d failed exports of metrics: %v", failed, err)
+	}
+	if b.log.count("endpoint="+s.URL) == 0 || b.log.count("secret") > 0 {
+		t.Errorf("logged %s", b.log)
+	}
+}

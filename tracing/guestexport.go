@@ -114,7 +114,7 @@ func (g *guestMetrics) mirror(f *guestFamily, s *guestSeries, bounds []float64) 
 		library = instrumentation.Scope{Name: guestScope}
 	}
 	meter := g.t.opt.MeterProvider.Meter(library.Name, metric.WithInstrumentationVersion(library.Version))
-	ctx, unit, description, set := context.Background(), metric.WithUnit(f.unit), metric.WithDescription(f.description), metric.WithAttributeSet(s.set)
+	ctx, unit, description, set := context.Background(), metric.WithUnit(f.firstUnit), metric.WithDescription(f.firstDescription), metric.WithAttributeSet(s.set)
 	switch f.kind {
 	case "counter":
 		i, err := meter.Float64Counter(f.exported, unit, description)

@@ -76,6 +76,35 @@ func TestADeployChangesBucketsAndKinds(t *testing.T) {
 	}
 }
 
+func TestTheStableVersionReplacesADefinition(t *testing.T) {
+	b := setup(t, func(o *Options) { o.Prometheus = "127.0.0.1:0" })
+	g := &b.metrics.guests
+	versions := map[string][]guestIdentity{
+		"v1": {{"stock", "", "counter"}, {"dur", "ms", "histogram"}, {"paid", "", "counter"}},
+		"v2": {{"stock", "", "gauge"}, {"dur", "s", "histogram"}, {"paid", "{order}", "counter"}},
+	}
+	record := func(plugin, digest string, isStable bool) {
+		for _, id := range versions[digest] {
+			m := measured(id.kind, id.name, 1)
+			m.Unit, m.Description = id.unit, digest
+			g.record("orders", plugin, &host.GuestTelemetry{Digest: digest, Stable: isStable, Metrics: []host.GuestSeries{m}})
+		}
+	}
+	for _, stable := range []string{"v1", "v2", "v1"} {
+		record("shop", "v2", stable == "v2")
+		record("shop", "v1", stable == "v1")
+		for f := range g.read() {
+			if !slices.Contains(versions[stable], f.guestIdentity) || f.description != stable || g.series != 3 {
+				t.Errorf("%s is stable: %v among %d series", stable, f, g.series)
+			}
+		}
+	}
+	wantSamples(t, b, "^paid_total", "parley_plugin", "shop 6")
+	record("mail", "v1", true)
+	record("shop", "v2", true)
+	wantSamples(t, b, "^stock_total", "parley_plugin", "mail 1")
+}
+
 func TestAGaugeGoesWithItsVersions(t *testing.T) {
 	b := setup(t, func(o *Options) { o.Prometheus = "127.0.0.1:0" })
 	g := &b.metrics.guests

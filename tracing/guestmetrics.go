@@ -47,12 +47,14 @@ type guestIdentity struct{ name, unit, kind string }
 type guestFamily struct {
 	guestIdentity
 	exported, onEndpoint, description string
+	firstUnit, firstDescription       string                  // for a MeterProvider, which would take a changed one for a second metric
 	series                            map[string]*guestSeries // by seriesKey
 	ofPlugin                          map[string]*familyShare
 }
 
 // familyShare is a plugin's part of a family.
 type familyShare struct {
+	name   string    // as the plugin spells it
 	count  int       // of series
 	bounds []float64 // of a histogram. All series have the same, or else they could not be summed
 	digest string    // of the version that has defined it
@@ -167,7 +169,7 @@ func (g *guestMetrics) seriesOf(m *measurement) (_ *guestFamily, _ *guestSeries,
 	if s := f.series[m.key]; s != nil {
 		return f, s, ""
 	}
-	own, share := g.plugins[m.plugin], cmp.Or(f.ofPlugin[m.plugin], &familyShare{bounds: boundsOf(m.GuestSeries), digest: m.digest})
+	own, share := g.plugins[m.plugin], cmp.Or(f.ofPlugin[m.plugin], &familyShare{name: m.Name, bounds: boundsOf(m.GuestSeries), digest: m.digest})
 	switch {
 	case share.count >= maxSeriesOfMetric && !m.overflows:
 		return f, nil, fmt.Sprintf("has more than %d series: use attributes with fewer values", maxSeriesOfMetric)
@@ -175,6 +177,11 @@ func (g *guestMetrics) seriesOf(m *measurement) (_ *guestFamily, _ *guestSeries,
 		return f, nil, fmt.Sprintf("exceeds the plugin's limit of %d series: use attributes with fewer values", maxSeriesOfPlugin)
 	case g.series >= maxGuestSeries:
 		return nil, nil, fmt.Sprintf("exceeds the limit of %d series for all plugins of a host", maxGuestSeries)
+	}
+	if share.count == 0 {
+		if problem := g.replaceSameName(m); problem != "" {
+			return nil, nil, problem
+		}
 	}
 	s := &guestSeries{set: m.set, scope: scopeOf(m.GuestSeries), queue: m.queue, plugin: m.plugin, start: m.at}
 	if err := g.mirror(f, s, share.bounds); err != nil {
@@ -216,12 +223,13 @@ func (g *guestMetrics) familyOf(m *measurement) (_ *guestFamily, problem string)
 			return nil, fmt.Sprintf("collides with the %s %q of the unit %q: rename one of them", other.kind, other.name, other.unit)
 		}
 		if !m.isStable {
-			return nil, fmt.Sprintf("collides with the %s %q of another version, and is recorded only while its own version is the stable one", other.kind, other.name)
+			return nil, other.versionConflict()
 		}
 		g.forgetIn(other, func(*guestSeries) bool { return true })
 	}
 	return &guestFamily{
 		guestIdentity: identity, exported: exported, onEndpoint: onEndpoint, description: m.Description,
+		firstUnit: m.Unit, firstDescription: m.Description,
 		series: map[string]*guestSeries{}, ofPlugin: map[string]*familyShare{},
 	}, ""
 }

@@ -1,6 +1,7 @@
 package tracing
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 	"time"
@@ -80,10 +81,36 @@ func (m *measurement) supersedes(share *familyShare) bool {
 	return m.isStable && m.digest != share.digest
 }
 
-// redefine gives the plugin's series the buckets of m. Earlier values cannot be sorted into other buckets, so the series restart from zero.
+// replaceSameName removes what the plugin's other versions have recorded under the name of m, with another kind or unit. Only the stable version may.
+func (g *guestMetrics) replaceSameName(m *measurement) (problem string) {
+	for _, other := range g.families {
+		share := other.ofPlugin[m.plugin]
+		if share == nil || share.name != m.Name || share.digest == m.digest {
+			continue
+		}
+		if !m.isStable {
+			return other.versionConflict()
+		}
+		g.forgetIn(other, func(s *guestSeries) bool { return s.plugin == m.plugin })
+	}
+	return ""
+}
+
+func (f *guestFamily) versionConflict() string {
+	return fmt.Sprintf("collides with the %s %q (unit %q) of another version, and is recorded only while its own version is the stable one", f.kind, f.name, f.unit)
+}
+
+// redefine takes the description, unit and buckets of m. Earlier values cannot be sorted into other buckets, so the series restart from zero.
 func (f *guestFamily) redefine(share *familyShare, m *measurement) {
+	isOnlyOwn := len(f.ofPlugin) == 1
+	if isOnlyOwn || m.Description != "" {
+		f.description = m.Description
+	}
+	if isOnlyOwn && f.name == m.Name { // a unit such as {order} is no part of the name in Prometheus
+		f.unit = m.Unit
+	}
 	old := share.bounds
-	share.digest, share.bounds = m.digest, boundsOf(m.GuestSeries)
+	share.name, share.digest, share.bounds = m.Name, m.digest, boundsOf(m.GuestSeries)
 	if f.kind != "histogram" || slices.Equal(old, share.bounds) {
 		return
 	}

@@ -3,7 +3,9 @@ package tracing
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"slices"
+	"sync/atomic"
 
 	"go.opentelemetry.io/otel/attribute"
 	sdkmetric "go.opentelemetry.io/otel/sdk/metric"
@@ -11,11 +13,19 @@ import (
 )
 
 // batchedMetrics splits an export into requests of at most maxBatchBytes. The SDK can only split by the number of series, whose sizes differ a hundredfold.
-type batchedMetrics struct{ sdkmetric.Exporter }
+type batchedMetrics struct {
+	sdkmetric.Exporter
+	to       *endpoint
+	failures *atomic.Int64
+}
 
 // Export implements sdkmetric.Exporter. A rejected request does not stop the others.
 func (b batchedMetrics) Export(ctx context.Context, all *metricdata.ResourceMetrics) error {
-	return b.exportWithin(ctx, all, maxBatchBytes)
+	if err := b.exportWithin(ctx, all, maxBatchBytes); err != nil {
+		b.failures.Add(1)
+		return fmt.Errorf("%w (endpoint %s)", err, b.to.redacted())
+	}
+	return nil
 }
 
 // send splits a request further if it is too large for the receiver.

@@ -63,7 +63,7 @@ func (t *Telemetry) setupMetrics(ctx context.Context, e *endpoint, res *resource
 		if err != nil {
 			return err
 		}
-		readers = append(readers, sdkmetric.WithReader(sdkmetric.NewPeriodicReader(batchedMetrics{exp},
+		readers = append(readers, sdkmetric.WithReader(sdkmetric.NewPeriodicReader(batchedMetrics{exp, e, &t.failedMetricExports},
 			sdkmetric.WithInterval(t.env.millis("OTEL_METRIC_EXPORT_INTERVAL", t.opt.Interval)), sdkmetric.WithProducer(m))))
 	}
 	if r := servePage(t, m); r != nil {

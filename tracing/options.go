@@ -155,3 +155,8 @@ func (e *endpoint) of(signal string) string {
 	}
 	return u.String()
 }
+
+// redacted returns the URL without its user and query, which may hold credentials.
+func (e *endpoint) redacted() string {
+	return e.url.Scheme + "://" + e.url.Host + e.url.EscapedPath()
+}

@@ -72,6 +72,8 @@ type Telemetry struct {
 
 	unlogged dropCount // log records dropped for either reason
 
+	failedMetricExports atomic.Int64
+
 	omittedStatements dropCount
 	lostSteps         dropCount
 	unstored          atomic.Int64 // steps and traces of successes; that is routine under load

@@ -51,6 +51,7 @@ func (t *trouble) export(ctx context.Context, msg string, err error, to *endpoin
 	}
 	all := []any{slog.Any("error", err), slog.Int("lines_held_back", held)}
 	if to != nil {
+		all = append(all, slog.String("endpoint", to.redacted()))
 		if advice := to.advice(ctx); advice != "" {
 			all = append(all, slog.String("advice", advice))
 		}

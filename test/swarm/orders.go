@@ -188,6 +188,7 @@ func (c *checker) checkOrders() {
 		isBooked[booking], orderOf[booking.Conversation] = true, cmp.Or(orderOf[booking.Conversation], booking.Order)
 	}
 	for _, o := range c.orders {
+		c.claimUnnamedConversation(o, orderOf)
 		var workflow, service []string
 		for _, booking := range c.ledger {
 			if booking.Conversation == "" && booking.Order == o.ID {
@@ -197,6 +198,21 @@ func (c *checker) checkOrders() {
 			}
 		}
 		c.checkBookings(o, strings.Join(workflow, ", "), service)
+	}
+}
+
+// claimUnnamedConversation is for an order whose only request was dead-lettered, so that no booking of its service names it. Each such
+// order takes one conversation that has booked an Error 127 and no request.
+func (c *checker) claimUnnamedConversation(o *stockOrder, orderOf map[string]string) {
+	const ending = "error 127"
+	if o.Order.Ending != program.IsDeadLettered || o.Order.Requests > 1 || !slices.Contains(c.ledger, program.Booking{Order: o.ID, What: ending}) {
+		return
+	}
+	for _, booking := range c.ledger {
+		if booking.Conversation != "" && orderOf[booking.Conversation] == "" && booking.What == ending {
+			orderOf[booking.Conversation] = o.ID
+			return
+		}
 	}
 }
 

@@ -243,6 +243,10 @@ func (c *checker) checkBookings(o *stockOrder, workflow string, service []string
 	if gotNoError && c.has["release"] { // an older host ends the service's side with the dead letter
 		return
 	}
+	outlivedCancel := o.Order.Ending == program.AwaitsCancel && strings.Contains(workflow, "error 127") && slices.Equal(service, want)
+	if outlivedCancel && c.excused(lostCall.onlyIf(metLoss), o.ID) {
+		return
+	}
 	hasOneDatabase := c.entity(program.Orders).database != c.entity(program.Warehouse).database
 	if !c.excused(lostSide.onlyIf(hasOneDatabase && metLoss), o.ID) {
 		c.fail(2, "%s, which %s, has booked %q and its service %q; want %q and %q", o.ID, o.Order.Ending, workflow, service, ending.workflow, want)

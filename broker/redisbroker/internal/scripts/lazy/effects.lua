@@ -357,10 +357,10 @@ function apply.E(c, X, h, code, text, cleanup, context)
     return
   end
   if c.jobs then ended_by_operator(c, h, code, text) end
-  -- A receipt can outlive the dead letter whose Error its handler has compensated. The workflow must not take that for a plain end.
-  local has_lost_error = conv.st == 'CO' and X.handled and find(X.handled, '/e|' .. h .. '|-1|', 1, true)
+  -- A receipt can outlive the dead letter or the cancel whose Error its handler has compensated. The workflow must not take that for a plain end.
+  local has_lost_error = conv.st == 'CO' and X.handled and find(X.handled, '/e|' .. h .. '|', 1, true)
   local of_workflow = cleanup ~= '1' and serves_workflow(c, h)
-  if of_workflow and has_lost_error then code, text = '127', 'Redis has lost a dead letter of the conversation in a failover' end
+  if of_workflow and has_lost_error then code, text = '127', 'the service has handled an Error that Redis has lost in a failover' end
   local is_operators_repair = X.outside and not X.receipts and conv.st == 'CO' and code ~= '' -- which is meant to remove the poison message
   conv.keeps_unread = cleanup == 'keep' or of_workflow and not is_operators_repair
   end_conversation(c, X.now, X.ns, X.direct, h, conv, code, text, cleanup == '1', context)

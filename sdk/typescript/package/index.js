@@ -59,3 +59,18 @@ export class HostError extends Error {
 export class SqlError extends Error {
   name = "SqlError";
 }
+
+export class DialogError extends Error {
+  name = "DialogError";
+
+  /**
+   * @param {string} dialog
+   * @param {number} code
+   * @param {string} description
+   */
+  constructor(dialog, code, description) {
+    super(code === 0 ? `dialog "${dialog}" has ended` : `dialog "${dialog}" failed with error ${code}: ${description}`);
+    this.code = code;
+    this.description = description;
+  }
+}

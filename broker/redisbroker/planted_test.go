@@ -58,8 +58,7 @@ var planted = map[string]struct {
 		"d = d + 1; p = p + 1 end\n", "d = d + 1 end\n", 3, "",
 	},
 	"a timer fires although its conversation has ended": {
-		"call('ZREM', c.P .. 'tm', h)\n  call('HDEL', c.P .. 'tmc', h, '+' .. h)\n  call('HDEL', c.P .. 'tmn', h)\n  call('ZREM'",
-		"call('HDEL', c.P .. 'tmc', h, '+' .. h)\n  call('HDEL', c.P .. 'tmn', h)\n  call('ZREM'", 127, "",
+		"call_chunked('ZREM', prefix .. 'tm', handles, 1, #handles)", "", 127, "",
 	},
 	"what has expired is handed out": {
 		"return at ~= nil and at <= now or", "return false or", 6, "",

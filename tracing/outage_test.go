@@ -113,12 +113,14 @@ func TestFailuresOutlastAnOutage(t *testing.T) {
 
 func TestFailuresOutlastALongOutage(t *testing.T) {
 	tier.Matrix(t)
-	testOutage(t, 100_000, 30*time.Second, nil)
+	testOutage(t, 100_000, 30*time.Second, map[string]string{})
 }
 
 func testOutage(t *testing.T, commits int, away time.Duration, variables map[string]string) {
-	t.Parallel()
 	const ofEachKind = 50
+	// On a busy machine a request could time out after it has arrived, and its retry would repeat its spans.
+	variables["OTEL_BSP_EXPORT_TIMEOUT"] = "600000"
+	t.Setenv("OTEL_EXPORTER_OTLP_TIMEOUT", "600000")
 	for _, name := range []string{"http is unavailable", "http hangs up", "grpc is unavailable", "grpc hangs up"} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

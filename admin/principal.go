@@ -4,22 +4,16 @@ import (
 	"context"
 
 	"parley/api"
+	"parley/internal/caller"
 )
-
-type principalKey struct{}
 
 // WithPrincipal returns a context in which every use case is limited to p's role and scopes: it returns broker.ErrForbidden, or leaves out of
 // a list what p may not see. A context without a principal has full access. To record changes under p's name, also use broker.WithActor.
 func WithPrincipal(ctx context.Context, p api.Principal) context.Context {
-	return context.WithValue(ctx, principalKey{}, p)
+	return caller.WithPrincipal(ctx, p)
 }
 
-func principal(ctx context.Context) api.Principal {
-	if p, ok := ctx.Value(principalKey{}).(api.Principal); ok {
-		return p
-	}
-	return api.Principal{Role: api.RoleManage}
-}
+func principal(ctx context.Context) api.Principal { return caller.Principal(ctx) }
 
 // wholeNamespace is the path of what belongs to no queue, such as definitions and tokens. Only an unscoped principal covers it.
 const wholeNamespace = ""

@@ -61,8 +61,8 @@ func Open(opt Options) (_ *UseCases, closeIdle func(), _ error) {
 	}
 	noRedirect := func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse } // it would take the token along
 	c, cases := &connection{opt, &http.Client{Transport: transport, CheckRedirect: noRedirect}}, new(UseCases)
-	for _, o := range Operations() {
-		function := cases.function(&o)
+	for _, b := range cases.bindings(unbound) {
+		o, function := b.Operation, b.field
 		function.Set(reflect.MakeFunc(function.Type(), func(arguments []reflect.Value) []reflect.Value {
 			results, err := c.call(arguments[0].Interface().(context.Context), &o, arguments[1:], slices.Collect(function.Type().Outs()))
 			if results == nil {

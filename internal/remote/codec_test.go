@@ -126,7 +126,9 @@ func TestAnErrorKeepsItsMessageAndIdentity(t *testing.T) {
 }
 
 func decodeRequest(name, body string) error {
-	return (&Request{Operation: Operation{Name: name}}).Decode(new(UseCases), []byte(body), 1<<20)
+	all := new(UseCases).Handlers()
+	handler := all[slices.IndexFunc(all, func(h Handler) bool { return h.Name == name })]
+	return (&Request{Handler: handler}).Decode([]byte(body), 1<<20)
 }
 
 func TestAHostRejectsWhatItCannotTakeWhole(t *testing.T) {
@@ -147,10 +149,10 @@ func TestAHostRejectsWhatItCannotTakeWhole(t *testing.T) {
 }
 
 func FuzzRequest(f *testing.F) {
-	operations, random := Operations(), filler{rand.New(rand.NewPCG(3, 4)), map[string]bool{}}
+	operations, random := new(UseCases).Handlers(), filler{rand.New(rand.NewPCG(3, 4)), map[string]bool{}}
 	for i, o := range operations {
 		var arguments []reflect.Value
-		for _, t := range slices.Collect(new(UseCases).function(&o).Type().Ins())[1:] {
+		for _, t := range slices.Collect(o.function.Type().Ins())[1:] {
 			arguments = append(arguments, reflect.New(t).Elem())
 			random.fill(arguments[len(arguments)-1], 3)
 		}

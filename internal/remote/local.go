@@ -3,7 +3,6 @@ package remote
 import (
 	"context"
 	"iter"
-	"reflect"
 
 	"parley/admin"
 	"parley/api"
@@ -12,23 +11,31 @@ import (
 	"parley/host/deploy"
 	"parley/host/guest"
 	"parley/host/manifest"
+	"parley/internal/authorized"
+	"parley/internal/caller"
 	"parley/internal/hostsettings"
 )
 
-// Local returns the use cases of a, for one principal. cacheDir is for compiled code, and may be empty.
-func Local(a *admin.Admin, p api.Principal, cacheDir func() string) *UseCases {
-	cases, methods := new(UseCases), reflect.ValueOf(local{a, p, cacheDir})
-	for _, o := range Operations() {
-		cases.function(&o).Set(methods.MethodByName(o.Name))
+// Local returns use cases that run in this process, for the principal of their context. cacheDir is for compiled code, and may be empty.
+func Local(layer *authorized.Layer, cacheDir func() string) *UseCases {
+	cases := new(UseCases)
+	for _, b := range cases.bindings(local{layer, cacheDir}) {
+		b.setLocal()
 	}
 	return cases
 }
 
-// local has the use cases whose arguments or results in package admin are not plain data, and checks the principal for those of package client.
+// local adapts the use cases whose arguments or results are not plain data, and adds those that only the command line has.
 type local struct {
-	*admin.Admin
-	principal api.Principal
-	cacheDir  func() string
+	*authorized.Layer
+	cacheDir func() string
+}
+
+// unbound is for reading the table without calling its implementations.
+var unbound = local{Layer: new(authorized.Layer)}
+
+func mayManageAll(ctx context.Context) error {
+	return caller.Principal(ctx).Check(api.PermissionManage, "")
 }
 
 func (l local) Namespace(context.Context) (string, error) { return l.Client().Namespace(), nil }
@@ -40,50 +47,11 @@ func (l local) Target(ctx context.Context, redisID string) (hostsettings.Target,
 }
 
 func (l local) PendingSettings(ctx context.Context, file hostsettings.Report) ([]string, error) {
-	if err := l.principal.Check(api.PermissionManage, ""); err != nil {
+	if err := mayManageAll(ctx); err != nil {
 		return nil, err
 	}
 	stored, err := l.Client().Broker().HostSettings(ctx)
 	return hostsettings.Pending(file, hostsettings.Decode(stored)), err
-}
-
-// maySendPlainly rejects a send that could change the job of another sender.
-func (l local) maySendPlainly(ctx context.Context, queue string) error {
-	if err := l.AuthorizeEnqueue(ctx, l.principal, api.PermissionSend, queue); err != nil || l.principal.JobOwner() == "" {
-		return err
-	}
-	if q, err := l.Client().Broker().QueueSettings(ctx, queue); err != nil || !q.Jobs.On() {
-		return err
-	}
-	return broker.ErrForbidden.With("with the role send, start a job on %s with parley job start, which makes it the token's own", queue)
-}
-
-func (l local) SendCopies(ctx context.Context, req api.SendCopiesRequest) (api.Receipt, error) {
-	if err := l.maySendPlainly(ctx, req.Queue); err != nil {
-		return api.Receipt{}, err
-	}
-	return l.Client().SendCopies(ctx, req)
-}
-
-func (l local) CheckNDJSON(ctx context.Context, req api.NDJSONRequest) (int, error) {
-	if err := l.maySendPlainly(ctx, req.Queue); err != nil {
-		return 0, err
-	}
-	return l.Client().CheckNDJSON(ctx, req)
-}
-
-func (l local) SendNDJSON(ctx context.Context, req api.NDJSONRequest) (api.BatchReceipt, error) {
-	if err := l.maySendPlainly(ctx, req.Queue); err != nil {
-		return api.BatchReceipt{}, err
-	}
-	return l.Client().SendNDJSON(ctx, req)
-}
-
-func (l local) PeekEach(ctx context.Context, req api.PeekRequest, yield func(api.Message) bool) (api.Skipped, error) {
-	if err := l.principal.Check(api.PermissionPeek, req.Path); err != nil {
-		return api.Skipped{}, err
-	}
-	return l.Client().PeekEach(ctx, req, yield)
 }
 
 func (l local) RunResubmit(ctx context.Context, job api.ResubmitJob, opt api.ResubmitOptions) (api.ResubmitJob, api.ResubmitSummary, error) {
@@ -111,14 +79,11 @@ func (l local) ResumeBulkAction(ctx context.Context, id string, started func(api
 
 // StartJob also sends the signal, unless that is nil.
 func (l local) StartJob(ctx context.Context, queue string, m api.Outgoing, signal *api.Signal) (api.Job, error) {
-	if err := l.principal.Check(api.PermissionSend, queue); err != nil {
-		return api.Job{}, err
-	}
-	opt := api.SendOptions{Signal: signal, JobOwner: l.principal.JobOwner()}
+	opt := api.SendOptions{Signal: signal}
 	if signal != nil && signal.Key != "" { // as in the client's StartAndSignalJob, which takes no owner
 		opt.IdempotencyKey, opt.AnyContent = "signal/"+m.MessageID+"\n"+signal.Name+"\n"+signal.Key, true
 	}
-	return l.Client().StartJobWith(ctx, queue, opt, m)
+	return l.StartJobWith(ctx, queue, opt, m)
 }
 
 func (l local) JobFailures(ctx context.Context, ref api.JobRef) ([]api.PluginFailure, error) {
@@ -182,21 +147,21 @@ func (l local) Apply(ctx context.Context, plan api.ApplyPlan) ([]api.Change, err
 }
 
 func (l local) Deployment(ctx context.Context, plugin string) (broker.Deployment, error) {
-	if err := l.principal.Check(api.PermissionManage, ""); err != nil {
+	if err := mayManageAll(ctx); err != nil {
 		return broker.Deployment{}, err
 	}
 	return l.Client().Broker().Deployment(ctx, plugin)
 }
 
 func (l local) StoreModule(ctx context.Context, code []byte) (string, error) {
-	if err := l.principal.Check(api.PermissionManage, ""); err != nil {
+	if err := mayManageAll(ctx); err != nil {
 		return "", err
 	}
 	return l.Client().Broker().StoreModule(ctx, code)
 }
 
 func (l local) ChangeDeployment(ctx context.Context, was, to broker.Deployment) (broker.Deployment, error) {
-	if err := l.principal.Check(api.PermissionManage, ""); err != nil {
+	if err := mayManageAll(ctx); err != nil {
 		return broker.Deployment{}, err
 	}
 	return l.Client().Broker().ChangeDeployment(ctx, was, to)

@@ -22,21 +22,19 @@ const maxArgumentBytes = 64 << 20
 
 // Request is a call that a host has received.
 type Request struct {
-	Operation
+	Handler
 	// Write sends a part of the answer, and reports whether that worked. It must be safe for concurrent use.
 	Write func([]byte) bool
 	// Conceal returns an error without what the caller may not see.
 	Conceal func(error) error
 
-	function  reflect.Value
 	arguments []reflect.Value
 }
 
 var errCallerGone = errors.New("the caller has gone")
 
 // Decode reads the arguments, whose JSON may have maxJSON bytes.
-func (r *Request) Decode(cases *UseCases, body []byte, maxJSON int) error {
-	r.function = cases.function(&r.Operation)
+func (r *Request) Decode(body []byte, maxJSON int) error {
 	f, err := parseFrame(body, maxJSON)
 	if err == nil {
 		d := decoder{budget: maxArgumentBytes, isStrict: true, callback: r.callback}

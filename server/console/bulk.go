@@ -122,7 +122,7 @@ func capitalized(word string) string {
 
 // follow finds out what became of a resubmitted message. While it is in the queue, nothing is known but that it was resubmitted.
 func (v *visit) follow(r api.BulkResubmitted) (outcome, error) {
-	m, err := v.admin.Client().Message(v.ctx, r.Queue, r.SequenceNumber)
+	m, err := v.admin.Message(v.ctx, r.Queue, r.SequenceNumber)
 	if err == nil {
 		return outcome{r, "resubmitted", "info", english.Truncate(m.LastError, 300)}, nil
 	}

@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"parley/broker"
+	"parley/internal/authorized"
 )
 
 var validPrefix = regexp.MustCompile(`^(/[A-Za-z0-9_~-][A-Za-z0-9._~-]*)*$`)
@@ -29,14 +30,14 @@ func New(opt Options) (*Handler, error) {
 	if err := CheckTraceURL(opt.TraceURL); err != nil {
 		return nil, err
 	}
-	h := &Handler{opt: opt, admin: opt.Admin, largeForms: make(chan struct{}, maxLargeForms)}
+	h := &Handler{opt: opt, admin: authorized.New(opt.Admin), largeForms: make(chan struct{}, maxLargeForms)}
 	if opt.OIDC != nil {
 		if err := h.enableOIDC(*opt.OIDC); err != nil {
 			return nil, err
 		}
 	}
 	h.background = newBackground()
-	h.snapshots.admin, h.snapshots.background = h.admin, h.background
+	h.snapshots.admin, h.snapshots.background = opt.Admin, h.background
 	h.pages = h.parsePages()
 	h.routes = http.StripPrefix(opt.Prefix, h.newMux())
 	return h, nil

@@ -107,14 +107,14 @@ func endConversation(v *visit) error {
 	if err = cmp.Or(err, v.admin.AuthorizeDialog(v.ctx, *v.user, api.PermissionManage, v.Param("handle"))); err != nil {
 		return err
 	}
-	endpoint, err := v.admin.Client().Endpoint(v.ctx, v.Param("handle"))
+	endpoint, err := v.admin.Endpoint(v.ctx, v.Param("handle"))
 	if err != nil {
 		return err
 	}
 	if code == 0 {
 		return broker.ErrErrorCode
 	}
-	_, err = v.admin.Client().EndDialog(v.ctx, api.EndDialogRequest{
+	_, err = v.admin.EndDialog(v.ctx, api.EndDialogRequest{
 		Handle: endpoint.ConversationHandle, ErrorCode: int(code), Description: v.Param("description"), Wait: api.DefaultGroupWait,
 	})
 	if err != nil {

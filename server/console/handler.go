@@ -11,6 +11,7 @@ import (
 	"parley/admin"
 	"parley/api"
 	"parley/broker"
+	"parley/internal/authorized"
 	"parley/server/console/internal/openid"
 )
 
@@ -35,7 +36,7 @@ type Options struct {
 // Handler serves the console. It is safe for concurrent use.
 type Handler struct {
 	opt    Options
-	admin  *admin.Admin
+	admin  *authorized.Layer
 	routes http.Handler
 	pages  map[string]*template.Template
 

@@ -44,11 +44,11 @@ func (p property) rank() int {
 func (v *visit) requestedMessage() (m api.Message, path string, err error) {
 	path = v.Param("path")
 	seq, err := v.number("seq")
-	if err = cmp.Or(err, v.checkSees(path)); err != nil {
+	if err != nil {
 		return m, path, err
 	}
 	v.expectMessageID(seq)
-	m, err = v.admin.Client().Message(v.ctx, path, seq)
+	m, err = v.admin.Message(v.ctx, path, seq)
 	if errors.Is(err, broker.ErrUnknownMessage) && !api.IsDeadLetterPath(path) {
 		if dead, deadErr := v.admin.DeadLetter(v.ctx, path, seq); !errors.Is(deadErr, broker.ErrUnknownMessage) {
 			return dead, api.DeadLetterPath(path), deadErr

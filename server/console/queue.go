@@ -132,7 +132,7 @@ func (v *visit) peekMessages(p *queuePage, tab stateTab, matcher *api.Matcher) e
 		limit = pageSize
 	}
 	peeked, bytes, inState := 0, 0, int64(0)
-	_, err = v.admin.Client().PeekEach(v.ctx, api.PeekRequest{Path: p.Name, From: from, Max: limit + 1}, func(m api.Message) bool {
+	_, err = v.admin.PeekEach(v.ctx, api.PeekRequest{Path: p.Name, From: from, Max: limit + 1}, func(m api.Message) bool {
 		if len(p.Messages) == pageSize || peeked == limit || bytes > maxPeekedBytes {
 			p.Next = m.SequenceNumber
 			return false
@@ -163,7 +163,7 @@ func (v *visit) recovery(q *api.Queue) (*recovery, error) {
 		r.Disabled = &broker.Disabled{}
 	}
 	seq := r.SequenceNumber
-	m, err := v.admin.Client().Message(v.ctx, q.Name, seq)
+	m, err := v.admin.Message(v.ctx, q.Name, seq)
 	if errors.Is(err, broker.ErrUnknownMessage) {
 		return r, nil
 	}
@@ -194,7 +194,7 @@ func sendMessage(v *visit) error {
 	if v.Param("job") != "" {
 		return v.startJob(name, m)
 	}
-	receipt, err := v.admin.Client().Send(v.ctx, name, m)
+	receipt, err := v.admin.SendCopies(v.ctx, api.SendCopiesRequest{Queue: name, Message: m, Count: 1})
 	if err != nil {
 		return v.renderQueue("send", err)
 	}
@@ -206,7 +206,7 @@ func sendMessage(v *visit) error {
 }
 
 func (v *visit) startJob(queue string, m api.Outgoing) error {
-	job, err := v.admin.Client().StartJob(v.ctx, queue, m)
+	job, err := v.admin.StartJobWith(v.ctx, queue, api.SendOptions{}, m)
 	if err != nil {
 		return v.renderQueue("send", err)
 	}

@@ -31,7 +31,7 @@ func (v *visit) Manages() bool { return v.offers(api.PermissionManage) }
 // ManagesAll reports whether the user may change what belongs to the whole namespace, such as plugins.
 func (v *visit) ManagesAll() bool { return v.user.Can(api.PermissionManage, "") }
 
-// The checks below are for the use cases of package client, which do not authorize, and for forms that must not be offered.
+// The checks below are for forms that must not be offered, and for changes that the console allows only to the role manage.
 
 func (v *visit) checkSees(path string) error { return v.user.Check(api.PermissionRead, path) }
 

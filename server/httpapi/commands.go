@@ -13,7 +13,8 @@ import (
 
 // commandRoutes serve parley --remote. They are private, so the OpenAPI document leaves them out. Each use case checks the principal itself.
 func (h *Handler) commandRoutes() {
-	for _, op := range remote.Operations() {
+	noCache := func() string { return "" }
+	for _, op := range remote.Local(h.admin, noCache).Handlers() {
 		rt := &route{
 			id: op.Name, method: http.MethodPost, path: op.Path(), scope: scopeToken, waits: true, uploader: op.Uploader,
 			format: formatMessages, rawBody: map[string]*huma.Schema{remote.MediaType: binarySchema},
@@ -25,10 +26,9 @@ func (h *Handler) commandRoutes() {
 	}
 }
 
-func (c *call) runCommand(op *remote.Operation) {
-	request := remote.Request{Operation: *op, Conceal: c.conceal}
-	noCache := func() string { return "" }
-	if err := request.Decode(remote.Local(c.h.admin, c.principal, noCache), c.body, int(c.h.options.Limits.MaxBody)); err != nil {
+func (c *call) runCommand(op *remote.Handler) {
+	request := remote.Request{Handler: *op, Conceal: c.conceal}
+	if err := request.Decode(c.body, int(c.h.options.Limits.MaxBody)); err != nil {
 		c.fail(err)
 		return
 	}

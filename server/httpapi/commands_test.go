@@ -96,7 +96,7 @@ func TestEveryCommandEnforcesRolesAndScopes(t *testing.T) {
 	}
 	foreign := x.newToken("foreign", api.RoleManage, "bank*")
 	lists := strings.Fields("Namespace Target Queues BulkActions Plugins Events Trace Workers")
-	for _, op := range remote.Operations() {
+	for _, op := range new(remote.UseCases).Handlers() {
 		allowed := []string{"manage"}
 		for roles, operations := range commandRoles {
 			if slices.Contains(strings.Fields(operations), op.Name) {
@@ -129,7 +129,7 @@ func TestNoNumberMakesACommandPanic(t *testing.T) {
 	x.want(200, "POST /v1/apply", "{name: jobs, queues: [{name: shop-jobs, jobs: {}}]}")
 	x.deadLetter("shop", "a", "Bad")
 	token := x.newToken("reader", api.RoleOperate)
-	for _, op := range remote.Operations() {
+	for _, op := range new(remote.UseCases).Handlers() {
 		for _, name := range []string{"shop", "shop-jobs"} {
 			for _, n := range []int64{-1, math.MaxInt64} {
 				if _, err := x.callCommand(token, op.Name, name, n); err != nil && strings.Contains(err.Error(), "runtime error") {

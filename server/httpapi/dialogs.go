@@ -94,7 +94,7 @@ func (h *Handler) dialogRoutes() {
 		})
 	add(g, "POST"+dialog+"/move", route{id: "moveDialog", summary: "Move a side to another conversation group", need: api.PermissionManage, scope: scopeDialog},
 		func(ctx context.Context, c *call, in *body[moveDialogRequest]) (api.Endpoint, error) {
-			return h.client.MoveDialog(ctx, api.MoveDialogRequest{Handle: c.param("handle"), Group: in.Body.Group, Wait: api.DefaultGroupWait})
+			return h.admin.MoveDialog(ctx, api.MoveDialogRequest{Handle: c.param("handle"), Group: in.Body.Group, Wait: api.DefaultGroupWait})
 		})
 }
 
@@ -107,7 +107,7 @@ func (c *call) dialogMessage() (api.Outgoing, error) {
 }
 
 func (h *Handler) call(ctx context.Context, c *call, in *callInput) (*api.Message, error) {
-	if err := h.admin.AuthorizeServices(ctx, c.principal, c.route.need, in.From, in.To); err != nil {
+	if err := h.admin.AuthorizeServices(ctx, c.principal, c.route.need, in.From, in.To); err != nil { // 403 before 422
 		return nil, err
 	}
 	wait, err := waitOf(in.Wait, defaultCallWait)
@@ -118,19 +118,16 @@ func (h *Handler) call(ctx context.Context, c *call, in *callInput) (*api.Messag
 	if err != nil {
 		return nil, err
 	}
-	answer, err := h.client.Call(ctx, api.CallRequest{From: in.From, To: in.To, Contract: in.Contract, Message: m, Wait: wait})
+	answer, err := h.admin.Call(ctx, api.CallRequest{From: in.From, To: in.To, Contract: in.Contract, Message: m, Wait: wait})
 	if answer == nil {
 		c.respondWith = http.StatusNoContent
 	}
 	return answer, err
 }
 
-func (h *Handler) beginDialog(ctx context.Context, c *call, in *body[beginDialogRequest]) (api.Endpoint, error) {
+func (h *Handler) beginDialog(ctx context.Context, _ *call, in *body[beginDialogRequest]) (api.Endpoint, error) {
 	req := &in.Body
-	if err := h.admin.AuthorizeServices(ctx, c.principal, c.route.need, req.From, req.To); err != nil {
-		return api.Endpoint{}, err
-	}
-	return h.client.BeginDialog(ctx, api.BeginDialogRequest{From: req.From, To: req.To, Contract: req.Contract, Group: req.Group, Lifetime: req.Lifetime.Value})
+	return h.admin.BeginDialog(ctx, api.BeginDialogRequest{From: req.From, To: req.To, Contract: req.Contract, Group: req.Group, Lifetime: req.Lifetime.Value})
 }
 
 func (h *Handler) listDialogs(ctx context.Context, c *call, in *dialogsInput) (page[api.Endpoint], error) {
@@ -156,15 +153,12 @@ func (h *Handler) sendOnDialog(ctx context.Context, c *call, _ *none) (api.Recei
 	if err != nil {
 		return api.Receipt{}, err
 	}
-	return h.client.SendOnDialog(ctx, c.param("handle"), m)
+	return h.admin.SendOnDialog(ctx, c.param("handle"), m)
 }
 
 func (h *Handler) endDialog(ctx context.Context, c *call, in *optionalBody[endDialogRequest]) (api.DialogEnded, error) {
 	req := in.value()
-	if err := c.principal.CheckRole(api.PermissionManage); err != nil && req.Cleanup {
-		return api.DialogEnded{}, err
-	}
-	ended, err := h.client.EndDialog(ctx, api.EndDialogRequest{
+	ended, err := h.admin.EndDialog(ctx, api.EndDialogRequest{
 		Handle: c.param("handle"), ErrorCode: req.ErrorCode, Description: req.Description, Cleanup: req.Cleanup, Wait: api.DefaultGroupWait,
 	})
 	if err == nil && req.Cleanup {
@@ -183,7 +177,7 @@ func (h *Handler) setTimer(ctx context.Context, c *call, in *setTimerInput) (api
 
 func (h *Handler) changeTimer(ctx context.Context, c *call, req api.TimerRequest) (api.Timer, error) {
 	req.Handle, req.Wait = c.param("handle"), api.DefaultGroupWait
-	timer, err := h.client.SetTimer(ctx, req)
+	timer, err := h.admin.SetTimer(ctx, req)
 	return timer, adviseLockHolder(err, "pass its lock_token in the query")
 }
 

@@ -142,7 +142,7 @@ func (c *call) authenticate() (err error) {
 	return err
 }
 
-// authorize applies the route's rule before the body is read. It is the only check of the use cases of package client; those of admin check again.
+// authorize applies the route's rule before the body is read. The use cases check again.
 func (c *call) authorize() error {
 	p, need := c.principal, c.route.need
 	if c.route.orOwner && p.JobOwner() != "" {

@@ -11,15 +11,15 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 	"golang.org/x/sync/semaphore"
 
-	"parley/admin"
 	"parley/client"
+	"parley/internal/authorized"
 )
 
 // Handler serves the API. It is safe for concurrent use.
 type Handler struct {
 	options  Options
-	admin    *admin.Admin
-	client   *client.Client
+	admin    *authorized.Layer
+	client   *client.Client // only for what follows an authorized call, and for workflow tasks, which the guard checks
 	mux      *http.ServeMux
 	api      huma.API
 	webhooks atomic.Pointer[map[string]*endpoint]
@@ -40,7 +40,7 @@ type Handler struct {
 // New returns the API of opt.Admin's namespace. It fails only for an invalid webhook.
 func New(opt Options) (*Handler, error) {
 	opt = opt.withDefaults()
-	h := &Handler{options: opt, admin: opt.Admin, client: opt.Admin.Client(), mux: http.NewServeMux()}
+	h := &Handler{options: opt, admin: authorized.New(opt.Admin), client: opt.Admin.Client(), mux: http.NewServeMux()}
 	h.requests.limit, h.streams.limit, h.deliveries.limit = int64(opt.Limits.MaxRequests), int64(opt.Limits.MaxStreams), int64(opt.Limits.MaxRequests)
 	h.bodies.limit, h.deliveryBodies.limit = maxBodyMemory-maxDecodingMemory, maxBodyMemory-maxDecodingMemory
 	h.decoding, h.documents = semaphore.NewWeighted(maxDecodingMemory), semaphore.NewWeighted(1)

@@ -49,7 +49,7 @@ func (h *Handler) jobOutputRoutes(g group) {
 		id: "appendJobOutput", summary: "Append the body to a received job's output", need: api.PermissionListen, scope: scopeEntity, rawBody: anyBody,
 		description: "Append one chunk at a time, each of at most 256 KiB. It does not renew the lock.",
 	}, func(ctx context.Context, c *call, in *appendOutputInput) (outputAppended, error) {
-		truncated, err := h.client.AppendJobOutput(ctx, c.entity(), c.param("lock_token"), broker.JobAppend{Sequence: in.Sequence, Chunk: c.body, Step: in.Step})
+		truncated, err := h.admin.AppendJobOutput(ctx, c.entity(), c.param("lock_token"), broker.JobAppend{Sequence: in.Sequence, Chunk: c.body, Step: in.Step})
 		return outputAppended{truncated}, err
 	})
 }

@@ -51,7 +51,7 @@ func (h *Handler) messageRoutes() {
 	const message = " /v1/queues/{queue}/messages/{sequence_number}"
 	add(g, "GET"+message, route{id: "getMessage", summary: "Show a message without locking it", need: api.PermissionPeek, scope: scopeEntity},
 		func(ctx context.Context, c *call, _ *param.MessageID) (api.Message, error) {
-			return h.client.Message(ctx, c.entity(), c.sequenceNumber())
+			return h.admin.Message(ctx, c.entity(), c.sequenceNumber())
 		})
 	add(g, "DELETE"+message, route{id: "deleteMessage", summary: "Delete a waiting message", need: api.PermissionManage, scope: scopeEntity},
 		func(ctx context.Context, c *call, _ *param.MessageID) (api.MessageRemoved, error) {
@@ -81,7 +81,7 @@ func (h *Handler) messageRoutes() {
 
 func (h *Handler) peek(ctx context.Context, c *call, in *peekInput) (messagePage, error) {
 	return pageOfMessages(in.Page, func(from int64, n int, yield func(api.Message) bool) (api.Skipped, error) {
-		return h.client.PeekEach(ctx, api.PeekRequest{Path: c.entity(), From: from, Max: n, Conversation: in.Conversation, Condition: api.Condition(in.Condition)}, yield)
+		return h.admin.PeekEach(ctx, api.PeekRequest{Path: c.entity(), From: from, Max: n, Conversation: in.Conversation, Condition: api.Condition(in.Condition)}, yield)
 	})
 }
 
@@ -90,7 +90,7 @@ func (h *Handler) cancel(ctx context.Context, c *call, _ *param.MessageID) (api.
 	if err != nil {
 		return api.MessageRemoved{}, err
 	}
-	removed, err := h.client.CancelScheduledWith(ctx, c.entity(), api.CancelOptions{Owner: c.principal.JobOwner(), IdempotencyKey: key}, c.sequenceNumber())
+	removed, err := h.admin.CancelScheduled(ctx, c.entity(), []int64{c.sequenceNumber()}, key)
 	if err != nil {
 		return api.MessageRemoved{}, err
 	}

@@ -138,7 +138,7 @@ func (h *Handler) queueJobRoutes() {
 		id: "reportProgress", summary: "Store the body as a received job's progress, and renew its lock", need: api.PermissionListen, scope: scopeEntity, rawBody: anyBody,
 		description: "Like renew, it fails with JobCancelled once the job is cancelled. Then stop working on it, and abandon its message.",
 	}, func(ctx context.Context, c *call, _ *none) (api.Settled, error) {
-		return h.client.RenewWithProgress(ctx, c.entity(), c.param("lock_token"), c.body)
+		return h.admin.RenewWithProgress(ctx, c.entity(), c.param("lock_token"), c.body)
 	})
 }
 
@@ -205,7 +205,7 @@ func (h *Handler) startJobWith(ctx context.Context, c *call, m api.Outgoing, sig
 		return api.Job{}, err
 	}
 	opt.Signal = signal
-	job, err := h.client.StartJobWith(ctx, c.entity(), opt, m)
+	job, err := h.admin.StartJobWith(ctx, c.entity(), opt, m)
 	if err = c.noteSend(opt, job.Replayed, err); err != nil {
 		return api.Job{}, err
 	}

@@ -87,7 +87,7 @@ func (h *Handler) receiveRoutes() {
 		})
 	add(g, lock+"renew", route{id: "renew", summary: "Extend a lock by the queue's lock_duration", need: api.PermissionListen, scope: scopeEntity},
 		func(ctx context.Context, c *call, _ *none) (api.Settled, error) {
-			return h.client.Renew(ctx, c.entity(), c.param("lock_token"))
+			return h.admin.Renew(ctx, c.entity(), c.param("lock_token"))
 		})
 	add(g, "POST /v1/queues/{queue}/settle", route{
 		id: "settleBatch", summary: "Settle or renew several locks", need: api.PermissionListen, scope: scopeEntity,
@@ -117,7 +117,7 @@ func (h *Handler) receive(ctx context.Context, c *call, in *receiveInput) (listM
 	defer cancel()
 	worker := c.worker(in.OnePerGroup)
 	worker.waits(ctx, wait)
-	messages, err := h.client.Receive(worker.polling(poll), api.ReceiveRequest{
+	messages, err := h.admin.Receive(worker.polling(poll), api.ReceiveRequest{
 		Path: c.entity(), Max: in.Max, Wait: wait, Session: in.Session, NextSession: in.NextSession, Conversation: in.Conversation, Group: in.Group,
 		SequenceNumbers: in.SequenceNumbers, OnePerGroup: in.OnePerGroup,
 	})
@@ -173,5 +173,5 @@ func changeProperties(s *api.Settlement, properties map[string]json.RawMessage) 
 }
 
 func (h *Handler) settle(ctx context.Context, c *call, s api.Settlement) (api.Settled, error) {
-	return h.client.Settle(ctx, api.SettleRequest{Path: c.entity(), LockToken: c.param("lock_token"), Settlement: s})
+	return h.admin.Settle(ctx, api.SettleRequest{Path: c.entity(), LockToken: c.param("lock_token"), Settlement: s})
 }

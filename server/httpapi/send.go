@@ -180,7 +180,7 @@ func (c *call) sendOptions(opt api.SendOptions) (api.SendOptions, error) {
 		// Each kind of key has its own prefix, so that a token holder cannot suppress a webhook delivery.
 		opt = api.SendOptions{IdempotencyKey: "request/" + key}
 	}
-	opt.IdempotencyWindow, opt.JobOwner = c.h.options.IdempotencyWindow, c.principal.JobOwner()
+	opt.IdempotencyWindow = c.h.options.IdempotencyWindow
 	if windows := c.r.Header[windowHeader.Name]; windows != nil {
 		window, err := api.ParseDuration(windows[0])
 		if err != nil || window < time.Second || len(windows) > 1 || opt.IdempotencyKey == "" {
@@ -205,7 +205,7 @@ func (c *call) idempotencyKey() (string, error) {
 }
 
 func (h *Handler) store(ctx context.Context, c *call, queue string, opt api.SendOptions, messages ...api.Outgoing) (api.Sent, error) {
-	sent, err := h.client.SendWith(ctx, queue, opt, messages...)
+	sent, err := h.admin.SendWith(ctx, queue, opt, messages...)
 	return sent, c.noteSend(opt, sent.Replayed, err)
 }
 

@@ -77,7 +77,7 @@ func (h *Handler) settleBatch(ctx context.Context, c *call, in *body[settleBatch
 		stacks.add(r.LockToken, r.Settlement.Cause)
 	}
 	defer h.keepStacks(ctx, c, stacks)()
-	results, failures := h.client.SettleMany(ctx, requests)
+	results, failures := h.admin.SettleMany(ctx, requests)
 	for k, i := range places {
 		settled[i], errs[i] = results[k], failures[k]
 	}
@@ -101,9 +101,9 @@ func (h *Handler) settleBatch(ctx context.Context, c *call, in *body[settleBatch
 
 func (h *Handler) renew(ctx context.Context, path string, item settlementInput) (api.Settled, error) {
 	if item.Progress != nil {
-		return h.client.RenewWithProgress(ctx, path, item.LockToken, []byte(*item.Progress))
+		return h.admin.RenewWithProgress(ctx, path, item.LockToken, []byte(*item.Progress))
 	}
-	return h.client.Renew(ctx, path, item.LockToken)
+	return h.admin.Renew(ctx, path, item.LockToken)
 }
 
 // check rejects the fields that the action would ignore and that api.Settlement does not check.

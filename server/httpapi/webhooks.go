@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"parley/admin"
 	"parley/api"
 	"parley/broker"
 	"parley/server/httpapi/internal/webhook"
@@ -197,5 +198,6 @@ func (h *Handler) storeDelivery(ctx context.Context, c *call, hook *endpoint, de
 		opt.AsSignal, m.MessageID, m.TTL = hook.Signal.Name, id, hook.Signal.Wait
 	}
 	addTraceContext(c.r.Header, &m)
-	return h.store(ctx, c, hook.Queue, opt, m)
+	asSender := admin.WithPrincipal(ctx, api.Principal{Name: hook.Name, Role: api.RoleSend}) // its signature is the delivery's authority
+	return h.store(asSender, c, hook.Queue, opt, m)
 }

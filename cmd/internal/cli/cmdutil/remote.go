@@ -11,10 +11,10 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"parley/api"
 	"parley/cmd/internal/cli/term"
 	"parley/host/config"
 	"parley/host/deploy"
+	"parley/internal/authorized"
 	"parley/internal/english"
 	"parley/internal/pemfile"
 	"parley/internal/remote"
@@ -80,8 +80,8 @@ func (c *Connector) Anywhere(do func(cmd *cobra.Command, l *Link, args []string)
 }
 
 func linkTo(b *Connection) *Link {
-	owner, cacheDir := api.Principal{Name: b.Opt.name, Role: api.RoleManage}, func() string { return deploy.CacheDir("") }
-	return &Link{Admin: remote.Local(b.Admin, owner, cacheDir), Opt: b.Opt, Redis: b, Close: b.Close}
+	cacheDir := func() string { return deploy.CacheDir("") }
+	return &Link{Admin: remote.Local(authorized.New(b.Admin), cacheDir), Opt: b.Opt, Redis: b, Close: b.Close}
 }
 
 // Link connects to the Redis or the host that opt names.

@@ -1,0 +1,91 @@
+package remote
+
+import (
+	"flag"
+	"fmt"
+	"maps"
+	"os"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+)
+
+var update = flag.Bool("update", false, "add what is new to testdata/wire.txt")
+
+// wire is a set of lines, one for each operation and each field that can be transferred.
+type wire map[string]bool
+
+// describe returns what the codec makes of a type. A struct is named, and gets lines for its fields.
+func (w wire) describe(t reflect.Type, seen map[reflect.Type]bool) string {
+	list := func(types []reflect.Type) string {
+		var names []string
+		for _, t := range types {
+			names = append(names, w.describe(t, seen))
+		}
+		return "(" + strings.Join(names, ", ") + ")"
+	}
+	switch kind := t.Kind(); {
+	case isTime(t):
+		return "time"
+	case kind == reflect.Struct && !seen[t]:
+		seen[t] = true
+		for field := range t.Fields() {
+			w[fmt.Sprintf("%v.%s %s", t, field.Name, w.describe(field.Type, seen))] = true
+		}
+		return t.String()
+	case kind == reflect.Struct, kind == reflect.Interface:
+		return t.String()
+	case kind == reflect.Pointer:
+		return "*" + w.describe(t.Elem(), seen)
+	case kind == reflect.Slice:
+		return "[]" + w.describe(t.Elem(), seen)
+	case kind == reflect.Array:
+		return fmt.Sprintf("[%d]%s", t.Len(), w.describe(t.Elem(), seen))
+	case kind == reflect.Map:
+		return "map[" + w.describe(t.Key(), seen) + "]" + w.describe(t.Elem(), seen)
+	case kind == reflect.Func:
+		return list(slices.Collect(t.Ins())) + list(slices.Collect(t.Outs()))
+	}
+	return t.Kind().String()
+}
+
+// Released command lines call later hosts, so a line of the file may never go.
+func TestTheWireKeepsItsNamesAndFields(t *testing.T) {
+	const path = "testdata/wire.txt"
+	current, seen := wire{}, map[reflect.Type]bool{}
+	current.describe(reflect.TypeFor[failure](), seen)
+	text, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, h := range new(UseCases).Handlers() {
+		line := h.Path() + " " + current.describe(h.function.Type(), seen)
+		if current[line] = true; !*update && !strings.Contains(string(text), line+"\n") {
+			t.Errorf("%s is not pinned: run this test with -update", line)
+		}
+	}
+	for line := range strings.Lines(string(text)) {
+		if line = strings.TrimSpace(line); !current[line] {
+			t.Errorf("%s is gone or has changed, which breaks released command lines: add a new name instead", line)
+		}
+	}
+	if *update && !t.Failed() {
+		if err := os.WriteFile(path, []byte(strings.Join(slices.Sorted(maps.Keys(current)), "\n")+"\n"), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+func TestEveryUseCaseIsBoundOnce(t *testing.T) {
+	cases := Local(unbound.Layer, nil)
+	fields := reflect.ValueOf(cases).Elem()
+	for field, function := range fields.Fields() {
+		if function.IsNil() {
+			t.Errorf("%s has no row in the table of operations", field.Name)
+		}
+	}
+	if rows := len(cases.Handlers()); rows != fields.NumField() {
+		t.Errorf("the table has %d rows for %d use cases", rows, fields.NumField())
+	}
+}

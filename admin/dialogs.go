@@ -67,10 +67,11 @@ func (a *Admin) Dialog(ctx context.Context, handle string, maxMessages int) (api
 	}
 	dialog := api.NewDialog(sides)
 	if dialog.FarSide != nil && !p.InScope(dialog.FarSide.Queue) {
-		dialog = api.Dialog{DialogSide: dialog.DialogSide, Job: dialog.Job} // the summary may come from the far side too
+		dialog = api.Dialog{DialogSide: dialog.DialogSide, Job: dialog.Job, Sides: sides[:1:1]} // the summary may come from the far side too
 	}
 	if dialog.Job != nil && !p.InScope(dialog.Job.Queue) {
 		dialog.Job = nil
+		sides[0].JobQueue, sides[0].JobID, sides[0].JobUID = "", "", ""
 	}
 	return dialog, nil
 }

@@ -119,9 +119,20 @@ func (c *Client) receiveUncancelled(ctx context.Context, path string, opt broker
 		if len(cancelled) == 0 {
 			return deliveries, err
 		}
-		_ = c.finishBatch(ctx, path, cancelled, &broker.Settlement{Verdict: broker.VerdictRelease}, nil) // if this fails, the locks expire
+		c.release(ctx, path, cancelled)
 		if len(deliveries) > 0 || err != nil {
 			return deliveries, err
 		}
 	}
+}
+
+// release returns deliveries to their queue, even if ctx has ended. If that fails, their locks expire.
+func (c *Client) release(ctx context.Context, path string, deliveries []broker.Delivery) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), settleGrace)
+	defer cancel()
+	settlements := make([]broker.TokenSettlement, len(deliveries))
+	for i, d := range deliveries {
+		settlements[i] = broker.TokenSettlement{Token: d.Token, Settlement: broker.Settlement{Unit: d.Unit, Verdict: broker.VerdictRelease}}
+	}
+	_, _ = c.settleTokens(ctx, path, settlements)
 }

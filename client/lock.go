@@ -12,6 +12,9 @@ import (
 	"parley/internal/joboutput"
 )
 
+// settleGrace is how long a settlement may take after its context has ended.
+const settleGrace = 10 * time.Second
+
 // soonestRenewal is under a third of the shortest lock_duration. A message that is settled sooner costs no extra call.
 const soonestRenewal = 300 * time.Millisecond
 

@@ -14,6 +14,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/caller"
 )
 
 // CheckNDJSON validates every line without sending anything, and returns the number of messages.
@@ -40,7 +41,7 @@ func (c *Client) SendNDJSON(ctx context.Context, req api.NDJSONRequest) (api.Bat
 	call, cancel := withSendGrace(ctx)
 	defer cancel()
 	req.Input = flushingReader{ctx, req.Input, time.Tick(flushEvery), func() error { return batch.flush(call) }}
-	err = eachLine(req, q.MaxMessageSize, func(line int, m api.Outgoing) error { return batch.add(call, line, m) })
+	err = eachLine(req, q.MaxMessageSize, func(line int, m api.Outgoing) error { return batch.add(call, line, caller.Traced(ctx, m)) })
 	if batch.failed != nil {
 		return batch.receipt, batch.failed
 	}

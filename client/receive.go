@@ -1,7 +1,6 @@
 package client
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -9,13 +8,8 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/consume"
 )
-
-// consumeBatch bounds how many messages Consume locks at once, so that none waits long under its lock.
-const consumeBatch = 250
-
-// settleGrace is how long Consume may take to settle a batch after its context has ended.
-const settleGrace = 10 * time.Second
 
 // Receive locks up to req.Max messages and returns them. Settle each before its lock expires, or it is redelivered.
 // An empty result is not an error. The messages are in the wire format; most programs want [Client.Messages].
@@ -88,50 +82,23 @@ func (c *Client) lockedMessages(ctx context.Context, path string, deliveries []b
 // Consume receives up to req.Max messages in batches, passes each batch to use, and then settles it with s, even if ctx has ended meanwhile.
 // A settlement without an action leaves the messages locked. If use fails, the batch is released without counting a delivery.
 func (c *Client) Consume(ctx context.Context, req api.ReceiveRequest, s api.Settlement, use func([]api.Message) error) error {
-	var settlement *broker.Settlement
-	if s.Action != "" {
-		converted, err := s.Broker(req.Path)
-		if err != nil {
-			return err
-		}
-		settlement = &converted
+	units := map[string]*broker.Unit{} // of the current batch, by lock token; knowing them lets Redis settle more in one call
+	consumer := consume.Consumer{
+		Use:      use,
+		Released: func(err error) error { return &ReleasedError{Path: req.Path, Err: err} },
+		Receive: func(ctx context.Context, req api.ReceiveRequest) ([]api.Message, error) {
+			deliveries, err := c.receive(ctx, req)
+			clear(units)
+			for _, d := range deliveries {
+				units[d.Token] = d.Unit
+			}
+			return c.lockedMessages(ctx, req.Path, deliveries), err
+		},
+		SettleAll: func(ctx context.Context, path string, tokens []string, s api.Settlement) ([]error, error) {
+			return c.settleAll(ctx, path, tokens, units, s)
+		},
 	}
-	// A second receive would return the messages that the first one put back.
-	oneCall := s.Action == api.ActionAbandon || s.Action == api.ActionRelease || req.OneGroup || len(req.SequenceNumbers) > 0
-	for left := cmp.Or(req.Max, 1); ; req.Wait = 0 {
-		if req.Max = left; !oneCall {
-			req.Max = min(left, consumeBatch)
-		}
-		deliveries, err := c.receive(ctx, req)
-		if err != nil || len(deliveries) == 0 {
-			return err
-		}
-		if err := c.finishBatch(ctx, req.Path, deliveries, settlement, use(c.lockedMessages(ctx, req.Path, deliveries))); err != nil {
-			return err
-		}
-		if req.NextSession {
-			req.Session, req.NextSession = deliveries[0].Unit.Messages[0].SessionID, false
-		}
-		if left -= len(deliveries); left <= 0 || oneCall || settlement == nil && len(deliveries) < req.Max {
-			return nil
-		}
-	}
-}
-
-// finishBatch settles deliveries with s, or releases them if using them failed.
-func (c *Client) finishBatch(ctx context.Context, path string, deliveries []broker.Delivery, s *broker.Settlement, useErr error) error {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), settleGrace)
-	defer cancel()
-	switch {
-	case useErr == nil && s == nil:
-		return nil
-	case useErr == nil:
-		return c.settleAll(ctx, path, deliveries, *s)
-	}
-	if err := c.settleAll(ctx, path, deliveries, broker.Settlement{Verdict: broker.VerdictRelease}); err != nil {
-		return fmt.Errorf("%v; the received messages stay locked until their locks expire: %w", useErr, err)
-	}
-	return &ReleasedError{Path: path, Err: useErr}
+	return consumer.Run(ctx, req, s)
 }
 
 // ReleasedError is returned by Consume when its callback failed and the batch went back to the queue.
@@ -148,32 +115,21 @@ func (e *ReleasedError) Error() string {
 // Unwrap returns the callback's error.
 func (e *ReleasedError) Unwrap() error { return e.Err }
 
-// settleAll settles all deliveries alike in one call, and combines their failures into one error.
-func (c *Client) settleAll(ctx context.Context, path string, deliveries []broker.Delivery, s broker.Settlement) error {
-	settlements := make([]broker.TokenSettlement, len(deliveries))
-	for i, d := range deliveries {
-		s.Unit = d.Unit
-		settlements[i] = broker.TokenSettlement{Token: d.Token, Settlement: s}
+// settleAll settles deliveries alike in one call, and returns an error or nil for each that it has tried.
+func (c *Client) settleAll(ctx context.Context, path string, tokens []string, units map[string]*broker.Unit, how api.Settlement) ([]error, error) {
+	s, err := how.Broker(path)
+	if err != nil {
+		return nil, err
+	}
+	settlements := make([]broker.TokenSettlement, len(tokens))
+	for i, token := range tokens {
+		s.Unit = units[token]
+		settlements[i] = broker.TokenSettlement{Token: token, Settlement: s}
 	}
 	results, err := c.settleTokens(ctx, path, settlements)
-	failed := 0
-	var notDeferrable []broker.TokenSettlement
-	for i, r := range results {
-		if r.Err != nil {
-			failed++
-			err = cmp.Or(err, r.Err)
-		}
-		if errors.Is(r.Err, broker.ErrDeferDialog) {
-			notDeferrable = append(notDeferrable, broker.TokenSettlement{Token: deliveries[i].Token, Settlement: broker.Settlement{Verdict: broker.VerdictRelease}})
-		}
+	failures := make([]error, len(results))
+	for i := range results {
+		failures[i] = results[i].Err
 	}
-	if len(notDeferrable) > 0 {
-		if _, releaseErr := c.settleTokens(ctx, path, notDeferrable); releaseErr != nil {
-			return fmt.Errorf("%w; these messages stay locked until their locks expire: %v", err, releaseErr)
-		}
-	}
-	if failed > 0 && len(deliveries) > 1 {
-		return fmt.Errorf("%d of %d messages were not settled: %w", failed, len(deliveries), err)
-	}
-	return err
+	return failures, err
 }

@@ -1,7 +1,7 @@
 // Package authorized is the one layer of use cases that the HTTP API, the console and the command line call.
 //
-// It is package admin, which checks its caller, plus the use cases of package client, which does not. Every method takes the principal from
-// its context, so a front end needs no check of its own.
+// It is package admin, which checks its caller, plus the use cases of package client, which does not. Every method takes the principal and
+// the trace from its context, so a front end needs no check of its own.
 package authorized
 
 import (

@@ -40,7 +40,7 @@ func (l *Layer) SendOnDialog(ctx context.Context, handle string, m api.Outgoing)
 	if err := l.checkDialog(ctx, api.PermissionSend, handle); err != nil {
 		return api.Receipt{}, err
 	}
-	return l.client.SendOnDialog(ctx, handle, m)
+	return l.client.SendOnDialog(ctx, handle, caller.Traced(ctx, m))
 }
 
 // EndDialog ends one side. A cleanup leaves the far side waiting, so it needs the role manage.

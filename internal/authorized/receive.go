@@ -36,7 +36,8 @@ func (l *Layer) Receive(ctx context.Context, req api.ReceiveRequest) ([]api.Mess
 	return l.client.Receive(ctx, req)
 }
 
-func (l *Layer) maySettle(ctx context.Context, path string, action api.Action) error {
+// AuthorizeSettlement checks that the caller may settle messages of path with the action.
+func (l *Layer) AuthorizeSettlement(ctx context.Context, path string, action api.Action) error {
 	if action == api.ActionDeadLetter {
 		return l.AuthorizeDeadLetter(ctx, caller.Principal(ctx), api.PermissionListen, path)
 	}
@@ -45,7 +46,7 @@ func (l *Layer) maySettle(ctx context.Context, path string, action api.Action) e
 
 // Settle ends a delivery.
 func (l *Layer) Settle(ctx context.Context, req api.SettleRequest) (api.Settled, error) {
-	if err := l.maySettle(ctx, req.Path, req.Action); err != nil {
+	if err := l.AuthorizeSettlement(ctx, req.Path, req.Action); err != nil {
 		return api.Settled{}, err
 	}
 	return l.client.Settle(ctx, req)
@@ -55,7 +56,7 @@ func (l *Layer) Settle(ctx context.Context, req api.SettleRequest) (api.Settled,
 // it makes none.
 func (l *Layer) SettleMany(ctx context.Context, requests []api.SettleRequest) ([]api.Settled, []error) {
 	for i := range requests {
-		if err := l.maySettle(ctx, requests[i].Path, requests[i].Action); err != nil {
+		if err := l.AuthorizeSettlement(ctx, requests[i].Path, requests[i].Action); err != nil {
 			return make([]api.Settled, len(requests)), slices.Repeat([]error{err}, len(requests))
 		}
 	}

@@ -1,6 +1,7 @@
 package authorized
 
 import (
+	"cmp"
 	"context"
 
 	"parley/api"
@@ -24,7 +25,13 @@ func (l *Layer) StartJobWith(ctx context.Context, queue string, opt api.SendOpti
 		return api.Job{}, err
 	}
 	opt.JobOwner = caller.Principal(ctx).JobOwner()
-	return l.client.StartJobWith(ctx, queue, opt, m)
+	return l.client.StartJobWith(ctx, queue, opt, caller.Traced(ctx, m))
+}
+
+// SignalJob sends a signal in the caller's trace, unless it has its own.
+func (l *Layer) SignalJob(ctx context.Context, ref api.JobRef, signal api.Signal) (api.Job, error) {
+	signal.Traceparent = cmp.Or(signal.Traceparent, caller.TraceOf(ctx).Parent)
+	return l.Admin.SignalJob(ctx, ref, signal)
 }
 
 // maySendWithoutOwner rejects a send that could change the job of another sender.
@@ -44,6 +51,7 @@ func (l *Layer) SendCopies(ctx context.Context, req api.SendCopiesRequest) (api.
 	if err := l.maySendWithoutOwner(ctx, req.Queue); err != nil {
 		return api.Receipt{}, err
 	}
+	req.Message = caller.Traced(ctx, req.Message)
 	return l.client.SendCopies(ctx, req)
 }
 

@@ -19,16 +19,20 @@ import (
 	"strings"
 	"sync/atomic"
 	"time"
+	"unicode"
 
 	"parley/api"
 	"parley/broker"
 	"parley/internal/buildinfo"
+	"parley/internal/caller"
 )
 
 const (
 	connectTimeout = 10 * time.Second
 	// silenceTimeout ends a call that neither sends nor receives. A host writes something every 15 s.
 	silenceTimeout = 60 * time.Second
+	// maxTraceHeader is within what proxies take by default. A variable that a pipeline has set must not fail a command.
+	maxTraceHeader = 4 << 10
 )
 
 // Options name a host.
@@ -36,6 +40,7 @@ type Options struct {
 	URL   string // may have a proxy's path prefix
 	Token string
 	Roots *x509.CertPool // nil: the system's
+	Trace caller.Trace   // of what the commands send
 	// Uploaded is told how much of a request has been sent. It may be nil.
 	Uploaded func(sent, total int)
 }
@@ -77,13 +82,13 @@ func Open(opt Options) (_ *UseCases, closeIdle func(), _ error) {
 var errSilence = fmt.Errorf("nothing has arrived for %v", silenceTimeout)
 
 // call makes one request, and never repeats it. It returns neither results nor an error if a callback has returned false.
-func (c *connection) call(caller context.Context, o *Operation, arguments []reflect.Value, resultTypes []reflect.Type) ([]reflect.Value, error) {
+func (c *connection) call(parent context.Context, o *Operation, arguments []reflect.Value, resultTypes []reflect.Type) ([]reflect.Value, error) {
 	var e encoder
 	f, err := e.frame(arguments)
 	if err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithCancelCause(caller)
+	ctx, cancel := context.WithCancelCause(parent)
 	defer cancel(nil)
 	silence := time.AfterFunc(silenceTimeout, func() { cancel(errSilence) })
 	defer silence.Stop()
@@ -91,10 +96,10 @@ func (c *connection) call(caller context.Context, o *Operation, arguments []refl
 	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{GotConn: func(httptrace.GotConnInfo) { hasConnected.Store(true) }})
 	broken := func(err error) error {
 		switch {
-		case caller.Err() != nil && o.Changes && hasSentAll.Load():
+		case parent.Err() != nil && o.Changes && hasSentAll.Load():
 			return fmt.Errorf("%w; the host may have done some or all of it", api.ErrInterrupted)
-		case caller.Err() != nil:
-			return caller.Err()
+		case parent.Err() != nil:
+			return parent.Err()
 		case errors.Is(context.Cause(ctx), errSilence):
 			err = errSilence
 		}
@@ -153,6 +158,11 @@ func (c *connection) post(ctx context.Context, o *Operation, body []byte, silenc
 	request.Header.Set("Authorization", "Bearer "+c.Token)
 	request.Header.Set("Content-Type", MediaType)
 	request.Header.Set("User-Agent", "parley/"+buildinfo.Current().String())
+	for name, value := range map[string]string{"Traceparent": c.Trace.Parent, "Tracestate": c.Trace.State, "Baggage": c.Trace.Baggage} {
+		if fitsHeader := len(value) <= maxTraceHeader && !strings.ContainsFunc(value, unicode.IsControl); value != "" && fitsHeader {
+			request.Header.Set(name, value)
+		}
+	}
 	writeMessageIDs(ctx, request.Header)
 	return c.http.Do(request)
 }

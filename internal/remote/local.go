@@ -174,3 +174,20 @@ func (l local) ReplayDeadLetter(ctx context.Context, req api.ReplayRequest) (adm
 func (l local) Trace(ctx context.Context, req api.TraceRequest) ([]api.TraceStep, error) {
 	return l.Admin.Trace(ctx, req, nil)
 }
+
+// Definition returns a set of one, since an interface cannot be transferred.
+func (l local) Definition(ctx context.Context, ref broker.Ref) (found broker.Definitions, usedBy []string, err error) {
+	definition, usedBy, err := l.Layer.Definition(ctx, ref)
+	if err == nil {
+		found.Put(definition)
+	}
+	return found, usedBy, err
+}
+
+func (l local) Audit(ctx context.Context, queues []string) (broker.AuditReport, error) {
+	return l.Layer.Audit(ctx, queues...)
+}
+
+func (l local) Repair(ctx context.Context, queues []string) (broker.AuditReport, error) {
+	return l.Layer.Repair(ctx, queues...)
+}

@@ -8,6 +8,7 @@ import (
 	"reflect"
 	"slices"
 
+	"parley/api"
 	"parley/broker"
 )
 
@@ -85,14 +86,31 @@ func (r *Request) Run(ctx context.Context) (answer func(), err error) {
 	return answer, err
 }
 
-// Subject returns the queue that the request is about, or "", and a path that also names its job, plugin or bulk action.
-func (r *Request) Subject() (queue, path string) {
-	first := r.arguments[0]
-	if first.Kind() == reflect.String {
-		return "", r.Path() + "/" + url.PathEscape(first.String())
+// IsDryRun reports whether the request only asks what its operation would do.
+func (r *Request) IsDryRun() bool {
+	switch first := r.arguments[0].Interface().(type) {
+	case api.UpgradeRequest:
+		return first.DryRun
+	case bool: // of UpgradeFormat
+		return first
 	}
+	return false
+}
+
+// Subject returns the queue that the request is about, or "", and a path that also names its job, plugin, conversation or bulk action.
+func (r *Request) Subject() (queue, path string) {
 	path = r.Path()
-	for _, name := range []string{"Queue", "ID", "Plugin"} {
+	for _, argument := range r.arguments {
+		if argument.Kind() != reflect.String {
+			break
+		}
+		path += "/" + url.PathEscape(argument.String())
+	}
+	first := r.arguments[0]
+	if first.Kind() != reflect.Struct {
+		return "", path
+	}
+	for _, name := range []string{"Queue", "ID", "Plugin", "Handle"} {
 		if field := first.FieldByName(name); field.IsValid() && field.String() != "" {
 			if path += "/" + url.PathEscape(field.String()); name == "Queue" {
 				queue = broker.ParsePath(field.String()).Entity

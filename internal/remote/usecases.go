@@ -31,8 +31,40 @@ type UseCases struct {
 	PeekEach    func(context.Context, api.PeekRequest, func(api.Message) bool) (api.Skipped, error)
 	EditMessage func(context.Context, api.EditRequest) (api.Edited, error)
 
-	ArchivedDialogs func(context.Context, api.ArchiveRequest) ([]api.ArchivedDialog, string, error)
-	Transcript      func(context.Context, api.TranscriptRequest) (api.Transcript, error)
+	Message           func(context.Context, string, int64) (api.Message, error)
+	DeadLetterMessage func(context.Context, api.DeadLetterMessageRequest) (api.MessageRemoved, error)
+	DeleteMessage     func(context.Context, string, int64) (api.MessageRemoved, error)
+	CancelScheduled   func(context.Context, string, []int64, string) ([]api.MessageRemoved, error)
+
+	Receive           func(context.Context, api.ReceiveRequest, func([]api.Message) error) error
+	Settle            func(context.Context, api.SettleRequest) (api.Settled, error)
+	SettleAll         func(context.Context, string, []string, api.Settlement) ([]error, error)
+	Renew             func(context.Context, string, string) (api.Settled, error)
+	RenewWithProgress func(context.Context, string, string, []byte) (api.Settled, error)
+
+	Sessions          func(context.Context, string) ([]api.Session, error)
+	SessionState      func(context.Context, string, string) ([]api.SessionState, error)
+	SetSessionState   func(context.Context, string, string, string, []byte) (api.SessionStateChanged, error)
+	ClearSessionState func(context.Context, string, string, []string) (api.SessionStateChanged, error)
+
+	Topics    func(context.Context) ([]api.Topic, error)
+	Topic     func(context.Context, string) (api.Topic, error)
+	Rules     func(context.Context, string) ([]api.Rule, error)
+	Rule      func(context.Context, string, string) (api.Rule, error)
+	TestRules func(context.Context, string, api.Outgoing) ([]api.RuleVerdict, error)
+
+	BeginDialog      func(context.Context, api.BeginDialogRequest) (api.Endpoint, error)
+	SendOnDialog     func(context.Context, string, api.Outgoing) (api.Receipt, error)
+	EndDialog        func(context.Context, api.EndDialogRequest) (api.DialogEnded, error)
+	SetTimer         func(context.Context, api.TimerRequest) (api.Timer, error)
+	MoveDialog       func(context.Context, api.MoveDialogRequest) (api.Endpoint, error)
+	Endpoint         func(context.Context, string) (api.Endpoint, error)
+	EachEndpoint     func(context.Context, string, string, func(api.Endpoint) bool) error
+	FindEndpoints    func(context.Context, api.EndpointFilter, string, int) ([]api.Endpoint, string, error)
+	Dialog           func(context.Context, string, int) (_ api.Dialog, isScoped bool, _ error)
+	RetainedMessages func(context.Context, string) ([]api.RetainedMessage, error)
+	ArchivedDialogs  func(context.Context, api.ArchiveRequest) ([]api.ArchivedDialog, string, error)
+	Transcript       func(context.Context, api.TranscriptRequest) (api.Transcript, error)
 
 	DeadLetter        func(context.Context, string, int64) (api.Message, error)
 	DeadLetterState   func(context.Context, *broker.Message) (broker.GroupState, error)
@@ -80,6 +112,8 @@ type UseCases struct {
 	RemoveDefinition func(context.Context, broker.Ref) (api.DefinitionRemoved, error)
 
 	AllDefinitions   func(context.Context) (broker.Definitions, error)
+	Definition       func(context.Context, broker.Ref) (_ broker.Definitions, usedBy []string, _ error)
+	UpgradeFormat    func(context.Context, bool) ([]api.Change, error)
 	PendingSettings  func(context.Context, hostsettings.Report) ([]string, error)
 	PreviewApply     func(context.Context, broker.Definitions) ([]api.Change, error)
 	PlanApply        func(context.Context, broker.Definitions) (api.ApplyPlan, error)
@@ -101,9 +135,15 @@ type UseCases struct {
 	DeletePlugin     func(context.Context, string) error
 	ReplayDeadLetter func(context.Context, api.ReplayRequest) (admin.Replayed, error)
 
-	Events  func(context.Context, api.EventQuery, func(api.Event) bool) error
-	Trace   func(context.Context, api.TraceRequest) ([]api.TraceStep, error)
-	Workers func(context.Context) ([]api.Worker, error)
+	Hosts     func(context.Context) ([]api.Host, error)
+	Monitor   func(context.Context) ([]api.QueueMonitor, error)
+	Audit     func(context.Context, []string) (broker.AuditReport, error)
+	Repair    func(context.Context, []string) (broker.AuditReport, error)
+	Databases func(context.Context) ([]api.Database, error)
+	LiftFence func(context.Context, string) (api.FenceLifted, error)
+	Events    func(context.Context, api.EventQuery, func(api.Event) bool) error
+	Trace     func(context.Context, api.TraceRequest) ([]api.TraceStep, error)
+	Workers   func(context.Context) ([]api.Worker, error)
 }
 
 // Configured is a plugin of the caller's config file, with the values of its secrets.

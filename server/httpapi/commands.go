@@ -8,6 +8,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"parley/broker"
+	"parley/internal/caller"
 	"parley/internal/remote"
 )
 
@@ -37,7 +38,7 @@ func (c *call) runCommand(op *remote.Handler) {
 		c.fail(err)
 		return
 	}
-	ctx, cancel := context.WithCancel(ctx)
+	ctx, cancel := context.WithCancel(caller.WithTrace(ctx, traceOf(c.r.Header)))
 	defer cancel()
 	if op.Pauses || op.Follows {
 		defer context.AfterFunc(c.h.draining, cancel)()
@@ -53,7 +54,7 @@ func (c *call) runCommand(op *remote.Handler) {
 	request.Write = func(frame []byte) bool { return stream.write(string(frame)) }
 
 	answer, err := request.Run(ctx)
-	if isOwnJob := c.principal.JobOwner() != ""; err == nil && op.Recorded && !isOwnJob {
+	if isOwnJob := c.principal.JobOwner() != ""; err == nil && op.Recorded && !isOwnJob && !request.IsDryRun() {
 		c.recordAs(request.Subject())
 	}
 	if wasDropped := op.Follows && ctx.Err() != nil; !wasDropped { // its caller reconnects, and then learns of a revoked token too
@@ -74,6 +75,9 @@ func (c *call) conceal(err error) error {
 		shown = *known
 	}
 	described := c.describe(err)
-	shown.Text, shown.Hint = described.Detail, described.Hint
+	if described.Hint != "" { // whoever may see the hint may see the whole error
+		return err
+	}
+	shown.Text, shown.Hint = described.Detail, ""
 	return &shown
 }

@@ -20,12 +20,14 @@ import (
 // commandRoles states who may call each use case of parley --remote, besides manage. One that is missing is for manage alone.
 var commandRoles = map[string]string{
 	"send listen read operate deploy": "Namespace Target",
-	"send":                            "SendCopies CheckNDJSON SendNDJSON StartJob",
-	"listen read operate":             "PeekEach DeadLetter EachDeadLetter",
+	"send":                            "SendCopies CheckNDJSON SendNDJSON StartJob CancelScheduled BeginDialog SendOnDialog EndDialog SetTimer",
+	"listen":                          "Receive Settle SettleAll Renew RenewWithProgress",
+	"listen read operate":             "PeekEach Message DeadLetter EachDeadLetter",
 	"send read operate":               "Job WatchJob JobOutput FollowJobOutput",
 	"send operate":                    "SignalJob CancelJob",
 	"read operate": "Queues Queue MemoryUsage DeadLetterState DeadLetterGroups SearchDeadLetters ResubmitJobs BulkActions BulkAction JobFailures Jobs " +
-		"ArchivedDialogs Transcript JobWithSteps SearchJobs PreviewBulkJobs PlanRerun SchedulePage Schedule AllDefinitions Plugin PluginLogs Events Trace Workers",
+		"ArchivedDialogs Transcript JobWithSteps SearchJobs PreviewBulkJobs PlanRerun SchedulePage Schedule AllDefinitions Plugin PluginLogs Events Trace Workers " +
+		"Sessions SessionState Topics Topic Rules Rule TestRules Endpoint EachEndpoint FindEndpoints Dialog RetainedMessages Definition Hosts Monitor Audit Databases",
 	"operate":             "Resubmit PlanResubmit RunResubmit StartBulkAction ResumeBulkAction CancelBulkAction RetryJob RerunJob",
 	"read operate deploy": "Plugins PluginVersions PluginTrial",
 	"deploy":              "CheckPluginName DeployPlugin PromotePlugin RollBackPlugin RolloutStatus",
@@ -56,7 +58,7 @@ func commandArgument(typ reflect.Type, name string, n int64, seen func([]reflect
 	case reflect.Struct:
 		for field, value := range v.Fields() {
 			isNumber := value.CanInt() && !slices.Contains([]string{"Count", "Wait"}, field.Name) // those would only take long
-			if isNumber || slices.Contains([]string{"Path", "Name", "Queue", "ID", "Plugin", "JobRef", "Stored", "Input"}, field.Name) {
+			if isNumber || slices.Contains([]string{"Path", "Name", "Queue", "ID", "Plugin", "JobRef", "Stored", "Input", "Handle", "From", "To"}, field.Name) {
 				value.Set(commandArgument(field.Type, name, n, seen))
 			}
 		}
@@ -95,7 +97,7 @@ func TestEveryCommandEnforcesRolesAndScopes(t *testing.T) {
 		tokens[role] = x.newToken(string(role), role)
 	}
 	foreign := x.newToken("foreign", api.RoleManage, "bank*")
-	lists := strings.Fields("Namespace Target Queues BulkActions Plugins Events Trace Workers")
+	lists := strings.Fields("Namespace Target Queues BulkActions Plugins Events Trace Workers Topics Hosts Monitor")
 	for _, op := range new(remote.UseCases).Handlers() {
 		allowed := []string{"manage"}
 		for roles, operations := range commandRoles {

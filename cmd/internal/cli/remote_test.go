@@ -212,3 +212,34 @@ func TestAFollowerOutlastsItsHost(t *testing.T) {
 		t.Errorf("events exited with %d after %s%s", code, events.String(), warnings.String())
 	}
 }
+
+func TestWhatIsSentThroughAHostStaysInTheCallersTrace(t *testing.T) {
+	t.Parallel()
+	const traceID = "4bf92f3577b34da6a3ce929d0e0e4736"
+	h := newRemoteHost(t).with("TRACEPARENT", "00-"+traceID+"-00f067aa0ba902b7-01", "BAGGAGE", "tenant=acme")
+	h.apply("name: talk\nqueues: [{name: web}, {name: stock}]\nservices: [{name: //Web, queue: web}, {name: //Stock, queue: stock, contracts: [DEFAULT]}]")
+	handle := h.must("dialog", "begin", "--from", "//Web", "--to", "//Stock").object(t)["conversation_handle"].(string)
+	for queue, command := range map[string]string{
+		"plain": "send plain --body x", "doomed": "send doomed --from-ndjson " + writeFile(t, "lines", `{"body":"x"}`),
+		"reports": "job start reports --body x", "stock": "dialog send " + handle + " --body x",
+	} {
+		if r := h.remotely(strings.Fields(command)...); r.code != 0 {
+			t.Fatalf("%s: %+v", command, r)
+		}
+		properties := h.must("receive", queue, "--wait", "1m").object(t)["properties"].(map[string]any)
+		if !strings.Contains(fmt.Sprint(properties["traceparent"]), traceID) || properties["baggage"] != "tenant=acme" {
+			t.Errorf("%s stored the properties %v", command, properties)
+		}
+	}
+	if r := h.with("TRACEPARENT", "a\nb").remotely("queue", "list"); r.code != 0 {
+		t.Errorf("a malformed variable fails a command: %+v", r)
+	}
+}
+
+func TestADeployTokenGetsTheHintsOfItsErrors(t *testing.T) {
+	t.Parallel()
+	h := newRemoteHost(t)
+	pipeline := h.with("PARLEY_TOKEN", h.must("token", "create", "pipeline", "--role", "deploy").object(t)["token"].(string))
+	h.must("plugin", "deploy", "shop", "--file", h.asks("none", "[]"))
+	pipeline.fails(2, "plugin deploy shop --file "+h.asks("more", "[state]"), "may not do: deploy it with --allow")
+}

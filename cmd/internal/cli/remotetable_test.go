@@ -1,21 +1,28 @@
 package cli
 
 import (
+	"encoding/json"
+	"fmt"
 	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/spf13/cobra"
 
+	"parley/admin"
+	"parley/api"
+	"parley/client"
 	"parley/internal/testkit/redistest"
 )
 
 // sameEverywhere runs in order on two equal namespaces: on one through Redis, and on the other through a host. Each row has its exit code first.
-// A row with "until" is repeated until its output has that word. One that begins with ! runs on Redis in both.
+// A row with "until" is repeated until its output has that word.
+// HANDLE and TOKEN stand for the last conversation handle and lock token in a row's JSON.
 var sameEverywhere = strings.Split(`0 apply -f DIR/more.yaml --dry-run
 0 apply -f DIR/more.yaml
 0 apply -f DIR/f.yaml --allow-rollback
@@ -76,10 +83,10 @@ var sameEverywhere = strings.Split(`0 apply -f DIR/more.yaml --dry-run
 0 queue disable q --what receive
 0 deadletter edit q 1 --body x
 0 send plain --count 4 --body x
-0 ! message dead-letter plain 8
-0 ! message dead-letter plain 9
-0 ! message dead-letter plain 10
-0 ! message dead-letter plain 11
+0 message dead-letter plain 8
+0 message dead-letter plain 9
+0 message dead-letter plain 10
+0 message dead-letter plain 11
 0 message edit plain 7 --body y
 4 deadletter resubmit plain 8 99 --yes
 0 deadletter resubmit plain --all --dry-run
@@ -103,6 +110,72 @@ var sameEverywhere = strings.Split(`0 apply -f DIR/more.yaml --dry-run
 4 plugin show absent
 4 plugin deploy shoq --file DIR/two.wasm
 3 plugin delete shop --yes
+0 apply -f DIR/talk.yaml
+0 send work --count 4 --body x
+0 message show work 1
+4 message show work 1 --id other
+0 message delete work 1 --yes
+0 send work --delay 1h --id later --body x
+4 message cancel work 5 --id other
+0 message cancel work 5 --id later
+0 receive work --settle none -o json
+0 settle work TOKEN renew
+0 settle work TOKEN dead-letter --reason Bad --prop n:=2
+3 settle work TOKEN complete
+0 receive work --settle defer
+0 receive work --seq 3 --settle abandon --description again
+0 receive work --max 300
+0 receive work --wait 1ms
+4 receive absent
+0 job start reports --id b --body x
+0 receive reports --settle none -o json
+0 settle reports TOKEN renew --progress half
+0 settle reports TOKEN complete --result 42
+0 session state set work ada cart 7
+0 session state set work ada coupon 1
+0 session state clear work ada coupon
+0 session state get work ada
+0 session list work
+0 topic list
+0 topic show news
+0 rule list news/Subscriptions/big
+0 rule show news/Subscriptions/big big
+0 rule test news/Subscriptions/big --prop size:=9
+0 dialog begin --from //Web --to //Stock -o json
+0 dialog send HANDLE --body one
+0 dialog timer HANDLE --after 1h
+0 dialog move HANDLE --to-group 00000000-0000-4000-8000-000000000001
+0 dialog list --queue web
+0 dialog list --unanswered
+0 dialog show HANDLE
+0 dialog retained HANDLE
+0 dialog receive stock --wait 1m -o json
+0 dialog receive --handle HANDLE
+0 dialog end HANDLE --error 127 --description poison
+4 dialog show 00000000-0000-4000-8000-000000000002
+0 service list
+0 service show //Web
+4 service show //Wbe
+0 service delete //Web --yes
+0 contract list
+0 contract show Order
+0 priority list
+0 priority show urgent
+0 priority delete urgent
+0 contract delete Order
+0 type list
+0 type show Ask
+0 type delete Ask
+0 notification list
+0 notification show queue_disabled work //Events
+0 notification delete queue_disabled work //Events
+0 audit work
+0 audit work --repair
+0 database list
+0 database stuck
+4 database lift-fence absent
+0 upgrade-format --dry-run
+0 upgrade-format --yes
 0 subscription list
 4 subscription show absent
 0 queue list
@@ -110,13 +183,27 @@ var sameEverywhere = strings.Split(`0 apply -f DIR/more.yaml --dry-run
 0 events --type purged,queue_deleted`, "\n")
 
 // sameOnOneNamespace have figures that differ between two.
-var sameOnOneNamespace = []string{"queue memory", "plugin show shop"}
+var sameOnOneNamespace = []string{"queue memory", "plugin show shop", "monitor --once", "monitor --once --hosts"}
+
+const talkingEntities = `name: talk
+queues: [{name: work}, {name: web, retention: true}, {name: stock}, {name: events}]
+topics: [{name: news, subscriptions: [{name: big, rules: [{name: big, sql: "size > 5"}]}]}]
+message_types: [{name: Ask}]
+contracts: [{name: Order, messages: {Ask: initiator}}]
+services:
+  - {name: //Web, queue: web}
+  - {name: //Stock, queue: stock, contracts: [DEFAULT]}
+  - {name: //Events, queue: events}
+priorities: [{name: urgent, contract: Order, level: 9}]
+event_notifications: [{event: queue_disabled, queue: work, to: //Events}]
+`
 
 // The reasons why a command has no row. A group stands for all its commands.
 var (
-	needsRedis = strings.Split("serve, upgrade-format, token, database, namespace, console, monitor, audit, doctor, receive, settle, session, topic, rule, "+
-		"dialog begin, dialog send, dialog receive, dialog end, dialog timer, dialog move, dialog list, dialog show, dialog retained, "+
-		"service, contract, type, priority, notification, message show, message dead-letter, message delete, message cancel", ", ")
+	needsRedis = map[string]string{
+		"serve": "runs a host", "console": "runs a web server", "token": "manages tokens", "doctor": "how Redis and PostgreSQL are set up",
+		"namespace": "while no host runs", "database migrate": "sets up PostgreSQL",
+	}
 	needsNoBroker = strings.Split("init, build, dev, demo, sdk, sample-config, docs, version, plugin new, plugin sdk, plugin test, plugin build, plugin inspect, plugin push, "+
 		"plugin pull, plugin sign, plugin verify, plugin signing-key", ", ")
 )
@@ -126,7 +213,7 @@ func TestEveryCommandHasARemoteRowOrAReason(t *testing.T) {
 	var visit func(cmd *cobra.Command)
 	visit = func(cmd *cobra.Command) {
 		name := strings.TrimPrefix(cmd.CommandPath(), "parley ")
-		if slices.Contains(needsRedis, name) || slices.Contains(needsNoBroker, name) {
+		if needsRedis[name] != "" || slices.Contains(needsNoBroker, name) {
 			return
 		}
 		hasRow := func(row string) bool { return strings.HasPrefix(strings.TrimLeft(row, "0123456789 ")+" ", name+" ") }
@@ -144,7 +231,7 @@ func TestEveryCommandHasARemoteRowOrAReason(t *testing.T) {
 var volatile = regexp.MustCompile(strings.Join([]string{
 	`\d{4}-\d\d-\d\d[T ][\d:.]+(Z| ?[A-Z]{3}\b|[+-][\d:]{5})?`, `\b\d[\d.]*(e-\d+)? ?(µs|ms|s)\b`, `_seconds":[\d.e-]+`, `\b\d{13}-\d+\b`,
 	`\b[0-9a-f]{16,36}\b`, `\b[0-9a-f]{8}-[0-9a-f-]{27}\b`, `\b\d+-[\w-]{8}\B?`, `(id +|id":"|(?m:^))[a-z2-7]{12}\b`, `message id +\S+`, `\b[A-Z2-7]{10}\S+`,
-	`token:ci`, `\w+@[\w.-]+`, `[\w.-]+:\d+-\d+`, `namespace \S+ \(.*`,
+	`"parley.planned":"\d+"`, `token:ci`, `\w+@[\w.-]+`, `[\w.-]+:\d+-\d+`, `namespace \S+ \(.*`,
 }, "|"))
 
 var padding = regexp.MustCompile(` +`)
@@ -157,16 +244,62 @@ func (h *remoteHost) masked(r result) []string {
 // row runs a row of the table.
 func (h *remoteHost) row(row string, isRemote bool) (r result) {
 	row, awaited, _ := strings.Cut(strings.ReplaceAll(row, "DIR", h.dir), " until ")
-	row, isSetUp := strings.CutPrefix(row, "! ")
-	args := strings.Fields(row)
-	if !isRemote || isSetUp {
+	args := strings.Fields(strings.NewReplacer("HANDLE", h.env["HANDLE"], "TOKEN", h.env["TOKEN"]).Replace(row))
+	if !isRemote {
 		args = append(args, "--redis", h.redis, "--namespace", h.ns)
 	}
 	redistest.Eventually(h.t, row+" to print "+awaited, func() bool {
 		r = h.remotely(args...)
 		return strings.Contains(r.out, awaited)
 	})
+	for word, field := range map[string]string{"HANDLE": "conversation_handle", "TOKEN": "lock_token"} {
+		if found := regexp.MustCompile(`"` + field + `":"([^"]+)"`).FindStringSubmatch(r.out); found != nil {
+			h.env[word] = found[1]
+		}
+	}
 	return r
+}
+
+// stored returns the definitions, messages, jobs, sessions, conversations and deployments that Redis has.
+func (h *remoteHost) stored(a *admin.Admin) []string {
+	ctx := h.t.Context()
+	var text strings.Builder
+	note := func(value any, err error) {
+		line, _ := json.Marshal(value)
+		fmt.Fprintf(&text, "%s %v\n", line, err)
+	}
+	defined, err := a.AllDefinitions(ctx)
+	for _, d := range defined.All() {
+		note([]any{d.Ref(), d.Words()}, err)
+	}
+	queues, err := a.Queues(ctx)
+	for _, q := range queues {
+		note([]any{q.Name, q.Status, q.Counts}, err)
+		for _, path := range []string{q.Name, api.DeadLetterPath(q.Name)} {
+			note(a.Client().Peek(ctx, api.PeekRequest{Path: path, Max: 100}))
+		}
+		if q.Info.Jobs.On() {
+			note(a.Jobs(ctx, api.JobsRequest{Queue: q.Name}))
+			continue
+		}
+		sessions, _ := a.Sessions(ctx, q.Name) // a topic has none
+		for _, s := range sessions {
+			note(a.SessionState(ctx, q.Name, s.Session))
+		}
+		note(nil, a.EachEndpoint(ctx, q.Name, "", func(e api.Endpoint) bool { note(e, nil); return true }))
+	}
+	note(a.Schedules(ctx))
+	note(a.PluginVersions(ctx, "shop"))
+	return h.masked(result{out: text.String()})
+}
+
+func (h *remoteHost) openAdmin() *admin.Admin {
+	c, err := client.Open(h.t.Context(), client.Options{URL: h.redis, Namespace: h.ns})
+	if err != nil {
+		h.t.Fatal(err)
+	}
+	h.t.Cleanup(func() { _ = c.Close() })
+	return admin.New(c)
 }
 
 func TestCommandsDoTheSameOnRedisAndThroughAHost(t *testing.T) {
@@ -179,6 +312,7 @@ func TestCommandsDoTheSameOnRedisAndThroughAHost(t *testing.T) {
 		for name, text := range map[string]string{
 			"more.yaml":    strings.Replace(remoteQueues, "{name: plain}", "{name: plain}\n  - {name: extra}", 1),
 			"jobs.yaml":    strings.Replace(remoteQueues, "queue: q}", "queue: reports, config: {a: b}}", 1),
+			"talk.yaml":    talkingEntities,
 			"lines.ndjson": `{"message_id":"l1","body":"a"}` + "\n" + `{"message_id":"l2","body_base64":"/w=="}`,
 		} {
 			if err := os.WriteFile(filepath.Join(h.dir, name), []byte(text), 0o600); err != nil {
@@ -191,8 +325,16 @@ func TestCommandsDoTheSameOnRedisAndThroughAHost(t *testing.T) {
 			t.Errorf("%s: exit %d on Redis and %d through the host, want %d. %s%s", row, want.code, got.code, code, got.err, diff)
 		}
 	}
+	directStore, viaHostStore := direct.openAdmin(), viaHost.openAdmin()
 	for _, row := range sameEverywhere {
 		compare(row, int(row[0]-'0'), direct.row(row[2:], false), viaHost.row(row[2:], true), direct, viaHost)
+		diff := "none read yet"
+		for deadline := time.Now().Add(10 * time.Second); diff != "" && time.Now().Before(deadline); { // the hosts work meanwhile
+			diff = cmp.Diff(direct.stored(directStore), viaHost.stored(viaHostStore))
+		}
+		if diff != "" {
+			t.Fatalf("%s stored something else through the host: %s", row, diff)
+		}
 	}
 	figures := regexp.MustCompile(`[\d.]+( [KM]iB| B)?|[·▁-█]+`)
 	for _, row := range sameOnOneNamespace {
@@ -200,10 +342,17 @@ func TestCommandsDoTheSameOnRedisAndThroughAHost(t *testing.T) {
 		want.out, got.out = figures.ReplaceAllString(want.out, "#"), figures.ReplaceAllString(got.out, "#")
 		compare(row, 0, want, got, viaHost, viaHost)
 	}
-	if changes := viaHost.must("events", "--type", "api_change").out; !strings.Contains(changes, "RerunJob/reports/a") || !strings.Contains(changes, "token:ci") {
-		t.Errorf("the recorded changes are %s", changes)
+	changes := viaHost.must("events", "--type", "api_change").out
+	for _, want := range []string{"token:ci", "RerunJob/reports/a", "SetSessionState/work/ada/cart", "EndDialog/" + viaHost.env["HANDLE"], "Repair"} {
+		if !strings.Contains(changes, want) {
+			t.Errorf("the recorded changes lack %s: %s", want, changes)
+		}
 	}
-	for _, command := range []string{"token list", "doctor", "receive plain", "dialog list", "message show plain 1", "topic list"} {
-		viaHost.fails(2, command, "needs Redis")
+	if strings.Contains(changes, "UpgradeJobs") || strings.Count(changes, `"UpgradeFormat"`) != 1 {
+		t.Errorf("a dry run is recorded as a change: %s", changes)
+	}
+	for name, reason := range needsRedis {
+		rest := map[string]string{"serve": " -f " + viaHost.yaml, "token": " list", "namespace": " export -", "database migrate": " -f " + viaHost.yaml}[name]
+		viaHost.fails(2, name+rest, reason, "does not work with PARLEY_REMOTE")
 	}
 }

@@ -15,6 +15,7 @@ import (
 	"parley/host/config"
 	"parley/host/deploy"
 	"parley/internal/authorized"
+	"parley/internal/caller"
 	"parley/internal/english"
 	"parley/internal/pemfile"
 	"parley/internal/remote"
@@ -50,7 +51,7 @@ func (s *Settings) remoteOptions(f *config.File) (ConnectOptions, error) {
 	case s.Redis != "" && !s.FromEnv["redis"]:
 		return ConnectOptions{}, Usagef("--remote and --redis are both given: give one")
 	case !s.allowsRemote:
-		return ConnectOptions{}, Usagef("this command needs Redis, and does not work with %s; run it with --redis", s.nameOf("remote"))
+		return ConnectOptions{}, Usagef("this command %s, so it does not work with %s; %s", s.notRemote.reason, s.nameOf("remote"), s.notRemote.remedy)
 	}
 	return ConnectOptions{
 		URL: s.remote, urlFrom: s.origin("remote", s.remote, ""), isRemote: true, environment: s.Environment, fileRedis: f.Host.Redis,
@@ -105,7 +106,7 @@ func (c *Connector) open(ctx context.Context, opt ConnectOptions) (*Link, error)
 		}
 		return linkTo(b), nil
 	}
-	host := remote.Options{URL: opt.URL, Uploaded: uploadProgress(c.Out)}
+	host := remote.Options{URL: opt.URL, Trace: c.Settings.ambientTrace(), Uploaded: uploadProgress(c.Out)}
 	var err error
 	if host.Token, err = c.Settings.token(); err != nil {
 		return nil, err
@@ -127,6 +128,12 @@ func (c *Connector) open(ctx context.Context, opt ConnectOptions) (*Link, error)
 		return nil, Usagef("the remote serves namespace %s, not %s (%s); use a host of that namespace", served, opt.Namespace, opt.namespaceFrom)
 	}
 	return &Link{Admin: cases, Opt: opt, Close: closeIdle}, nil
+}
+
+// ambientTrace is what the parent process has passed in OpenTelemetry's variables.
+func (s *Settings) ambientTrace() caller.Trace {
+	value := func(name string) string { return strings.TrimSpace(s.Getenv(name)) }
+	return caller.Trace{Parent: value("TRACEPARENT"), State: value("TRACESTATE"), Baggage: value("BAGGAGE")}
 }
 
 // token has no flag, since other users of a machine can read a command line.

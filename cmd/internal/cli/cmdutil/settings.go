@@ -32,9 +32,10 @@ type Settings struct {
 	AllowEviction bool // --allow-eviction
 	UTC           bool // --utc
 
-	remote, remoteCA string // --remote, --remote-ca
-	allowsRemote     bool   // see AllowRemote
-	namesTarget      bool   // see deploysOrDestroys
+	remote, remoteCA string    // --remote, --remote-ca
+	notRemote        exception // for a command that does not allow it
+	allowsRemote     bool      // see AllowRemote
+	namesTarget      bool      // see deploysOrDestroys
 
 	known   bool            // the flags were read
 	FromEnv map[string]bool // flags that the environment gave
@@ -91,7 +92,7 @@ func (s *Settings) Prepare(cmd *cobra.Command) error {
 	if cmd.Flags().Changed("env") && s.Environment == "" { // nor may it turn off the check of the hosts' environment
 		return Usagef("--env is empty: name an environment, or leave it out")
 	}
-	s.namesTarget = deploysOrDestroys(cmd)
+	s.namesTarget, s.notRemote = deploysOrDestroys(cmd), exceptionFor(cmd)
 	if s.Output != "table" && s.Output != "json" {
 		return Usagef("%s must be table or json, got %q", s.nameOf("output"), s.Output)
 	}

@@ -83,8 +83,8 @@ func (k kindCommand) list(d cmdutil.Deps) *cobra.Command {
 		Use:   "list",
 		Short: "List all " + k.plural() + " with their settings",
 		Args:  cmdutil.Exactly(),
-		RunE: d.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, _ []string) error {
-			all, err := c.Admin.Definitions(cmd.Context(), k.kind)
+		RunE: d.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, _ []string) error {
+			defined, err := c.Admin.AllDefinitions(cmd.Context())
 			if err != nil {
 				return err
 			}
@@ -96,8 +96,10 @@ func (k kindCommand) list(d cmdutil.Deps) *cobra.Command {
 				heads = append(heads, strings.ToUpper(strings.ReplaceAll(h, "_", " ")))
 			}
 			p := d.Out.Rows(cmd, heads...)
-			for _, d := range all {
-				p.Row(api.NewDefinition(d), k.words(d)...)
+			for _, d := range defined.All() {
+				if d.Ref().Kind == k.kind {
+					p.Row(api.NewDefinition(d), k.words(d)...)
+				}
 			}
 			return p.End("none in namespace " + c.Opt.Namespace)
 		}),
@@ -110,11 +112,12 @@ func (k kindCommand) show(d cmdutil.Deps) *cobra.Command {
 		Use:   "show " + strings.Join(k.args, " "),
 		Short: "Show one of the " + k.plural() + " and the entities that refer to it",
 		Args:  cmdutil.Exactly(k.args...),
-		RunE: d.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, args []string) error {
-			def, users, err := c.Admin.Definition(cmd.Context(), k.ref(args))
+		RunE: d.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, args []string) error {
+			found, users, err := c.Admin.Definition(cmd.Context(), k.ref(args))
 			if err != nil {
 				return err
 			}
+			def := found.All()[0]
 			j := api.NewDefinition(def)
 			j["used_by"] = users
 			pairs := []any{"name", def.Ref().Name}
@@ -135,7 +138,7 @@ func (k kindCommand) remove(d cmdutil.Deps) *cobra.Command {
 		Use:   "delete " + names,
 		Short: "Remove one of the " + k.plural() + "; rejected while other entities refer to it",
 		Args:  cmdutil.Exactly(k.args...),
-		RunE: d.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, args []string) error {
+		RunE: d.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, args []string) error {
 			r := k.ref(args)
 			if k.removes != "" {
 				if err := sure.Ask("removes %s and %s", r, k.removes); err != nil {

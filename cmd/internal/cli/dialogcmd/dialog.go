@@ -40,8 +40,8 @@ func (g commands) begin() *cobra.Command {
 			d.Lifetime, err = lifetimeOf(lifetime)
 			return err
 		},
-		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, _ []string) error {
-			e, err := c.Client.BeginDialog(cmd.Context(), d)
+		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, _ []string) error {
+			e, err := c.Admin.BeginDialog(cmd.Context(), d)
 			if err != nil {
 				return err
 			}
@@ -60,7 +60,7 @@ func (g commands) begin() *cobra.Command {
 
 // warnOfNobody says that a service is not there: messages wait for it, and who
 // misspelt its name would wait too.
-func (g commands) warnOfNobody(ctx context.Context, c *cmdutil.Connection, service string) {
+func (g commands) warnOfNobody(ctx context.Context, c *cmdutil.Link, service string) {
 	defs, err := c.Admin.AllDefinitions(ctx)
 	if err != nil {
 		return // the dialog has begun
@@ -101,8 +101,8 @@ func (g commands) send() *cobra.Command {
 			m, err = o.Message(cmd, args[1:])
 			return err
 		},
-		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, args []string) error {
-			r, err := c.Client.SendOnDialog(cmd.Context(), args[0], m)
+		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, args []string) error {
+			r, err := c.Admin.SendOnDialog(cmd.Context(), args[0], m)
 			if err != nil {
 				return err
 			}
@@ -138,9 +138,9 @@ to inspect messages without side effects.`,
 			}
 			return nil
 		},
-		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, args []string) error {
+		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, args []string) error {
 			if len(args) == 0 {
-				e, err := c.Client.Endpoint(cmd.Context(), req.Conversation)
+				e, err := c.Admin.Endpoint(cmd.Context(), req.Conversation)
 				if err != nil {
 					return err
 				}
@@ -187,10 +187,10 @@ func (g commands) end() *cobra.Command {
 			}
 			return nil
 		},
-		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, args []string) error {
+		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, args []string) error {
 			return g.Out.Each(cmd, term.Tally{Noun: "conversation", Verb: "ended"}, "handle", "status", args, func(handle string) (any, any, error) {
 				e.Handle = handle
-				ended, err := c.Client.EndDialog(cmd.Context(), e)
+				ended, err := c.Admin.EndDialog(cmd.Context(), e)
 				return ended, "ended", err
 			})
 		}),

@@ -24,7 +24,7 @@ func (g commands) list() *cobra.Command {
 State DI means that the far side has ended the conversation and this side has not. Many DI endpoints usually indicate a
 handler that never ends its conversations.`,
 		Args: cmdutil.Exactly(),
-		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, _ []string) error {
+		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, _ []string) error {
 			p := g.Out.Rows(cmd, "HANDLE", "STATE", "QUEUE", "SERVICE", "FAR SERVICE", "WAITING", "IN TRANSMISSION", "EXPIRES", "SENT", "RECEIVED", "SKIPPED", "UNANSWERED SINCE")
 			n := 0
 			err := eachEndpoint(cmd.Context(), c, filter, func(e api.Endpoint) bool {
@@ -57,7 +57,7 @@ handler that never ends its conversations.`,
 }
 
 // eachEndpoint streams the endpoints, unless the filter asks for an order.
-func eachEndpoint(ctx context.Context, c *cmdutil.Connection, filter api.EndpointFilter, yield func(api.Endpoint) bool) error {
+func eachEndpoint(ctx context.Context, c *cmdutil.Link, filter api.EndpointFilter, yield func(api.Endpoint) bool) error {
 	if filter.Service == "" && !filter.Unanswered {
 		return c.Admin.EachEndpoint(ctx, filter.Queue, filter.State, yield)
 	}

@@ -26,8 +26,8 @@ func (g commands) show() *cobra.Command {
 
 HANDLE is the handle of either side, or the conversation id that both sides share. All other commands require a handle.`,
 		Args: cmdutil.Exactly("HANDLE"),
-		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, args []string) error {
-			j, err := c.Admin.Dialog(cmd.Context(), args[0], shownMessages)
+		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, args []string) error {
+			j, isScoped, err := c.Admin.Dialog(cmd.Context(), args[0], shownMessages)
 			if err != nil {
 				return err
 			}
@@ -40,7 +40,9 @@ HANDLE is the handle of either side, or the conversation id that both sides shar
 			for i := range sides {
 				pairs = append(pairs, sidePairs([]string{"THIS SIDE", "FAR SIDE"}[i], &sides[i])...)
 			}
-			if len(sides) == 1 {
+			if len(sides) == 1 && isScoped {
+				pairs = append(pairs, "FAR SIDE", near.FarService+": outside the token's scope, not begun there yet, or gone")
+			} else if len(sides) == 1 {
 				pairs = append(pairs, "FAR SIDE", near.FarService+": nothing of it is here (not begun there yet, or gone)")
 			}
 			if j.Attempts > 0 || j.LastError != "" {
@@ -137,7 +139,7 @@ func (g commands) retained() *cobra.Command {
 		Long: `Show the retained messages of this side of a conversation, oldest first: received (status 0), waiting (1) and sent (3).
 When this side ends the conversation they are deleted, or with archive: on, kept for parley dialog archive.`,
 		Args: cmdutil.Exactly("HANDLE"),
-		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, args []string) error {
+		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, args []string) error {
 			rows, err := c.Admin.RetainedMessages(cmd.Context(), args[0])
 			if err != nil {
 				return err

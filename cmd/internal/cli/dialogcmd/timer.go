@@ -32,8 +32,8 @@ When it fires, this side receives a DialogTimer message; the far side is not not
 A timer that came due while no host was running fires once when a host starts.`,
 		Args:    cmdutil.Exactly("HANDLE"),
 		PreRunE: func(cmd *cobra.Command, _ []string) error { return t.check(cmd) },
-		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, args []string) error {
-			set, err := c.Client.SetTimer(cmd.Context(), api.TimerRequest{Handle: args[0], After: t.due, Cron: t.cron, TimeZone: t.zone, Wait: t.wait})
+		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, args []string) error {
+			set, err := c.Admin.SetTimer(cmd.Context(), api.TimerRequest{Handle: args[0], After: t.due, Cron: t.cron, TimeZone: t.zone, Wait: t.wait})
 			if err != nil {
 				return err
 			}
@@ -91,8 +91,8 @@ created if it does not exist. State stays with the old group.`,
 			}
 			return nil
 		},
-		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, args []string) error {
-			e, err := c.Client.MoveDialog(cmd.Context(), api.MoveDialogRequest{Handle: args[0], Group: group, Wait: wait})
+		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, args []string) error {
+			e, err := c.Admin.MoveDialog(cmd.Context(), api.MoveDialogRequest{Handle: args[0], Group: group, Wait: wait})
 			if err != nil {
 				return err
 			}

@@ -25,7 +25,7 @@ afterwards. It is safe to repeat, which also completes an interrupted upgrade.`,
 			}
 			return sure.Require(consequence)
 		},
-		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, _ []string) error {
+		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, _ []string) error {
 			changes, err := c.Admin.UpgradeFormat(cmd.Context(), true)
 			if err == nil && !dryRun && len(changes) > 0 {
 				err = sure.Ask("upgrades namespace %s. That %s", c.Opt.Namespace, consequence)

@@ -23,8 +23,8 @@ func (g commands) show() *cobra.Command {
 		Short:   "Show a message in full, without locking it or counting a delivery",
 		Args:    cmdutil.Exactly("PATH", "SEQ"),
 		PreRunE: cmdutil.ParseSequenceArg(&seq),
-		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, args []string) error {
-			m, err := c.Client.Message(cmd.Context(), args[0], seq)
+		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, args []string) error {
+			m, err := c.Admin.Message(cmd.Context(), args[0], seq)
 			if err != nil {
 				return err
 			}
@@ -48,7 +48,7 @@ is not the first in its conversation. The queue's on_dead_letter setting decides
 conversation. An event records who ran the command.`,
 		Args:    cmdutil.Exactly("QUEUE", "SEQ"),
 		PreRunE: cmdutil.ParseSequenceArg(&seq),
-		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, args []string) error {
+		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, args []string) error {
 			var changed api.Outgoing
 			if err := cmdutil.SetProperties(&changed, props); err != nil {
 				return err
@@ -89,9 +89,9 @@ message instead. An event records who ran the command.`,
 			}
 			return sure.Require("permanently deletes message " + args[1] + " of " + args[0])
 		},
-		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, args []string) error {
+		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, args []string) error {
 			ctx := cmd.Context()
-			if m, err := c.Client.Message(ctx, args[0], seq); err == nil { // the prompt may wait for long
+			if m, err := c.Admin.Message(ctx, args[0], seq); err == nil { // the prompt may wait for long
 				ctx = broker.WithMessageIDs(ctx, map[int64]string{seq: m.Stored.MessageID})
 			}
 			if err := sure.Ask("permanently deletes message %d of %s", seq, args[0]); err != nil {
@@ -126,8 +126,8 @@ new number and can no longer be cancelled; the error names it, and nothing is ca
 			}
 			return cmdutil.ExpectMessageIDs(cmd, seqs...)
 		},
-		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, args []string) error {
-			cancelled, err := c.Client.CancelScheduled(cmd.Context(), args[0], seqs...)
+		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, args []string) error {
+			cancelled, err := c.Admin.CancelScheduled(cmd.Context(), args[0], seqs, "")
 			if err != nil {
 				return err
 			}

@@ -37,7 +37,7 @@ the queue.`,
 			}
 			return r.check()
 		},
-		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, _ []string) error {
+		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, _ []string) error {
 			return r.run(cmd, c)
 		}),
 	}
@@ -112,7 +112,7 @@ func (r *receiver) check() error {
 	return err
 }
 
-func (r *receiver) run(cmd *cobra.Command, c *cmdutil.Connection) (err error) {
+func (r *receiver) run(cmd *cobra.Command, c *cmdutil.Link) (err error) {
 	var s api.Settlement
 	if r.verb != settleNone {
 		if s, err = r.settlement(r.path); err != nil {

@@ -33,7 +33,7 @@ cancelled. After such a renew, stop working on the job and abandon its message.`
 			_, err := how.settlement(args[0])
 			return err
 		},
-		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, args []string) error {
+		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, args []string) error {
 			path, token, verb := args[0], args[1], args[2]
 			if verb == settleRenew {
 				renewed, err := job.renew(cmd, c, path, token)
@@ -47,7 +47,7 @@ cancelled. After such a renew, stop working on the job and abandon its message.`
 				return err
 			}
 			s.Result = job.result
-			settled, err := c.Client.Settle(cmd.Context(), api.SettleRequest{Path: path, LockToken: token, Settlement: s})
+			settled, err := c.Admin.Settle(cmd.Context(), api.SettleRequest{Path: path, LockToken: token, Settlement: s})
 			if err != nil {
 				return err
 			}

@@ -38,9 +38,9 @@ func (j *jobReport) read(cmd *cobra.Command, verb string) (err error) {
 	return err
 }
 
-func (j *jobReport) renew(cmd *cobra.Command, c *cmdutil.Connection, path, token string) (api.Settled, error) {
+func (j *jobReport) renew(cmd *cobra.Command, c *cmdutil.Link, path, token string) (api.Settled, error) {
 	if cmd.Flags().Changed("progress") {
-		return c.Client.RenewWithProgress(cmd.Context(), path, token, []byte(j.progress))
+		return c.Admin.RenewWithProgress(cmd.Context(), path, token, []byte(j.progress))
 	}
-	return c.Client.Renew(cmd.Context(), path, token)
+	return c.Admin.Renew(cmd.Context(), path, token)
 }

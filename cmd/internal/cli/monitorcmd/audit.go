@@ -34,13 +34,13 @@ no queues.
 drops references to missing messages. It skips a queue that changes during the repair, and emits a repaired event for
 each queue it fixes.`,
 		Args: cobra.ArbitraryArgs,
-		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, args []string) error {
+		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, args []string) error {
 			audit, what := c.Admin.Audit, "comparing"
 			if repair {
 				audit, what = c.Admin.Repair, "comparing and repairing"
 			}
 			progress := g.Out.Progress(what, 0)
-			rep, err := audit(cmd.Context(), args...)
+			rep, err := audit(cmd.Context(), args)
 			progress.End()
 			if err != nil {
 				return err

@@ -81,7 +81,7 @@ func (g commands) countHosts(ctx context.Context, opt cmdutil.ConnectOptions) (i
 		return 0, err
 	}
 	defer c.Close()
-	hosts, err := c.Redis.Admin.Hosts(ctx)
+	hosts, err := c.Admin.Hosts(ctx)
 	return len(hosts), err
 }
 

@@ -36,7 +36,7 @@ without counting attempts, and -o json shows the cause. The last report of a hos
 			}
 			return nil
 		},
-		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, _ []string) error {
+		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, _ []string) error {
 			m := Monitor{out: g.Out, cmd: cmd, client: c, hosts: hosts}
 			if once {
 				return m.pass(time.Now())
@@ -54,7 +54,7 @@ without counting attempts, and -o json shows the cause. The last report of a hos
 type Monitor struct {
 	out    *term.Console
 	cmd    *cobra.Command
-	client *cmdutil.Connection
+	client *cmdutil.Link
 	hosts  bool             // show the monitors of hosts
 	goesOn bool             // until it is interrupted
 	Last   map[string]int64 // messages of each queue at the pass before
@@ -68,10 +68,7 @@ func (m *Monitor) run(interval time.Duration) error {
 	tick := time.NewTicker(interval)
 	defer tick.Stop()
 	for {
-		if err := m.pass(time.Now()); err != nil {
-			if m.cmd.Context().Err() != nil {
-				return nil
-			}
+		if err := cmdutil.Stream(m.cmd, m.out, true, func() error { return m.pass(time.Now()) }); err != nil {
 			return err
 		}
 		select {

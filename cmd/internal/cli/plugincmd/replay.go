@@ -100,7 +100,7 @@ func (r *replay) run(cmd *cobra.Command, link *cmdutil.Link, args []string) erro
 	}
 	c := link.Redis
 	if c == nil {
-		return cmdutil.Usagef("a replay with --config runs here, and so needs Redis: run it with --redis, or leave --config out")
+		return cmdutil.Usagef("a replay with --config runs the plugin here as a host would, and so needs Redis: run it with --redis, or leave --config out")
 	}
 	var db *postgres.Database
 	result, err := c.Admin.ReplayDeadLetter(cmd.Context(), req, admin.ReplayOptions{

@@ -17,7 +17,7 @@ func (g commands) list() *cobra.Command {
 		Use:   "list QUEUE",
 		Short: "List the sessions that have messages or state",
 		Args:  cmdutil.Exactly("QUEUE"),
-		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, args []string) error {
+		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, args []string) error {
 			all, err := c.Admin.Sessions(cmd.Context(), args[0])
 			if err != nil {
 				return err
@@ -36,7 +36,7 @@ func (g commands) get() *cobra.Command {
 		Use:   "get QUEUE SESSION [KEY]",
 		Short: "Show the state of a session, or one value of it",
 		Args:  cmdutil.Between(2, "QUEUE", "SESSION", "KEY"),
-		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, args []string) error {
+		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, args []string) error {
 			state, err := c.Admin.SessionState(cmd.Context(), args[0], args[1])
 			if err != nil {
 				return err
@@ -57,7 +57,7 @@ func (g commands) set() *cobra.Command {
 		Use:   "set QUEUE SESSION KEY VALUE",
 		Short: "Set one state value of an unlocked session",
 		Args:  cmdutil.Exactly("QUEUE", "SESSION", "KEY", "VALUE"),
-		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, args []string) error {
+		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, args []string) error {
 			changed, err := c.Admin.SetSessionState(cmd.Context(), args[0], args[1], args[2], []byte(args[3]))
 			if err != nil {
 				return err
@@ -72,8 +72,8 @@ func (g commands) clear() *cobra.Command {
 		Use:   "clear QUEUE SESSION [KEY]",
 		Short: "Delete the state of an unlocked session, or one value of it",
 		Args:  cmdutil.Between(2, "QUEUE", "SESSION", "KEY"),
-		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, args []string) error {
-			changed, err := c.Admin.ClearSessionState(cmd.Context(), args[0], args[1], args[2:]...)
+		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, args []string) error {
+			changed, err := c.Admin.ClearSessionState(cmd.Context(), args[0], args[1], args[2:])
 			if err != nil {
 				return err
 			}

@@ -21,7 +21,7 @@ func (g commands) listRules() *cobra.Command {
 		Use:   "list SUBSCRIPTION",
 		Short: "List the rules of a subscription",
 		Args:  cmdutil.Exactly("SUBSCRIPTION"),
-		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, args []string) error {
+		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, args []string) error {
 			rules, err := c.Admin.Rules(cmd.Context(), args[0])
 			if err != nil {
 				return err
@@ -40,7 +40,7 @@ func (g commands) showRule() *cobra.Command {
 		Use:   "show SUBSCRIPTION RULE",
 		Short: "Show one rule of a subscription",
 		Args:  cmdutil.Exactly("SUBSCRIPTION", "RULE"),
-		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, args []string) error {
+		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, args []string) error {
 			r, err := c.Admin.Rule(cmd.Context(), args[0], args[1])
 			if err != nil {
 				return err
@@ -67,7 +67,7 @@ of each part of each filter, with the values and types that it compared.`,
 			}
 			return broker.CheckOutgoing(&out, broker.GreatestMessageSize)
 		},
-		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, args []string) error {
+		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, args []string) error {
 			verdicts, err := c.Admin.TestRules(cmd.Context(), args[0], out)
 			if err != nil {
 				return err

@@ -21,7 +21,7 @@ func (s *Server) startTelemetry(ctx context.Context) (err error) {
 		}
 	})
 	s.tasks = append(s.tasks, func(ctx context.Context) {
-		go s.telemetry.TraceDeadLetters(ctx, s.broker) // not awaited, so that a silent node cannot delay a shutdown
+		go s.telemetry.TraceDeadLetters(ctx, s.broker.TakeUnattempted) // not awaited, so that a silent node cannot delay a shutdown
 	})
 	s.nameServices(s.opt.Config)
 	s.records.Use(s.telemetry)

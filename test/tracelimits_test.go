@@ -21,6 +21,7 @@ import (
 	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"
 	"parley/server"
+	"parley/tracing"
 )
 
 func TestOneSlowStatementAmongManyIsInEveryTrace(t *testing.T) {
@@ -85,5 +86,58 @@ func TestOnlyTheLastRejectedCommitIsATerminalFailure(t *testing.T) {
 	}
 	if want := []string{"refused ", "refused true"}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestEachDeadLetterWithoutAnAttemptHasOneSpan(t *testing.T) {
+	t.Parallel()
+	const each, sender = 50, "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-00"
+	const config = `queues:
+  - {name: in, default_message_time_to_live: 1s, dead_lettering_on_message_expiration: on, forward_dead_letters_to: dead}
+  - {name: dead}
+  - {name: forwarding, forward_to: closed}
+  - {name: closed, status: disabled}`
+	x := newTracedHosts(t)
+	defer x.stop()
+	x.start(config)
+	x.start(config)
+	for i := range each {
+		for _, queue := range []string{"in", "forwarding"} {
+			must(x.hosts[0].Client().Broker().Send(t.Context(), queue, broker.Outgoing{MessageID: fmt.Sprint(i), Properties: map[string]string{"traceparent": sender}}))
+		}
+	}
+	redistest.Eventually(t, "their spans", func() bool { return len(x.named("dead-letter ")) >= 2*each })
+	x.stop()
+	seen := map[string]bool{}
+	for _, span := range x.named("dead-letter ") {
+		name := attributeOf(span, "error.type") + attributeOf(span, "messaging.message.id")
+		isInItsTrace := strings.Contains(sender, span.SpanContext.TraceID().String()+"-"+span.Parent.SpanID().String())
+		if seen[name] || !isInItsTrace || attributeOf(span, "parley.terminal_failure") != "true" {
+			t.Errorf("the span of %s is repeated, unmarked or in another trace: %+v", name, span)
+		}
+		seen[name] = true
+	}
+}
+
+func TestDeadLettersThatNoHostTracesInTimeAreCounted(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
+	const kept, beyond, config = 10_000, 3, "queues: [{name: in, default_message_time_to_live: 1s, dead_lettering_on_message_expiration: on}]"
+	x := newTracedHosts(t)
+	defer x.stop()
+	traced := x.telemetry
+	x.telemetry = tracing.Options{Prometheus: traced.Prometheus}
+	untraced := x.start(config).Client().Broker()
+	for range kept + beyond {
+		must(untraced.Send(t.Context(), "in", broker.Outgoing{}))
+	}
+	redistest.Eventually(t, "all to expire", func() bool { return must(untraced.Queue(t.Context(), "in")).Counts.DeadLetter == kept+beyond })
+	x.telemetry = traced
+	x.start(config)
+	redistest.Eventually(t, "the count of the others", func() bool { return x.count("parley_telemetry_dropped_total", "failure_limit") == beyond })
+	overflow := x.count("parley_telemetry_dropped_total", "queue_full")
+	x.stop()
+	if spans := len(x.named("dead-letter in")); spans+overflow != kept {
+		t.Errorf("%d were exported and %d dropped from the export queue, want %d", spans, overflow, kept)
 	}
 }

@@ -194,6 +194,11 @@ func (b *Broker) InspectDialog(ctx context.Context, handle string, limit int) ([
 	return b.conversations.InspectDialog(ctx, handle, limit)
 }
 
+// InspectWorkflowDialog is InspectDialog for a conversation that a workflow of that queue has begun. It lists no messages, and searches no other queue.
+func (b *Broker) InspectWorkflowDialog(ctx context.Context, queue, conversationID string) ([]broker.DialogSide, error) {
+	return b.conversations.InspectInitiator(ctx, queue, conversationID)
+}
+
 // DialogState implements broker.DialogInspector.
 func (b *Broker) DialogState(ctx context.Context, handle string) (broker.GroupState, error) {
 	return b.dialogs.DialogState(ctx, handle)
@@ -299,6 +304,12 @@ func (b *Broker) ResubmitJobs(ctx context.Context, path string) ([]broker.Resubm
 // Events implements broker.EventReader.
 func (b *Broker) Events(ctx context.Context, q broker.EventQuery, yield func(broker.Event) bool) error {
 	return b.events.Events(ctx, q, yield)
+}
+
+// TakeUnattempted reports each dead letter that no attempt has made, such as an expired message, until ctx ends. Only one of the namespace's callers
+// gets each. Its fields are reason, message_id and traceparent; or only omitted, the number of those beyond what Redis keeps.
+func (b *Broker) TakeUnattempted(ctx context.Context, yield func(broker.Event)) {
+	b.events.TakeUnattempted(ctx, yield)
 }
 
 // Snapshot returns the complete stored state of a queue. It walks the whole queue and is consistent only while nothing else runs.

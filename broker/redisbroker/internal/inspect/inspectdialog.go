@@ -67,6 +67,15 @@ func (c *Conversations) InspectDialog(ctx context.Context, handle string, limit 
 	return sides, err
 }
 
+// InspectInitiator is InspectDialog, without messages, for the conversation with that id whose initiator is on that queue.
+func (c *Conversations) InspectInitiator(ctx context.Context, queue, id string) ([]broker.DialogSide, error) {
+	entry, err := c.dir.QueueEntry(ctx, queue)
+	if err != nil {
+		return nil, err
+	}
+	return c.InspectDialog(ctx, record.Handle(entry.Number, id, record.Initiator), 0)
+}
+
 func (c *Conversations) dialogSide(ctx context.Context, queue, handle string, limit int) (broker.DialogSide, bool, error) {
 	var s broker.DialogSide
 	p := c.conn.Keys().Prefix(queue)

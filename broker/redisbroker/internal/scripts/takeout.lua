@@ -144,6 +144,7 @@ if buries then
   bury(c, now, m.ref, with_changes(m.h, changes), m.b, ARGV[6], ARGV[7], d, p, last, m.g)
   if m.dialog then after_bury(c, now, m.owner, m.h, ARGV[6], m.ref) end
   if m.g ~= '' and c.odl == 'park' then park().hold(c, now, m.g, m.owner, m.ref) end
+  note_unattempted(queue, ARGV[6], id, m.h)
   event(queue, now, 'message_dead_lettered', 'sequence_number', number, 'message_id', id, 'reason', ARGV[6], 'client', ARGV[9])
 else
   event(queue, now, 'message_deleted', 'path', ARGV[8], 'sequence_number', number, 'message_id', id, 'client', ARGV[9])

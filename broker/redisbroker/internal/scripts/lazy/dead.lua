@@ -20,5 +20,5 @@ function bury(c, now, ref, header, body, reason, desc, d, p, last, group)
   dl.ready = dl.ready + 1
   if c.keep > 0 then setdue(c, now + c.keep) end
   wake(dl)
-  first_dead(c, now, dl, reason, int(n), string.match(fields(header)[7] or '', '^[^,]*'))
+  first_dead(c, now, dl, reason, int(n), string.match(fields(header)[7] or '', '^[^,]*'), header)
 end

@@ -5,6 +5,7 @@
 -- of ours there makes sure that nothing of others is left in between, or notes where (a gap).
 -- meta.tops: <lane>:<top> of each lane that did not get the last number, and <lane>!<from>-<to> of each gap, joined by commas. The lanes sys
 -- and back have no tops: what is ours there is filed as it comes, so what is unread is not.
+-- lib: unattempted
 local MANY = 200
 local HUGE = 2 ^ 52 -- above that a number of ours would not be exact
 
@@ -127,6 +128,7 @@ function dead_as_it_is(c, lane, id, f)
   local body, n = table.concat(raw), number(q, nil)
   local description = 'the entry ' .. id .. ' of the stream ' .. sub(c.P, #q.P + 1) .. 's:' .. lane .. ' is no message of Parley; these are its raw fields'
   store_dead(q, n, header_of('', #body, '', '', the_time_text, 'M', '||'), body, 'MalformedEnvelope', description)
+  note_unattempted(q, 'MalformedEnvelope', '', '')
 end
 
 -- expel moves entries of a lane, as a read gave them, to the dead-letter queue.

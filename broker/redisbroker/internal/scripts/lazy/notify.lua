@@ -2,7 +2,7 @@
 -- notify: events as messages, and external activation, which is one (AC-19, AC-20). meta.actq: queues that are told when a reader is
 -- needed, joined by commas, behind a + when every queue is in reach. meta.act: when they were told last|when somebody received first
 -- since then|when a receive found nothing last.
--- lib: recovery
+-- lib: recovery unattempted
 -- behind_others says that older messages of c wait for a target: one more has to wait behind them
 function behind_others(c, target) return c.tx > 0 and call('XLEN', c.P .. 'tx:' .. target) > 0 end
 
@@ -44,8 +44,15 @@ local function told_as(c, now, reason)
   return left < 100 and reason or 'other'
 end
 
+-- The reasons of the dead letters that the broker makes by itself, each between bars.
+local UNATTEMPTED_REASONS = '|TTLExpiredException|CorruptBody|JobNotFound|JobEnded|ForwardDestinationNotFound|ForwardDestinationDisabled' ..
+  '|ForwardDestinationQuotaExceeded|MaxTransferHopCountExceeded|Session%20ID%20is%20null.|NoMatchingSubscription|ConversationUnavailable' ..
+  '|FilterException|RuleActionException|HeaderSizeExceeded|'
+
 -- first_dead tells of dead letter n in the sub-queue t of c when none of its reason came for ten minutes: of many that die alike one is told.
-function first_dead(c, now, t, reason, n, id)
+-- header may be only its rest.
+function first_dead(c, now, t, reason, n, id, header)
+  if find(UNATTEMPTED_REASONS, '|' .. reason .. '|', 1, true) then note_unattempted(c, reason, id, header) end
   local as = told_as(c, now, reason)
   local last = tonumber(call('HGET', c.P .. 'rl', as) or 0)
   call('HSET', c.P .. 'rl', as, int(now))

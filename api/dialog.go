@@ -26,7 +26,7 @@ type Endpoint struct {
 	Waiting             int64  `json:"waiting"`
 	InTransmission      int64  `json:"transmission"`
 	Skipped             int64  `json:"skipped"`          // messages from the far side that were purged, lost, or dead-lettered and not resubmitted
-	UnansweredSince     Time   `json:"unanswered_since"` // null unless this side began the conversation, and was the last to send
+	UnansweredSince     Time   `json:"unanswered_since"` // null unless this side began the conversation, and has had no message since it sent one, or is a workflow that awaits one
 }
 
 // EndpointFilter selects endpoints. Its zero value selects all.

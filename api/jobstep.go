@@ -8,7 +8,7 @@ import (
 
 // JobStep is one entry of a workflow's timeline.
 type JobStep struct {
-	Kind   string `json:"kind" enum:"step,undo,sleep,signal,child,cancel,rerun,send,receive,end"` // the last three are calls on a dialog
+	Kind   string `json:"kind" enum:"step,undo,sleep,signal,child,cancel,rerun,send,receive,flush,end"` // the last four are calls on a dialog
 	Name   string `json:"name"`
 	Status string `json:"status" enum:"queued,running,retrying,waiting,unread,completed,failed,timed_out,cancelled"` // unread: a signal that is not yet awaited
 

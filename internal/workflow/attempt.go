@@ -291,7 +291,7 @@ func (d *delivery) prepareCommit(behind bool, schedule func(behind bool, wake in
 	}
 	requests, wake := d.requestChildren()
 	j := d.journal
-	requests = append(requests, d.dialogEffects()...)
+	requests, wake = append(requests, d.dialogEffects()...), journal.Earlier(wake, d.nextFlushPoll())
 	c.Cause = j.thrown
 	d.reportWaits()
 	d.warnOfSharedName()

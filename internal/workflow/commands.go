@@ -65,7 +65,7 @@ func (c *Call) markLost(wait int, lost bool) {
 		putLazily(&f.lostSteps, wait, lost)
 	}
 	f.lost = slices.DeleteFunc(f.lost, func(n int) bool { return n == wait })
-	if _, isOpen := slices.BinarySearch(c.journal.Waits, wait); isOpen && lost {
+	if _, isOpen := slices.BinarySearch(c.journal.Waits, wait); isOpen && lost && !c.journal.Command(wait).IsFlush() {
 		i, _ := slices.BinarySearch(f.lost, wait)
 		f.lost = slices.Insert(f.lost, i, wait)
 	}

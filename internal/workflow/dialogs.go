@@ -57,7 +57,7 @@ func (j *liveJournal) effectsOfDialogStep(n int) ([]broker.Effect, error) {
 	}
 	tooLong := broker.MaxLifetime.Milliseconds() + 1 // which the broker rejects, where a larger number could overflow
 	begin.Kind, begin.Lifetime = broker.EffectBegin, time.Duration(min(call.Lifetime, tooLong))*time.Millisecond
-	if call.Lifetime < 0 {
+	if call.Lifetime <= 0 { // it needs no default, because it ends with its job
 		begin.Lifetime = broker.Forever
 	}
 	return []broker.Effect{begin, send}, nil

@@ -203,6 +203,7 @@ func (d *delivery) load(ctx context.Context) error {
 	d.journal, d.position, d.seen = j, stored.Position, d.head.Now.UnixMilli()
 	if found && j.Stamp == d.position.Stamp && !d.head.HasMail && m.DeliveryCount == 0 {
 		j.ReadRetries(stored)
+		d.pollFlushes(ctx)
 		return nil
 	}
 	read, part, err := journal.CatchUp(ctx, e.Store, j.Journal, d.Queue, d.job, true)
@@ -217,6 +218,7 @@ func (d *delivery) load(ctx context.Context) error {
 	}
 	d.lastReason, d.lastText, d.lastCause = part.LastReason, part.LastText, part.LastCause
 	d.takeMail(&part)
+	d.pollFlushes(ctx)
 	return nil
 }
 

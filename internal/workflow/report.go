@@ -92,7 +92,9 @@ func (d *delivery) reportWaits() {
 		if wait.Status == string(broker.JobFailed) {
 			wait.Error = string(e.Data)
 		}
-		if command.IsDialog() {
+		if command.IsFlush() {
+			wait.Status = string(broker.JobCompleted)
+		} else if command.IsDialog() {
 			if reply, _ := abi.DecodeReply(j.Result(e)); reply.Kind == abi.ReplyError {
 				wait.Status, wait.Error = string(broker.JobFailed), string(reply.Body)
 			}

@@ -52,11 +52,11 @@ func unansweredDialogs(j *journal.Journal) (dialogs []*journal.Dialog) {
 }
 
 func (d *delivery) requestStanding(ctx context.Context, dialog *journal.Dialog) Standing {
-	store, hasDialogs := d.engine.Store.(broker.DialogInspector)
+	store, hasDialogs := d.engine.Store.(dialogStore)
 	if !hasDialogs {
 		return Undecided
 	}
-	sides, err := store.InspectDialog(ctx, dialog.ID, 0)
+	sides, err := store.InspectWorkflowDialog(ctx, d.Queue, dialog.ID)
 	if err != nil {
 		return Undecided
 	}

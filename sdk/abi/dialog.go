@@ -13,6 +13,9 @@ const DialogPrefix = "parley.dialog:"
 // DoDialog is the Command that announces a dialog. It does nothing, but a host without such dialogs rejects it.
 const DoDialog = 23
 
+// DialogFlush is the data of a wait on a dialog that takes no reply, and times out once the service has handled what was sent.
+const DialogFlush = "flush"
+
 // Kinds of Reply.
 const (
 	ReplyMessage = "message"

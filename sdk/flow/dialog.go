@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 	"unicode/utf8"
 
@@ -13,7 +14,7 @@ import (
 // DialogOptions configures a Dialog.
 type DialogOptions struct {
 	Contract string        // "": DEFAULT
-	Lifetime time.Duration // after which both sides get an Error; 0: 7 days. It may be Forever
+	Lifetime time.Duration // after which both sides get an Error; 0 or Forever: it lasts as long as the job
 }
 
 // Dialog is a workflow's conversation with a service. It ends with the workflow, with an Error unless that completes or restarts.
@@ -69,7 +70,15 @@ func (w *Workflow) Dialog(name, service string, options DialogOptions) *Dialog {
 }
 
 // Send sends a message once. A string or a []byte is sent as it is, nil as no body, and any other value as JSON. The type "" is DEFAULT.
+// It does not wait for the service, but End and the workflow's return do.
 func (d *Dialog) Send(messageType string, body any) error {
+	if !slices.Contains(d.w.unflushed, d) {
+		d.w.unflushed = append(d.w.unflushed, d)
+	}
+	return d.send(messageType, body)
+}
+
+func (d *Dialog) send(messageType string, body any) error {
 	var data []byte
 	switch body := body.(type) {
 	case nil:
@@ -104,14 +113,18 @@ func (d *Dialog) Request(messageType string, body any, timeout time.Duration) (R
 		return Reply{}, fmt.Errorf("dialog %q has an earlier request without a reply; receive the late reply first, or end the dialog and begin another", d.name)
 	}
 	d.isReplyDue = true
-	if err := d.Send(messageType, body); err != nil {
+	if err := d.send(messageType, body); err != nil {
 		return Reply{}, err
 	}
 	return d.Receive(timeout)
 }
 
-// End ends the dialog before the workflow does, unless it has already ended. It returns a *DialogError that no call has returned yet.
+// End ends the dialog before the workflow does, unless it has already ended. It first waits until the service has handled what Send has sent,
+// and returns a *DialogError that no call has returned yet.
 func (d *Dialog) End() error {
+	if d.forgetSends() {
+		d.w.block(d.flush())
+	}
 	wasKnown := d.hasEnded
 	_, err := d.outcome(d.step(object{"end": true}))
 	if wasKnown || errors.Is(err, ErrDialogEnded) {
@@ -125,6 +138,7 @@ func (d *Dialog) EndWithError(code int, description string) {
 	if code <= 0 {
 		d.w.reject(fmt.Errorf("the error code for dialog %q must be positive, but is %d", d.name, code))
 	}
+	d.forgetSends()
 	d.w.block(d.step(object{"end": true, "code": code, "description": description}))
 	d.hasEnded = true
 }
@@ -142,6 +156,30 @@ func OnReply(d *Dialog, then func(Reply, error) error) Case {
 
 func (d *Dialog) wait() *abi.Command {
 	return &abi.Command{Kind: abi.DoSignal, Name: d.calls, Number: -1}
+}
+
+// forgetSends reports whether the dialog needed a flush.
+func (d *Dialog) forgetSends() bool {
+	i := slices.Index(d.w.unflushed, d)
+	if i >= 0 {
+		d.w.unflushed = slices.Delete(d.w.unflushed, i, i+1)
+	}
+	return i >= 0
+}
+
+func (d *Dialog) flush() uint32 {
+	return d.w.issue(abi.Command{Kind: abi.DoSignal, Name: d.calls, Data: []byte(abi.DialogFlush)}, nil)
+}
+
+// flushDialogs precedes a return or restart. The host fails the workflow if a dialog has failed by then.
+func (w *Workflow) flushDialogs() {
+	var flushes []uint32
+	for _, d := range w.unflushed {
+		flushes = append(flushes, d.flush())
+	}
+	for _, flush := range flushes {
+		w.block(flush)
+	}
 }
 
 // step issues a step that the host runs itself.

@@ -23,6 +23,7 @@ type Workflow struct {
 	random    *rand.Rand
 	deadlines map[*abi.Command]int64 // of the sleeps that a Select has begun
 	dialogs   map[string]int         // how many have had each name
+	unflushed []*Dialog              // those with a Send that their service may have yet to handle
 
 	resumed chan abi.Instruction // has the awaited outcome; closed to end the function
 	blocked chan struct{}        // holds one when the function has stopped running
@@ -95,8 +96,10 @@ func (w *Workflow) run(function func() ([]byte, error)) {
 	var again restart
 	switch {
 	case err == nil:
+		w.flushDialogs()
 		w.issue(abi.Command{Kind: abi.DoReturn, Data: result}, nil)
 	case errors.As(err, &again):
+		w.flushDialogs()
 		w.issue(abi.Command{Kind: abi.DoRestart, Data: again.input}, nil)
 	default:
 		w.issue(abi.Command{Kind: abi.DoThrow, Data: w.encodeFailure(err)}, nil)

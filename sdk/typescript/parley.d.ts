@@ -63,7 +63,7 @@ declare module "parley" {
 
   export interface WorkflowDialogOptions {
     contract?: string;
-    /** After so many milliseconds both sides get an Error. Seven days if omitted; Infinity is allowed. */
+    /** After so many milliseconds both sides get an Error. Without it, the dialog lasts as long as the job. */
     lifetime?: number;
   }
 
@@ -76,7 +76,7 @@ declare module "parley" {
 
   /** Once it has ended, send, request, and receive after the last message reject with a DialogError. */
   export interface Dialog {
-    /** A string or bytes are sent as they are, and any other value as JSON. */
+    /** A string or bytes are sent as they are, and any other value as JSON. It does not wait for the service, but end and the return do. */
     send(body?: unknown, options?: { type?: string }): Promise<void>;
     /** Resolves with the next message, or with undefined after the timeout. If it loses a race, it takes none. */
     receive<Value = unknown>(): Promise<Reply<Value>>;

@@ -60,7 +60,7 @@ func (r timelineRow) IsWait() bool {
 	case "waiting", "queued", "scheduled", "retrying", jobview.Unfinished:
 		return true
 	}
-	return r.Kind == "sleep" || r.Kind == "signal" || r.Kind == "receive"
+	return r.Kind == "sleep" || r.Kind == "signal" || r.Kind == "receive" || r.Kind == "flush"
 }
 
 func newTimelineRow(row jobview.Row, failure int) timelineRow {

@@ -122,7 +122,7 @@ export interface JobStep {
   due_time: string | null;
   finished_time: string | null;
   in_conversation?: JobConversation;
-  kind: "step" | "undo" | "sleep" | "signal" | "child" | "cancel" | "rerun" | "send" | "receive" | "end" | (string & {});
+  kind: "step" | "undo" | "sleep" | "signal" | "child" | "cancel" | "rerun" | "send" | "receive" | "flush" | "end" | (string & {});
   last_error?: string;
   name: string;
   result?: unknown;

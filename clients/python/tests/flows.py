@@ -147,13 +147,14 @@ async def haggle(w: Workflow, last: str) -> list[str]:
     return heard
 
 
-async def unread(w: Workflow, ends: bool) -> int:
+async def unread(w: Workflow, ending: str) -> int:
     w.undo("release", note(w, "release"))
     seller = w.dialog("seller", "Seller", contract="Sale")
     await seller.send(f"{w.id} rejected")
-    await w.signal("go")
+    if ending == "restart":
+        await w.restart("return")
     try:
-        if ends:
+        if ending == "end":
             await seller.end()
     except DialogError as error:
         await seller.end()

@@ -5,6 +5,7 @@ package clients
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"log/slog"
 	"net/url"
@@ -13,6 +14,7 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 
 	"parley"
 	"parley/broker"
@@ -137,6 +139,8 @@ func sell(_ context.Context, m *parley.Message) error {
 		return nil
 	case body == "quiet":
 		return nil
+	case strings.HasSuffix(body, " rejected") && m.DeliveryCount == 0:
+		return parley.RetryAfter(errors.New("its caller is to reach its end first"), time.Second)
 	case strings.HasSuffix(body, " rejected"):
 		if err := m.Send("notes", parley.Outgoing{Body: m.Body}); err != nil {
 			return err

@@ -80,8 +80,10 @@ var workflowScenarios = map[string]func(flowJob){
 		j.start("haggle", `"wait"`).noted("waits").post("cancel", "").ends("cancelled").noted("waits", "compensated")
 	},
 	"dialogs with an unread Error": func(j flowJob) {
-		j.sub("ends").start("unread", "true").noted("rejected").post("signals/go", "1").returns("42")
-		j.sub("returns").start("unread", "false").noted("rejected").post("signals/go", "1").ends("failed", "error 42").noted("rejected", "release")
+		j.sub("ends").start("unread", `"end"`).returns("42")
+		for _, ending := range []string{"return", "restart"} {
+			j.sub(ending).start("unread", `"`+ending+`"`).ends("failed", "error 42").noted("rejected", "release")
+		}
 	},
 	"drained signals": drainedSignals,
 	"an unknown type": func(j flowJob) {

@@ -25,8 +25,11 @@ func (x *rig) sendLines(w *flow.Workflow, lines string) (string, error) {
 			return "", err
 		}
 	}
-	if awaitSignal(w, "go") == "restart" {
+	switch awaitSignal(w, "go") {
+	case "restart":
 		return "", w.Restart("")
+	case "leave": // without a flush
+		_, _ = dialog.Receive(0)
 	}
 	return "all booked", nil
 }
@@ -147,7 +150,7 @@ func TestALateReplyOnADialogDoesNotFailItsService(t *testing.T) {
 			if ending == "cancelled" {
 				x.cancel("o")
 			} else {
-				x.signal("o", "go", `"return"`)
+				x.signal("o", "go", `"leave"`)
 			}
 			x.await("o", ending)
 			close(mayReply)
@@ -190,7 +193,7 @@ func TestAServiceThatEndsADialogKeepsItsUnreadMessages(t *testing.T) {
 	x.config = warehouseConfig
 	x.host(parley.Workflow(x.sendLines))
 	x.start("o", `"bad line"`)
-	x.signal("o", "go", `"return"`)
+	x.signal("o", "go", `"leave"`)
 	x.awaitServiceCounts(3, 0)
 	x.host(nil, parley.HandlerFunc(func(_ context.Context, m *parley.Message) error { return m.Conversation().End() }))
 	x.awaitServiceCounts(0, 1)

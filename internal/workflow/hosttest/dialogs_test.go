@@ -208,7 +208,11 @@ func TestAReplyReachesOnlyItsOwnDialog(t *testing.T) {
 	onBothTopologies(t, func(x *rig) {
 		function := func(w *flow.Workflow, request string) (string, error) {
 			dialog := stock(w)
-			switch err := dialog.Send("", request); request {
+			err := dialog.Send("", request)
+			if request != "own" {
+				_, _ = dialog.Receive(0) // so it ends without a flush
+			}
+			switch request {
 			case "returns":
 				return "", err
 			case "restarts":

@@ -28,7 +28,7 @@ const (
 type DialogCall struct {
 	Service  string `json:"service"`
 	Contract string `json:"contract"`
-	Lifetime int64  `json:"lifetime"` // in milliseconds; negative: forever
+	Lifetime int64  `json:"lifetime"` // in milliseconds; 0 or less: as long as the job
 
 	Type       string `json:"type"`
 	Body       string `json:"body"`
@@ -47,7 +47,10 @@ type Dialog struct {
 	ID      string // of its conversation; "" until that step has begun it
 	Last    int    // the entry whose data is the reply that ends it, or 0. Every later call gets that reply
 
+	IsHandled bool // a poll has found that the service has handled all steps so far; not stored
+
 	unanswered int  // sends that no message has followed, one for each
+	isUnheard  bool // since the last step, the function has left a receive without a message, and so has chosen not to wait
 	isLastRead bool // a call has had Last as its outcome
 }
 
@@ -78,6 +81,9 @@ func (e *Entry) ShownKind() string {
 	if !e.IsDialog() {
 		return KindNames[e.Kind]
 	}
+	if e.IsFlush() {
+		return "flush"
+	}
 	if e.Kind != KindStep {
 		return "receive"
 	}
@@ -92,11 +98,20 @@ func (j *Journal) Dialog(name string) *Dialog { return j.dialogs[name] }
 
 // addDialogStep is for the new command n.
 func (j *Journal) addDialogStep(n int) {
-	if e := j.Command(n); j.dialogs[e.Name] == nil {
+	e := j.Command(n)
+	if j.dialogs[e.Name] == nil {
 		call, _ := e.DialogCall() // a malformed one fails its step
 		dialog := &Dialog{Name: e.Name, Service: call.Service, First: n}
 		put(&j.dialogs, e.Name, dialog)
 		j.OpenDialogs = append(j.OpenDialogs, dialog)
+	}
+	j.dialogs[e.Name].IsHandled, j.dialogs[e.Name].isUnheard = false, false
+}
+
+// addDialogWait is for any new sleep or wait for a signal.
+func (j *Journal) addDialogWait(wait *Entry) {
+	if dialog := j.dialogs[wait.Name]; dialog != nil && !wait.IsFlush() {
+		dialog.isUnheard = true
 	}
 }
 
@@ -118,8 +133,9 @@ func (j *Journal) closeDialogStep(index int) {
 
 // closeDialogWait is for the outcome of any wait for a signal.
 func (j *Journal) closeDialogWait(outcome *Entry) {
-	if dialog := j.dialogs[j.Command(outcome.Command).Name]; dialog != nil && dialog.Last != 0 && dialog.Last == outcome.SignalIndex() {
-		dialog.isLastRead = true
+	if dialog := j.dialogs[j.Command(outcome.Command).Name]; dialog != nil && outcome.Kind == KindResolved {
+		dialog.isUnheard = false
+		dialog.isLastRead = dialog.isLastRead || dialog.Last == outcome.SignalIndex()
 	}
 }
 
@@ -224,6 +240,9 @@ func (j *Journal) describeDialogCall(step *api.JobStep, n int, job *broker.Job) 
 		if c := step.Conversation; c.Status == api.ConversationOpen && job.Status.Done() && !job.DeadLettered {
 			c.Status, c.Error = api.ConversationFailed, "the job has ended as "+string(job.Status)
 		}
+	}
+	if e.IsFlush() && step.Status == "timed_out" {
+		step.Status = string(broker.JobCompleted)
 	}
 	if step.Result, step.Attempts = nil, 0; outcome.Kind != KindResolved || step.Kind == "end" {
 		return

@@ -14,7 +14,7 @@ const (
 	KindStep    Kind = abi.DoStep    // number: attempts at most
 	KindUndo    Kind = abi.DoUndo    // an undo step that the function has registered
 	KindSleep   Kind = abi.DoSleep   // number: the deadline
-	KindAwait   Kind = abi.DoSignal  // number: the deadline, or 0
+	KindAwait   Kind = abi.DoSignal  // number: the deadline, or 0; data: see IsFlush
 	KindChild   Kind = abi.DoChild   // text: its queue; number: as in the command; data: its input
 	KindChanged Kind = abi.DoChanged // a call of changed; name: its label
 	KindReturn  Kind = abi.DoReturn  // data: the result
@@ -82,6 +82,8 @@ func (e *Entry) String() string {
 		return fmt.Sprintf("child %q on queue %q", e.Name, e.Queue())
 	case e.IsDialog() && e.Kind == KindStep:
 		return fmt.Sprintf("the %s on dialog %q", e.ShownKind(), e.Label())
+	case e.IsFlush():
+		return fmt.Sprintf("the service of dialog %q to handle its messages", e.Label())
 	case e.IsDialog():
 		return fmt.Sprintf("a reply on dialog %q", e.Label())
 	case e.Name == "":

@@ -11,7 +11,12 @@ func (e *Entry) AttemptLimit() int {
 }
 
 // Deadline is when a sleep ends or a wait for a signal times out, in Unix milliseconds. 0 is never.
-func (e *Entry) Deadline() int64 { return e.Number }
+func (e *Entry) Deadline() int64 {
+	if e.IsFlush() {
+		return 0
+	}
+	return e.Number
+}
 
 // Queue is that of a child, and "" for any other command.
 func (e *Entry) Queue() string { return e.Text }

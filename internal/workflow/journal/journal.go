@@ -129,6 +129,7 @@ func (j *Journal) Add(e Entry) {
 		j.undos = append(j.undos, n)
 	case KindSleep, KindAwait:
 		j.Waits = append(j.Waits, n)
+		j.addDialogWait(&e)
 	case KindChild:
 		put(&j.Children, j.ChildID(n), n)
 		j.LastChildAt = e.At

@@ -38,6 +38,8 @@ func (j *Journal) DueOutcome(seen int64, idle map[int]bool) (outcome Entry, foun
 		wait := j.Command(n)
 		candidate := Entry{Kind: KindResolved, Command: n, At: wait.Deadline()}
 		switch signal := j.firstSignal(wait); {
+		case wait.IsFlush() && j.isFlushed(wait.Name):
+			candidate.Kind, candidate.Text, candidate.At = KindRejected, abi.RejectTimeout, wait.At
 		case signal != 0:
 			candidate.Number, candidate.At = int64(signal), j.Entries[signal].At
 		case wait.Deadline() == 0 || wait.Deadline() > seen, idle[n] && j.holdsBack(wait):
@@ -63,7 +65,7 @@ func (j *Journal) holdsBack(sleep *Entry) bool {
 
 // firstSignal returns the entry of the unread signal that ends a wait, or 0.
 func (j *Journal) firstSignal(wait *Entry) int {
-	if wait.Kind != KindAwait {
+	if wait.Kind != KindAwait || wait.IsFlush() {
 		return 0
 	}
 	for _, index := range j.Unread {

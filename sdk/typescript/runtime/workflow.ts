@@ -3,7 +3,7 @@ import type * as api from "parley";
 import { isDetached } from "./attempt";
 import { decode, decodeStrictly, encode } from "./bytes";
 import { type Command, checkNoOptions, childCommand, decodeInput, misencodedJson, NEWER_HOST_DELAY, NO_TIMEOUT, signalCommand, sleepCommand, sleepUntilCommand, stepCommand } from "../../../clients/node/src/shared/calls";
-import { dialogsOf } from "../../../clients/node/src/shared/dialog";
+import { type Dialogs, dialogsOf } from "../../../clients/node/src/shared/dialog";
 import { checked, DeadLetter, ERR_INVALID, Fatal, HostError, Postpone, required } from "./errors";
 import { collectGarbage } from "./garbage";
 import { host } from "./host";
@@ -104,7 +104,7 @@ function rejectTimer(): never {
 class Run implements Timeline {
   now = 0;
   random: (() => number) | undefined;
-  dialogs: api.Workflow["dialog"] | undefined;
+  dialogs: Dialogs | undefined;
   readonly bodies = new Map<number, Body>();
   readonly pending = new Map<number, Pending>();
   /** Calls that have lost a race or are awaited again, since the function last blocked. */
@@ -183,15 +183,18 @@ class Run implements Timeline {
       dialog: (name, service, options) => {
         this.issue(DO.dialog, "", () => ({}));
         this.dialogs ??= dialogsOf(this.seed, { valid: (check) => this.valid(check), call, stringify: encodeValue, parse, encode, decode, toBase64: (bytes) => bytes.toBase64() });
-        return this.dialogs(name, service, options);
+        return this.dialogs.begin(name, service, options);
       },
       changed: (label) => this.issue(DO.changed, label, () => ({})) !== 0,
       restart: (input, extra?: unknown) => {
-        this.issue(DO.restart, "", () => {
-          checkNoOptions(extra, "restart");
-          return { data: encodeValue(input) };
-        });
-        return new EnginePromise<never>(() => {});
+        const restart = () => {
+          this.issue(DO.restart, "", () => {
+            checkNoOptions(extra, "restart");
+            return { data: encodeValue(input) };
+          });
+          return new EnginePromise<never>(() => {});
+        };
+        return this.dialogs?.flush()?.then(restart) ?? restart();
       },
     };
   }
@@ -225,6 +228,8 @@ class Run implements Timeline {
     let result: unknown;
     try {
       result = await definition(this.methods(message), this.valid(() => decodeInput(input, bytes, decodeValue)) as never);
+      const flushed = this.dialogs?.flush();
+      if (flushed) await flushed;
     } catch (thrown) {
       if (isBug(thrown)) this.bug ??= { thrown };
       else this.issue(DO.throw, "", () => ({ data: encodeFailure(thrown) }));

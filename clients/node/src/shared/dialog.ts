@@ -5,7 +5,7 @@ import { DialogError } from "./dialogerror.js";
 
 export interface WorkflowDialogOptions {
   contract?: string;
-  /** After so many milliseconds both sides get an Error. Seven days if omitted; Infinity is allowed. */
+  /** After so many milliseconds both sides get an Error. Without it, the dialog lasts as long as the job. */
   lifetime?: number;
 }
 
@@ -18,7 +18,7 @@ export interface Reply<Value = unknown> {
 
 /** Once it has ended, send, request, and receive after the last message reject with a DialogError. */
 export interface Dialog {
-  /** A string or bytes are sent as they are, and any other value as JSON. */
+  /** A string or bytes are sent as they are, and any other value as JSON. It does not wait for the service, but end and the return do. */
   send(body?: unknown, options?: { type?: string }): Promise<void>;
   /** Resolves with the next message, or with undefined after the timeout. If it loses a race, it takes none. */
   receive<Value = unknown>(): Promise<Reply<Value>>;
@@ -87,10 +87,20 @@ function endingOf(name: string, error: { code: number; description: string } | u
   return { end: true, code: error.code, description: optionalText(error.description, "description") };
 }
 
-/** Returns the method dialog of one job's function. It chains with then, because a plugin cannot see who awaits the SDK's async functions. */
-export function dialogsOf(seed: string, runtime: DialogRuntime) {
+/** The dialogs of one job's function. */
+export interface Dialogs {
+  begin(name: string, service: string, options?: WorkflowDialogOptions): Dialog;
+  /** Precedes a return or restart. The host fails the workflow if a dialog has failed by then. It is undefined with nothing to wait for. */
+  flush(): Promise<unknown> | undefined;
+}
+
+/** They chain with then, because a plugin cannot see who awaits the SDK's async functions. */
+export function dialogsOf(seed: string, runtime: DialogRuntime): Dialogs {
   const counts = new Map<string, number>();
-  return (name: string, service: string, dialogOptions: WorkflowDialogOptions = {}): Dialog => {
+  /** The names of the calls of those with a send that their service may have yet to handle. */
+  const unflushed = new Set<string>();
+  const flush = (calls: string) => runtime.call("signal", calls, () => ({ data: "flush" }));
+  const begin = (name: string, service: string, dialogOptions: WorkflowDialogOptions = {}): Dialog => {
     const settings = runtime.valid(() => settingsOf(name, service, dialogOptions));
     counts.set(name, (counts.get(name) ?? 0) + 1);
     const calls = `parley.dialog:${seed.slice(0, 8)}.${counts.get(name)}:${name}`;
@@ -118,6 +128,7 @@ export function dialogsOf(seed: string, runtime: DialogRuntime) {
     return {
       send(body, options = {}) {
         check("send", options, "type");
+        unflushed.add(calls);
         return post(body, options.type);
       },
       receive: (options: { timeout?: number } = {}) => wait(check("receive", options, "timeout")),
@@ -127,12 +138,16 @@ export function dialogsOf(seed: string, runtime: DialogRuntime) {
         isReplyDue = true;
         return post(body, options.type).then(() => wait(command));
       },
-      end: (error) =>
-        step(() => endingOf(name, error)).then((outcome) => {
+      end(error) {
+        const end = () => step(() => endingOf(name, error));
+        const needsFlush = unflushed.delete(calls) && error === undefined;
+        return (needsFlush ? flush(calls).then(end) : end()).then((outcome) => {
           const unread = hasEnded || error ? undefined : replyOf(runtime, name, outcome);
           hasEnded = true;
           if (unread instanceof DialogError && unread.code !== 0) throw unread;
-        }),
+        });
+      },
     } as Dialog;
   };
+  return { begin, flush: () => (unflushed.size > 0 ? Promise.all([...unflushed].map(flush)) : undefined) };
 }

@@ -3,7 +3,7 @@ import { errorText, Postpone } from "../errors.js";
 import { parse } from "../json.js";
 import { withCallersStores } from "../scope.js";
 import * as calls from "../shared/calls.js";
-import { type DialogRuntime, dialogsOf } from "../shared/dialog.js";
+import { type DialogRuntime, type Dialogs, dialogsOf } from "../shared/dialog.js";
 import type { Interest } from "../shared/interest.js";
 import { seededRandom, uuidFrom } from "../shared/random.js";
 import { activeTrace } from "../trace.js";
@@ -173,10 +173,13 @@ export class Run {
     const { definition } = this;
     this.#traceAtStart = activeTrace();
     try {
+      const dialogs = dialogsOf(seed, this.#dialogRuntime());
       const result = await definition(
-        this.#methods(seed),
+        this.#methods(seed, dialogs),
         this.#valid(() => calls.decodeInput(data, bytesIn(event), decodeValue)),
       );
+      const flushed = dialogs.flush();
+      if (flushed) await flushed;
       this.#issue("return", "", () => ({ data: encodeValue(result) }));
       if (this.#isAdvising) adviseOnBigint("a workflow's result", result);
     } catch (thrown) {
@@ -275,7 +278,7 @@ export class Run {
   }
 
   /** They are closures, so that they may be destructured. */
-  #methods(seed: string): Workflow {
+  #methods(seed: string, dialogs: Dialogs): Workflow {
     const seeded = seededRandom(seed);
     const call = <Value>(kind: Kind, name: string, command: () => calls.Command) =>
       this.#outcomeOf<Value>(kind, name, this.#issue(kind, name, command));
@@ -297,13 +300,16 @@ export class Run {
       sleepUntil: (name, date, extra?: unknown) => call("sleep", name, () => calls.sleepUntilCommand(name, inUtc(date), extra)),
       signal: (name, options) => call("signal", name, () => calls.signalCommand(name, options)),
       child: (name, queue, input, options) => call("child", name, () => calls.childCommand(name, queue, encodeValue(input), options)),
-      dialog: dialogsOf(seed, this.#dialogRuntime()),
+      dialog: dialogs.begin,
       changed: (label) => this.#issue("changed", label, () => ({})) !== 0,
-      restart: (input, extra?: unknown) =>
-        call("restart", "", () => {
-          calls.checkNoOptions(extra, "restart");
-          return { data: encodeValue(input) };
-        }),
+      restart: (input, extra?: unknown) => {
+        const restart = () =>
+          call<never>("restart", "", () => {
+            calls.checkNoOptions(extra, "restart");
+            return { data: encodeValue(input) };
+          });
+        return dialogs.flush()?.then(restart) ?? restart();
+      },
     };
   }
 }

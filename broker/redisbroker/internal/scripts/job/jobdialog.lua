@@ -4,6 +4,7 @@
 -- The field dialogs of a job's record has the handles of its open links. docs/internals/workflows.md has the rules.
 local JOB_FAILED, JOB_CANCELLED = '128', '129' -- as in package journal
 local KEPT_FOR_STEPS = 1048576 -- bytes of a journal that replies may not take, so that the workflow can still be undone
+local SIGNAL_PREFIX = 'parley.dialog:' -- abi.DialogPrefix
 local XML_ENTITIES = {amp = '&', lt = '<', gt = '>', quot = '"'}
 
 function link_of(queue, handle)
@@ -90,6 +91,20 @@ function hear_reply(queue, handle, conversation, message)
     fail_dialog(queue, handle, JOB_FAILED, "a reply does not fit in the workflow's journal; reply with a reference to the data")
   end
   return 'stored'
+end
+
+-- note_awaited_replies marks the endpoints on which a waiting job awaits one more message. A send has marked the others.
+function note_awaited_replies(queue, job)
+  local _, signals = lazy.pending_of(job)
+  if not find(signals or '', SIGNAL_PREFIX, 1, true) then return end
+  for handle in string.gmatch(job.dialogs, '%S+') do
+    local conversation = conv_get(queue, handle)
+    local link = conversation and conversation.rcv > 0 and not conversation.unanswered_since and open_link(queue, handle)
+    if link and find(',' .. signals, ',' .. link.signal .. ',', 1, true) then
+      conversation.unanswered_since, queue.cvd[handle] = the_time_text, true
+    end
+    charge(1, 0)
+  end
 end
 
 -- ending_for returns the code and text with which the dialogs of a job in that final state end.

@@ -215,6 +215,7 @@ function continue_workflow(c, job, header, attempts, continued)
   end
   local message = append_scheduled(c, flow.wake or the_time + NEVER, 's:' .. job.id, '', rest, '')
   move_job(c, job, 'waiting', FIELD.message, message, FIELD.ref, '', FIELD.attempts, '0')
+  if job.dialogs then lazy.note_awaited_replies(c, job) end
 end
 
 -- abandon_workflow is for a job whose message, with that header, an operator removes. If it has children, it gets one more delivery, which cancels

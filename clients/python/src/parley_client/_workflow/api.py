@@ -229,7 +229,7 @@ class Workflow:
     def dialog(self, name: str, service: str, *, contract: str | None = None, lifetime: Duration = 0) -> Dialog:
         """Returns a new dialog with a service, which begins with its first message.
 
-        If the workflow fails or is cancelled, the service gets an Error. So do both sides after lifetime: 7 days by default, or math.inf.
+        If the workflow fails or is cancelled, the service gets an Error. So do both sides after lifetime, if it has one.
         """
         with self._checking({"kind": "step", "name": name}) as call:
             lasts = -1 if lifetime == math.inf else milliseconds("lifetime", lifetime)
@@ -245,7 +245,8 @@ class Workflow:
     def restart(self, input: object = None) -> Outcome[NoReturn]:
         """Begins again with that input and an empty journal. Await it; it never returns."""
         self._run.check_caller()
-        return self._run.issue({"kind": "restart", "data": self._run.encode(input, is_input=True)})
+        call: _wire.TaskCall = {"kind": "restart", "data": self._run.encode(input, is_input=True)}
+        return self._run.after_flush(list(self._run.unflushed), lambda: self._run.issue(call))
 
     def now(self) -> datetime:
         """The time of the last outcome, in UTC. It is the same in every replay. Inside a step it is the broker's time."""

@@ -61,7 +61,11 @@ class Dialog:
         self._has_ended = False  # and the function knows it
 
     def send(self, body: object = None, *, type: str | None = None) -> Outcome[None]:
-        """A str or bytes are sent as they are, and any other value as JSON."""
+        """A str or bytes are sent as they are, and any other value as JSON. It does not wait for the service, but end and the return do."""
+        self._run.unflushed[self._calls] = True
+        return self._send(body, type)
+
+    def _send(self, body: object, type: str | None) -> Outcome[None]:
         if isinstance(body, bytes | bytearray | memoryview):
             return self._step({"type": type, "body_base64": base64.b64encode(body).decode()}, self._read)
         return self._step({"type": type, "body": body if isinstance(body, str) else self._run.encode(body)}, self._read)
@@ -84,7 +88,7 @@ class Dialog:
             remedy = "receive the late reply first, or end the dialog and begin another"
             raise RuntimeError(f'dialog "{self._name}" has an earlier request without a reply; {remedy}')
         self._is_reply_due = True
-        wait, sent = self._wait(timeout), self.send(body, type=type)
+        wait, sent = self._wait(timeout), self._send(body, type)
 
         async def reply() -> object:
             await sent
@@ -100,7 +104,11 @@ class Dialog:
             if outcome.startswith(b"error ") and not was_known and not code:
                 self._read(outcome)
 
-        return self._step({"end": True, "code": code, "description": description}, read)
+        def end() -> Outcome[None]:
+            return self._step({"end": True, "code": code, "description": description}, read)
+
+        needs_flush = self._run.unflushed.pop(self._calls, False) and not code
+        return self._run.after_flush([self._calls] if needs_flush else [], end)
 
     def _wait(self, timeout: Duration | None) -> _wire.TaskCall:
         with self._checking({"kind": "signal", "name": self._name}):

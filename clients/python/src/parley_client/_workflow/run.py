@@ -10,7 +10,7 @@ from collections.abc import Awaitable, Callable
 from dataclasses import dataclass
 from datetime import timedelta
 from pathlib import Path
-from typing import Any
+from typing import Any, cast
 
 from .. import _wire
 from .._cause import leaves
@@ -82,6 +82,7 @@ class Run:
         self.broker_time: Callable[[], int] = lambda: self.clock  # a worker knows better; a replay runs no step
         self.random = random.Random(0)
         self.bodies: dict[int, Body] = {}
+        self.unflushed: dict[str, bool] = {}  # in order, the dialogs with a send that their service may have yet to handle
         self.unconfirmed: dict[int, _wire.TaskCall] = {}
         self.failure: _wire.TaskFailure | None = None
         """Fails the attempt, even if the function catches it."""
@@ -213,6 +214,22 @@ class Run:
         if not self.failure:
             self.failure, self.bug = failure, bug
 
+    def after_flush(self, dialogs: list[str], issue: Callable[[], Outcome[Any]]) -> Outcome[Any]:
+        """Makes a call once the services of those dialogs have handled what was sent."""
+        if not dialogs:
+            return issue()
+        flushes = self._flush(dialogs)
+
+        async def issue_later() -> Any:
+            for flush in flushes:
+                await flush
+            return await issue()
+
+        return cast("Outcome[Any]", asyncio.create_task(issue_later()))
+
+    def _flush(self, dialogs: list[str]) -> list[Outcome[Any]]:
+        return [self.issue({"kind": "signal", "name": calls, "data": "flush"}) for calls in dialogs]
+
     def _add(self, pending: Pending, body: Body | None = None) -> None:
         if self._has_ended or self.failure:
             return
@@ -254,6 +271,8 @@ class Run:
     async def _main(self, data: str | bytes) -> None:
         try:
             result = await self._start(self, data)
+            for flush in self._flush(list(self.unflushed)):
+                await flush
         except BaseException as error:
             if not self._has_ended:
                 self.unhandled(error)

@@ -181,12 +181,14 @@ func (f Flows) Digest(w *flow.Workflow, queue string) (any, error) {
 }
 
 // Unread sends a message that fails its dialog, and does not receive.
-func (f Flows) Unread(w *flow.Workflow, ends bool) (int, error) {
+func (f Flows) Unread(w *flow.Workflow, ending string) (int, error) {
 	w.Undo("release", f.note(w, "release"))
 	seller := w.Dialog("seller", "Seller", flow.DialogOptions{Contract: "Sale"})
 	_ = seller.Send("", w.ID()+" rejected")
-	_, _ = flow.Signal[any](w, "go", flow.Forever)
-	if ends {
+	switch ending {
+	case "restart":
+		return 0, w.Restart("return")
+	case "end":
 		if failure, failed := errors.AsType[*flow.DialogError](seller.End()); failed {
 			return failure.Code, seller.End()
 		}

@@ -107,12 +107,12 @@ export const flows = {
     }
     return heard;
   },
-  async unread(w: Workflow, ends: boolean) {
+  async unread(w: Workflow, ending: string) {
     w.undo("release", note(w, "release"));
     const seller = w.dialog("seller", "Seller", { contract: "Sale" });
     await seller.send(`${w.id} rejected`);
-    await w.signal("go");
-    if (!ends) return 0;
+    if (ending === "restart") return w.restart("return");
+    if (ending === "return") return 0;
     const code = await seller.end().catch((error: DialogError) => error.code);
     await seller.end();
     return code;

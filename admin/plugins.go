@@ -9,6 +9,8 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/broker/near"
+	canary "parley/host/rollout"
+	"parley/internal/workflow"
 )
 
 // Plugins returns the plugins that a host serves or that were deployed, by name. A scope covers a plugin whose queues it all covers.
@@ -166,14 +168,22 @@ func (a *Admin) trialOf(ctx context.Context, d *broker.Deployment) (*api.Trial, 
 		trial.Warnings = strandedJobWarnings(d, held)
 		return trial, err
 	}
-	counts, err := a.broker.Trial(ctx, d.Plugin, d.Trial)
+	counts, err := a.trialCounts(ctx, d)
 	if err != nil {
 		return nil, err
 	}
 	if onlyDeploys(ctx) {
 		counts.Differences = nil // their names are made of keys in bodies and state
 	}
-	return api.NewTrial(d, &counts), nil
+	trial := api.NewTrial(d, &counts)
+	trial.Objection = canary.Objection(&counts)
+	return trial, nil
+}
+
+func (a *Admin) trialCounts(ctx context.Context, d *broker.Deployment) (broker.Trial, error) {
+	counts, err := a.broker.Trial(ctx, d.Plugin, d.Trial)
+	workflow.ForgetRepairedService(ctx, a.broker, &counts, d.Canary.Digest)
+	return counts, err
 }
 
 // deployment returns the deployment of a plugin, or broker.ErrUnknownEntity if it was never deployed.

@@ -66,7 +66,7 @@ func rollBackFrom(seen *broker.Deployment, to string) func(broker.Deployment) (b
 func abortedCanaryText(d *broker.Deployment) string {
 	digest, why := d.Unpromoted, "by its --promote"
 	if d.GivenUp != nil {
-		digest, why = d.GivenUp.Digest, "after it failed "+api.Failures(d.GivenUp.Canary.Units, d.GivenUp.Canary.Failed)
+		digest, why = d.GivenUp.Digest, "after "+cmp.Or(d.GivenUp.Reason, "it failed "+api.Failures(d.GivenUp.Canary.Units, d.GivenUp.Canary.Failed))
 	}
 	text := fmt.Sprintf("canary %s was already aborted %s; version %s keeps running", broker.ShortDigest(digest), why, broker.ShortDigest(d.Digest))
 	if v, _ := d.Version(d.Digest); v.Before != "" {
@@ -112,7 +112,7 @@ func (a *Admin) checkCanary(ctx context.Context, d *broker.Deployment) error {
 	if d.Canary.Digest == "" {
 		return nil
 	}
-	counts, err := a.broker.Trial(ctx, d.Plugin, d.Trial)
+	counts, err := a.trialCounts(ctx, d)
 	if err != nil || canary.Judge(&counts, 0) > canary.Reject {
 		return err
 	}
@@ -120,7 +120,7 @@ func (a *Admin) checkCanary(ctx context.Context, d *broker.Deployment) error {
 		api.Failures(counts.Canary.Units, counts.Canary.Failed), api.Failures(counts.Current.Units, counts.Current.Failed))
 	return conflict{fmt.Errorf("canary %s is not promoted, since %s; parley plugin rollback %s ends its trial, "+
 		"and parley plugin deploy without --canary ships it regardless", broker.ShortDigest(d.Canary.Digest),
-		cmp.Or(canary.Unanswered(&counts), failures), english.ShellWord(d.Plugin))}
+		cmp.Or(canary.Objection(&counts), failures), english.ShellWord(d.Plugin))}
 }
 
 // promoteFrom returns the change that promotes the version on trial in seen, and no other that has replaced it since.

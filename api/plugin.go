@@ -117,6 +117,8 @@ type Trial struct {
 	KeptRequests   int64 `json:"kept_requests,omitempty"`
 	KeptUnanswered int64 `json:"kept_unanswered,omitempty"`
 
+	Objection string `json:"objection,omitempty"` // what speaks against a canary besides its failures
+
 	// Set only by a deploy.
 	Added   []string `json:"added_capabilities,omitzero"`
 	Dropped []string `json:"dropped_capabilities,omitzero"`
@@ -142,6 +144,7 @@ func NewTrial(d *broker.Deployment, counts *broker.Trial) *Trial {
 	switch {
 	case j.SHA256 == "":
 		j.Status, j.SHA256 = "given_up", d.GivenUp.Digest
+		j.Objection = d.GivenUp.Reason
 	case d.Shadow != "":
 		j.Status = "shadow"
 	}
@@ -160,6 +163,10 @@ func (j *Trial) Text() string {
 		return ""
 	case j.Status == "shadow":
 		return fmt.Sprintf("shadow %s: %d of %d differ", broker.ShortDigest(j.SHA256), j.Different, j.Compared)
+	case j.Status == "given_up" && j.Objection != "":
+		return fmt.Sprintf("canary %s aborted: %s", broker.ShortDigest(j.SHA256), j.Objection)
+	case j.Objection != "":
+		return fmt.Sprintf("canary %s, %s: %s", broker.ShortDigest(j.SHA256), Percent(j.Share), j.Objection)
 	case j.Status == "given_up":
 		return fmt.Sprintf("canary %s aborted: %s failed, versus %s", broker.ShortDigest(j.SHA256), Failures(j.Units, j.Failed), Failures(j.KeptUnits, j.KeptFailed))
 	}

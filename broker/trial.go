@@ -1,6 +1,7 @@
 package broker
 
 import (
+	"cmp"
 	"slices"
 	"time"
 )
@@ -39,6 +40,8 @@ type Trial struct {
 	// The requests that each version of a service has committed. Failed counts those without an answer.
 	CanaryRequests  Tally `json:"canary_requests,omitzero"`
 	CurrentRequests Tally `json:"current_requests,omitzero"`
+	// StoppedService is the last service whose queue a request of the canary has turned OFF. It stays after the repair.
+	StoppedService string `json:"stopped_service,omitempty"`
 
 	Compared    int64                      `json:"compared"`    // attempts that the shadow repeated
 	Different   int64                      `json:"different"`   // compared attempts in which the shadow's result differed
@@ -70,7 +73,8 @@ type TrialReport struct {
 type GivenUp struct {
 	Digest  string `json:"digest"`
 	Canary  Tally  `json:"canary"`
-	Current Tally  `json:"current"` // the version that ran beside it, and still does
+	Current Tally  `json:"current"`          // the version that ran beside it, and still does
+	Reason  string `json:"reason,omitempty"` // "" if its failures are the reason
 }
 
 // Try returns d with v on trial beside the version that runs: as a canary that gets a share of the units, 0 to 1, or, with a share of 0, as a shadow. It
@@ -146,7 +150,7 @@ func DialogError(s *Settlement) *Effect {
 // Add adds the counts of o to t.
 func (t *Trial) Add(o *Trial) {
 	t.Canary, t.Current = t.Canary.Plus(o.Canary), t.Current.Plus(o.Current)
-	t.Waiting += o.Waiting
+	t.Waiting, t.StoppedService = t.Waiting+o.Waiting, cmp.Or(o.StoppedService, t.StoppedService)
 	t.CanaryRequests, t.CurrentRequests = t.CanaryRequests.Plus(o.CanaryRequests), t.CurrentRequests.Plus(o.CurrentRequests)
 	t.Compared, t.Different, t.LeftOut = t.Compared+o.Compared, t.Different+o.Different, t.LeftOut+o.LeftOut
 	if t.Differences == nil {

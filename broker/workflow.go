@@ -124,6 +124,7 @@ type JournalPart struct {
 
 	// LastReason and LastText are the FailReason and FailText of the Settlement from which LastError was made.
 	LastReason, LastText string
+	Attempts             []Attempt // of the workflow's current message, as in Message
 }
 
 // JobSignal is a named value for a workflow.

@@ -34,11 +34,12 @@ type Options struct {
 // Manager runs the deployed version of each plugin of one host. Call Load, Start, NewHost, Run and Close in that order.
 type Manager struct {
 	Options
-	cache    *moduleCache
-	loaded   *loadedVersions
-	verifier *verifier
-	store    broker.Deployments // set by Start
-	startup  *startup           // set by Start
+	cache     *moduleCache
+	loaded    *loadedVersions
+	verifier  *verifier
+	store     broker.Deployments // set by Start
+	bareStore broker.Deployments // as given to Start
+	startup   *startup           // set by Start
 
 	workflows broker.Workflows // store, if it has them
 
@@ -213,7 +214,7 @@ func (mgr *Manager) grantedOptions(i int, module []byte) (o guest.Options, err e
 // ctx ends, and Run activates them.
 func (mgr *Manager) Start(ctx context.Context, store broker.Deployments) error {
 	mgr.workflows, _ = store.(broker.Workflows)
-	mgr.store = signedDeployments{store, mgr.verifier}
+	mgr.store, mgr.bareStore = signedDeployments{store, mgr.verifier}, store
 	if err := mgr.beginStartup(ctx); err != nil {
 		return err
 	}

@@ -11,6 +11,7 @@ import (
 	"parley/host"
 	"parley/host/guest"
 	"parley/host/rollout"
+	"parley/internal/workflow"
 )
 
 // How often a host reports a trial's counters: normally, and at most while a canary fails.
@@ -26,6 +27,7 @@ var _ rollout.Hider = (*guest.Plugin)(nil)
 type trial struct {
 	plugin  string
 	store   broker.Deployments
+	tracer  any // store without its wrappers, which may also read queues and jobs
 	log     *slog.Logger
 	number  int64
 	share   float64
@@ -46,7 +48,7 @@ type trial struct {
 
 func newTrial(mgr *Manager, d *broker.Deployment, current, next *guest.Plugin) *trial {
 	t := &trial{
-		plugin: d.Plugin, store: mgr.store, log: mgr.Log, number: d.Trial, share: d.Canary.Share, next: next, updated: make(chan struct{}, 1), stale: mgr.recheck,
+		plugin: d.Plugin, store: mgr.store, tracer: mgr.bareStore, log: mgr.Log, number: d.Trial, share: d.Canary.Share, next: next, updated: make(chan struct{}, 1), stale: mgr.recheck,
 	}
 	if d.Canary.Digest != "" {
 		t.canary = rollout.NewCanary(current, next, d.Canary.Share)
@@ -139,6 +141,9 @@ func (t *trial) exchange(ctx context.Context) error {
 		own.Waiting = counts.Waiting - t.reported.Waiting
 		own.CanaryRequests = counts.CanaryRequests.Less(t.reported.CanaryRequests)
 		own.CurrentRequests = counts.CurrentRequests.Less(t.reported.CurrentRequests)
+		if counts.StoppedService != t.reported.StoppedService {
+			own.StoppedService = counts.StoppedService
+		}
 		own.WentBack = t.canary.WentBack(len(t.reported.WentBack))
 	} else {
 		counted := t.shadow.Take()
@@ -157,7 +162,9 @@ func (t *trial) exchange(ctx context.Context) error {
 	t.reported.Add(&own.Trial)
 	t.reported.WentBack = append(t.reported.WentBack, own.WentBack...)
 	t.canary.SendBack(back)
-	if rollout.Worse(sum.Canary, sum.Current) {
+	workflow.ForgetRepairedService(ctx, t.tracer, &sum, t.next.Digest())
+	t.canary.SetPaused(sum.StoppedService != "")
+	if rollout.Judge(&sum, 0) == rollout.Abort {
 		t.condemning = &sum
 	}
 	if t.condemning != nil {
@@ -173,12 +180,17 @@ func (t *trial) abort(ctx context.Context, counts *broker.Trial) error {
 	if err != nil || !t.recordedIn(&d) {
 		return err
 	}
-	if _, err = t.store.ChangeDeployment(ctx, d, d.GiveUp(counts)); err != nil {
+	aborted := d.GiveUp(counts)
+	if !rollout.Worse(counts.Canary, counts.Current) {
+		aborted.GivenUp.Reason = rollout.Objection(counts)
+	}
+	if _, err = t.store.ChangeDeployment(ctx, d, aborted); err != nil {
 		return err
 	}
 	t.log.Warn("a canary was aborted after too many failures", slog.String("plugin", t.plugin), slog.String("sha256", t.next.Digest()), slog.String("kept", d.Digest),
 		slog.Int64("units", counts.Canary.Units), slog.Int64("failed", counts.Canary.Failed),
-		slog.Int64("kept_units", counts.Current.Units), slog.Int64("kept_failed", counts.Current.Failed))
+		slog.Int64("kept_units", counts.Current.Units), slog.Int64("kept_failed", counts.Current.Failed),
+		slog.Int64("unanswered", counts.CanaryRequests.Failed))
 	return nil
 }
 

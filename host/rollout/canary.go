@@ -21,6 +21,7 @@ type Canary struct {
 	versions
 	share   Share
 	stopped atomic.Bool
+	paused  atomic.Bool
 	alarm   chan struct{}
 
 	jobs            host.JobTrial
@@ -64,7 +65,7 @@ func NewCanary(current, canary host.Runner, of float64) *Canary {
 	c := &Canary{
 		versions: versions{current, canary}, share: Share{Digest: canary.Digest(), Of: of}, alarm: make(chan struct{}, 1),
 	}
-	c.jobs.Count, c.jobs.Canary = c.countJob, canary.Digest()
+	c.jobs.Count, c.jobs.Pause, c.jobs.Canary = c.countJob, c.noteStoppedService, canary.Digest()
 	return c
 }
 
@@ -78,7 +79,7 @@ func (c *Canary) Version(inv *host.Invocation) string {
 
 func (c *Canary) gets(inv *host.Invocation) bool {
 	switch {
-	case c.stopped.Load() || !mayTry(inv.Queue, inv.Attempt):
+	case c.stopped.Load() || c.paused.Load() || !mayTry(inv.Queue, inv.Attempt):
 		return false
 	case inv.Unit.Group == "":
 		return c.share.holdsPlain(inv.Unit.Messages[0].SequenceNumber)
@@ -236,3 +237,6 @@ func (c *Canary) Alarm() <-chan struct{} { return c.alarm }
 
 // Stop routes all units to the current version.
 func (c *Canary) Stop() { c.stopped.Store(true) }
+
+// SetPaused routes new work to the current version, or ends that.
+func (c *Canary) SetPaused(isPaused bool) { c.paused.Store(isPaused) }

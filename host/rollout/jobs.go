@@ -20,7 +20,7 @@ func (c *Canary) Trial() broker.Trial {
 	waiting := jobs.Waiting + c.replies.count(time.Now())
 	return broker.Trial{
 		Canary: c.canary.get().Plus(jobs.Canary), Current: c.current.get().Plus(jobs.Current), Waiting: waiting,
-		CanaryRequests: c.canaryRequests.get(), CurrentRequests: c.currentRequests.get(),
+		CanaryRequests: c.canaryRequests.get(), CurrentRequests: c.currentRequests.get(), StoppedService: jobs.StoppedService,
 	}
 }
 
@@ -37,4 +37,11 @@ func (c *Canary) countJob(digest string, change broker.Tally, waiting int64) {
 	if change.Failed > 0 {
 		c.raiseAlarm()
 	}
+}
+
+func (c *Canary) noteStoppedService(service string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.jobCounts.StoppedService = service
+	c.raiseAlarm()
 }

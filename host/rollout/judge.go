@@ -32,7 +32,7 @@ const (
 )
 
 // Judge is the rule for both the promotion and the abort of a canary. successes is how many a promotion needs. It may be called repeatedly: the
-// threshold of Abort allows for multiple testing.
+// threshold of Abort allows for multiple testing. The caller clears counts.StoppedService once that service is repaired.
 func Judge(counts *broker.Trial, successes int64) Verdict {
 	canary, current := counts.Canary, counts.Current
 	baseline := current
@@ -42,7 +42,7 @@ func Judge(counts *broker.Trial, successes int64) Verdict {
 	switch succeeded := canary.Units - canary.Failed; {
 	case canary.Units >= MinUnits && failsMore(canary, current, surprise), failsMore(counts.CanaryRequests, counts.CurrentRequests, surprise):
 		return Abort
-	case failsMore(canary, baseline, doubt), Unanswered(counts) != "":
+	case failsMore(canary, baseline, doubt), Objection(counts) != "":
 		return Reject
 	case canary.FailureShare() > baseline.FailureShare()+Margin:
 		return Failing
@@ -54,13 +54,16 @@ func Judge(counts *broker.Trial, successes int64) Verdict {
 	return Promote
 }
 
-// Unanswered describes a canary that very likely leaves more requests unanswered than the current version. It is "" for any other.
-func Unanswered(counts *broker.Trial) string {
-	canary, current := counts.CanaryRequests, counts.CurrentRequests
-	if !failsMore(canary, current, doubt) {
-		return ""
+// Objection says what speaks against a canary besides its failures, or is "".
+func Objection(counts *broker.Trial) string {
+	switch canary, current := counts.CanaryRequests, counts.CurrentRequests; {
+	case failsMore(canary, current, doubt):
+		return fmt.Sprintf("it left %d of %d requests unanswered, versus %d of %d on the stable version (their callers wait until parley dialog end --error tells them)",
+			canary.Failed, canary.Units, current.Failed, current.Units)
+	case counts.StoppedService != "": // one request cannot show whether it or the service is broken
+		return fmt.Sprintf("a request that it sent has turned the queue of service %s OFF, so it gets no new work until that queue is enabled", counts.StoppedService)
 	}
-	return fmt.Sprintf("it left %d of %d requests unanswered, versus %d of %d on the stable version", canary.Failed, canary.Units, current.Failed, current.Units)
+	return ""
 }
 
 // Worse reports whether the verdict of Judge is Abort.

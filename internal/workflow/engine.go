@@ -77,6 +77,7 @@ type delivery struct {
 	began  time.Time
 
 	lastReason, lastText, lastCause string // of the message's last failed attempt
+	hasOnlyCrashed                  bool   // in all its failed attempts
 
 	head     broker.JournalHead // zero on the first delivery
 	journal  *liveJournal
@@ -126,7 +127,7 @@ func (d *delivery) deliver(ctx context.Context) (broker.Settlement, error) {
 	j := d.journal
 	j.RestoreType(m)
 	d.report.Began = time.UnixMilli(j.Entries[j.Seed].At)
-	d.report.followsCrash = d.lastReason == broker.ReasonHostCrash || d.lastReason == broker.ReasonLeaseLost
+	d.report.hasOnlyCrashed = d.hasOnlyCrashed
 	if count := d.takeSuppliedResults(); count > 0 { // they commit alone, as a step does before a function that fails
 		d.mail = d.mail[:count]
 		if err := d.tryCurrentVersion(ctx); err != nil {
@@ -217,6 +218,7 @@ func (d *delivery) load(ctx context.Context) error {
 		d.journal = newLiveJournal(read)
 	}
 	d.lastReason, d.lastText, d.lastCause = part.LastReason, part.LastText, part.LastCause
+	d.hasOnlyCrashed = m.Postponements() == 0 && areAllCrashes(part.Attempts)
 	d.takeMail(&part)
 	d.pollFlushes(ctx)
 	return nil

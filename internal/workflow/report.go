@@ -26,8 +26,8 @@ type Report struct {
 
 	BlockedRequest string // why a canary's workflow counts as a failure although it only waits
 
-	standing     Standing // in a trial, once the delivery has committed
-	followsCrash bool     // no host has counted the attempt before
+	standing       Standing // in a trial, once the delivery has committed
+	hasOnlyCrashed bool     // so no host has counted the attempts before
 }
 
 // StepAttempt is one run of a step's body in a worker.

@@ -41,6 +41,8 @@ type Trial struct {
 	Began  time.Time // by the broker's clock
 	// Count adds to the tally of a version, and to the number of its jobs that are Waiting. Each change may be negative.
 	Count func(digest string, change broker.Tally, waiting int64)
+	// Pause is told of a service whose queue a request of the canary has turned OFF.
+	Pause func(service string)
 }
 
 func (s Standing) counts() (tally broker.Tally, waiting int64) {
@@ -79,6 +81,13 @@ func (t *Trial) committedStanding(m *broker.Message, digest string) (standing St
 
 func isRetry(m *broker.Message) bool { return m.DeliveryCount+m.Postponements() > 0 }
 
+func areAllCrashes(attempts []broker.Attempt) bool {
+	isOwnFailure := func(a broker.Attempt) bool {
+		return a.Outcome != broker.ReasonHostCrash && a.Outcome != broker.ReasonLeaseLost
+	}
+	return len(attempts) > 0 && !slices.ContainsFunc(attempts, isOwnFailure)
+}
+
 // Settled counts an attempt at a job by what the broker made of it. report is nil unless a workflow ran.
 func (t *Trial) Settled(digest string, s *broker.Settlement, consequence broker.Consequence, report *Report) {
 	m := &s.Unit.Messages[0]
@@ -86,7 +95,7 @@ func (t *Trial) Settled(digest string, s *broker.Settlement, consequence broker.
 	if !counts || consequence == broker.Released || consequence == broker.Lost {
 		return
 	}
-	if followsCrash := report != nil && report.followsCrash; isRetry(m) && !followsCrash {
+	if hasOnlyCrashed := report != nil && report.hasOnlyCrashed; isRetry(m) && !hasOnlyCrashed {
 		from = Retrying
 	}
 	switch {

@@ -80,10 +80,14 @@ func (d *delivery) requestStanding(ctx context.Context, dialog *journal.Dialog) 
 	default:
 		return Waiting
 	}
-	if stable, _ := d.Code.Current(d.digest); d.digest != stable {
+	if sender := poisonSender(ctx, d.engine.Store, dialog.Service); sender.Version == d.Trial.Canary {
+		d.Trial.Pause(dialog.Service)
+		if sender.UID != d.job { // one request is one piece of evidence, however many jobs it blocks
+			return Undecided
+		}
+	}
+	if d.digest == d.Trial.Canary {
 		d.report.BlockedRequest = fmt.Sprintf("service %s has not handled a request: %s (see parley dialog show %s)", dialog.Service, obstacle, dialog.ID)
-	} else if d.isStoppedByCanary(ctx, dialog.Service) {
-		return Waiting // as a failure, it would excuse the canary's
 	}
 	return Retrying
 }
@@ -97,30 +101,37 @@ type poisonTracer interface {
 	Peek(ctx context.Context, path string, from int64, limit int) ([]broker.Message, error)
 }
 
-// isStoppedByCanary reports whether the queue of a service is OFF because of a request of the canary.
-func (d *delivery) isStoppedByCanary(ctx context.Context, service string) bool {
-	store, canTrace := d.engine.Store.(poisonTracer)
+// poisonSender returns the job whose request keeps the queue of a service OFF. It is zero if there is none, or the store cannot tell.
+func poisonSender(ctx context.Context, from any, service string) broker.Job {
+	store, canTrace := from.(poisonTracer)
 	if !canTrace {
-		return false
+		return broker.Job{}
 	}
 	queue, status, _, err := store.ServiceStatus(ctx, service)
 	if err != nil || status.CanReceive() {
-		return false
+		return broker.Job{}
 	}
 	info, err := store.Queue(ctx, queue)
 	if err != nil || info.Disabled == nil || info.Disabled.Reason != broker.DisabledByPoison {
-		return false
+		return broker.Job{}
 	}
 	found, err := store.Peek(ctx, queue, info.Disabled.SequenceNumber, 1)
 	if err != nil || len(found) == 0 || found[0].SequenceNumber != info.Disabled.SequenceNumber {
-		return false
+		return broker.Job{}
 	}
 	sides, err := store.InspectDialog(ctx, found[0].Conversation, 0)
 	if err != nil || sides[0].JobID == "" {
-		return false
+		return broker.Job{}
 	}
-	sender, err := store.Job(ctx, sides[0].JobQueue, sides[0].JobID, sides[0].JobUID)
-	return err == nil && sender.Version == d.Trial.Canary
+	sender, _ := store.Job(ctx, sides[0].JobQueue, sides[0].JobID, sides[0].JobUID)
+	return sender
+}
+
+// ForgetRepairedService clears counts.StoppedService unless a request of the canary still keeps that service's queue OFF.
+func ForgetRepairedService(ctx context.Context, store any, counts *broker.Trial, canary string) {
+	if counts.StoppedService != "" && poisonSender(ctx, store, counts.StoppedService).Version != canary {
+		counts.StoppedService = ""
+	}
 }
 
 // UnhandledBy returns a service that is known to have yet to handle a request of the workflow, or "".

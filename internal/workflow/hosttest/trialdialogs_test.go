@@ -1,11 +1,14 @@
 package hosttest
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -75,8 +78,6 @@ func TestATrialCountsAWaitForAReplyOnceTheRequestIsHandled(t *testing.T) {
 	x.start("failing", "ask poison")
 	x.awaitTrial(func(t api.Trial) bool { return t.Units == 2 && t.Failed == 1 && t.Waiting == 1 })
 	x.awaitFailure("service Warehouse has not handled a request: its queue kids is")
-	x.start("in-transmission", "ask lamp")
-	x.awaitTrial(func(t api.Trial) bool { return t.Units == 3 && t.Failed == 2 && t.Waiting == 1 })
 }
 
 func TestATrialCountsTheErrorsOfAServicesCallers(t *testing.T) {
@@ -115,35 +116,81 @@ func TestATrialCountsTheErrorsOfAServicesCallers(t *testing.T) {
 	}
 }
 
-func TestAPoisonRequestOfTheCanaryIsNoFailureOfTheStableVersion(t *testing.T) {
+func TestAPoisonRequestOfTheStableVersionFailsBothVersions(t *testing.T) {
 	tier.Slow(t)
+	x := newRig(t)
+	x.hostWithPluginOn("in", nil, x.warehouse())
 	const all, none = 1, 1e-9
-	for sender, c := range map[string]struct {
-		shares     [2]float64
-		keptFailed int64
-	}{"canary": {[2]float64{all, none}, 0}, "stable": {[2]float64{none, all}, 1}} {
-		t.Run(sender, func(t *testing.T) {
-			x := newRig(t)
-			x.hostWithPluginOn("in", nil, x.warehouse())
-			for i, input := range []string{"ask poison", "ask lamp"} {
-				x.startCanary(c.shares[i])
-				x.start(fmt.Sprint("o", i), input)
-				x.awaitTrial(func(t api.Trial) bool { return t.Units+t.KeptUnits == int64(i+1) })
-			}
-			a := admin.New(x.client)
-			if trial, err := a.PluginTrial(x.ctx, "p"); err != nil || trial.Failed != 1 || trial.KeptFailed != c.keptFailed {
-				t.Errorf("the trial is %+v, %v", trial, err)
-			}
-			_, err := a.RollBackPlugin(x.ctx, api.RollbackRequest{Plugin: "p", Wait: api.DefaultRolloutWait}, nil)
-			x.check(err)
-			var moved api.JobUpgrade
-			x.check(a.UpgradeJobs(x.ctx, api.UpgradeRequest{Queue: "in", Recover: true}, compiled.Dir(), func(u api.JobUpgrade) error {
-				moved = u
-				return nil
-			}))
-			if moved.UnhandledBy != "Warehouse" {
-				t.Errorf("the recovery omits the unhandled request: %+v", moved)
-			}
-		})
+	x.startCanary(none)
+	x.start("stable", "ask poison")
+	x.awaitTrial(func(t api.Trial) bool { return t.KeptFailed == 1 })
+	x.startCanary(all)
+	x.start("canary", "ask lamp")
+	x.awaitTrial(func(t api.Trial) bool { return t.Failed == 1 && t.KeptFailed == 1 && t.Objection == "" })
+
+	a := admin.New(x.client)
+	_, err := a.RollBackPlugin(x.ctx, api.RollbackRequest{Plugin: "p", Wait: api.DefaultRolloutWait}, nil)
+	x.check(err)
+	var moved api.JobUpgrade
+	x.check(a.UpgradeJobs(x.ctx, api.UpgradeRequest{Queue: "in", Recover: true}, compiled.Dir(), func(u api.JobUpgrade) error {
+		moved = u
+		return nil
+	}))
+	x.equal("the recovery names the unhandled request's service", moved.UnhandledBy, "Warehouse")
+}
+
+func TestACanaryWhoseRequestTurnsAServiceOffIsPausedUntilTheRepair(t *testing.T) {
+	tier.Slow(t)
+	const jobs = 30 // as failures, they would abort it
+	x := newRig(t)
+	x.hostWithPluginOn("in")
+	x.startCanary(1)
+	for i := range jobs {
+		x.start(fmt.Sprint("o", i), "ask lamp")
+		x.await(fmt.Sprint("o", i), "waiting")
 	}
+	var isRepaired atomic.Bool
+	x.config = warehouseConfig
+	x.host(nil, parley.HandlerFunc(func(ctx context.Context, m *parley.Message) error {
+		if !isRepaired.Load() {
+			return errors.New("out of order")
+		}
+		return x.warehouse().Handle(ctx, m)
+	}))
+	x.awaitTrial(func(t api.Trial) bool {
+		return t.Units == 1 && t.Failed == 1 && strings.Contains(t.Objection, "service Warehouse OFF")
+	})
+	_, err := admin.New(x.client).PromotePlugin(x.ctx, api.PromoteRequest{Plugin: "p"}, nil)
+	x.equal("a promotion is rejected", strings.Contains(fmt.Sprint(err), "service Warehouse OFF"), true)
+	started := 0
+	runsVersion := func(version string) func() bool {
+		return func() bool {
+			started++
+			id := fmt.Sprint("probe", started)
+			x.start(id, "tree")
+			x.signal(id, "go", "true")
+			return strings.Contains(string(x.await(id, "completed").Result), version)
+		}
+	}
+	x.eventually("a new job on the stable version", runsVersion("A"))
+
+	isRepaired.Store(true)
+	x.check(x.SetStatus(x.ctx, "kids", broker.QueueActive))
+	x.awaitTrial(func(t api.Trial) bool {
+		return t.Status == api.TrialCanary && t.Units >= jobs && t.Failed == 0 && t.Objection == ""
+	})
+	x.eventually("a new job on the canary", runsVersion("B"))
+}
+
+func TestHostsAbortACanaryThatLeavesRequestsUnanswered(t *testing.T) {
+	tier.Slow(t)
+	x := newRig(t)
+	x.hostWithPluginOn("kids", parley.Workflow(x.order))
+	x.startCanary(0.5)
+	for i := range 80 {
+		x.start(fmt.Sprint("o", i), `"only A replies"`)
+	}
+	x.awaitTrial(func(t api.Trial) bool {
+		return t.Status == api.TrialAborted && strings.Contains(t.Objection, "requests unanswered")
+	})
 }

@@ -137,10 +137,14 @@ func (ds *Deployments) event(ctx context.Context, was, to *broker.Deployment) []
 	case was.Digest != to.Digest:
 	case to.GivenUp != nil && was.GivenUp == nil:
 		g := to.GivenUp
-		return []any{
+		fields := []any{
 			"type", "canary_given_up", "queue", "", "plugin", record.Escape(to.Plugin), "digest", g.Digest, "kept", to.Digest, "units", g.Canary.Units, "failed", g.Canary.Failed,
 			"kept_units", g.Current.Units, "kept_failed", g.Current.Failed, "client", by,
 		}
+		if g.Reason != "" {
+			fields = append(fields, "reason", record.Escape(g.Reason))
+		}
+		return fields
 	case was.OnTrial() != to.OnTrial() && to.OnTrial() != "":
 		return []any{"type", "plugin_tried", "queue", "", "plugin", record.Escape(to.Plugin), "digest", to.OnTrial(), "share", to.Canary.Share, "client", by}
 	default:

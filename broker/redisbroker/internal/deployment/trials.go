@@ -17,6 +17,7 @@ const (
 	currentUnits, currentFailed = "current", "current_failed"
 	compared, different         = "compared", "different"
 	canaryWaiting               = "canary_waiting"
+	stoppedService              = "stopped_service"
 	leftOut                     = "left_out"
 	differs, seen               = "differs:", "seen:"
 
@@ -89,6 +90,9 @@ func countsOf(t *broker.Trial) (counts []any) {
 	add(compared, t.Compared)
 	add(different, t.Different)
 	add(leftOut, t.LeftOut)
+	if t.StoppedService != "" {
+		counts = append(counts, "="+stoppedService, t.StoppedService)
+	}
 	for name, d := range t.Differences {
 		add(differs+name, d.Count)
 		counts = append(counts, "="+seen+name, fmt.Sprint(d.SequenceNumber, " ", d.Queue))
@@ -111,6 +115,7 @@ func trialOf(stored map[string]string) broker.Trial {
 
 		CanaryRequests:  broker.Tally{Units: number(canaryRequests), Failed: number(canaryUnanswered)},
 		CurrentRequests: broker.Tally{Units: number(currentRequests), Failed: number(currentUnanswered)},
+		StoppedService:  stored[stoppedService],
 	}
 	for name := range stored {
 		if field, ok := strings.CutPrefix(name, differs); ok {

@@ -27,7 +27,7 @@ func (js *Jobs) ReadJournal(ctx context.Context, queue, uid string, first int, m
 		return part, cmp.Or[error](err, broker.ErrUnknownJob.With("queue %q has no workflow with the uid %q", queue, uid))
 	}
 	part.JournalHead = *record.DecodeJournalHead(reply[0])
-	part.LastError, _ = record.ParseErrors(reply[1])
+	part.LastError, part.Attempts = record.ParseErrors(reply[1])
 	part.LastReason, part.LastText = record.SplitError(part.LastError)
 	part.LastCause = record.CauseIn(reply[1])
 	items, pages := reply[4:], record.Int(reply[3])

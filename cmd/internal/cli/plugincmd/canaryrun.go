@@ -60,7 +60,11 @@ func (f *promotionFlags) check(flags *pflag.FlagSet, s *cmdutil.Settings, trial 
 }
 
 func (f *promotionFlags) verdict(t *api.Trial) rollout.Verdict {
-	return rollout.Judge(countsOf(t), f.minAttempts)
+	verdict := rollout.Judge(countsOf(t), f.minAttempts)
+	if t.Objection != "" {
+		return min(verdict, rollout.Reject)
+	}
+	return verdict
 }
 
 func countsOf(t *api.Trial) *broker.Trial {
@@ -77,7 +81,7 @@ func countsOf(t *api.Trial) *broker.Trial {
 func (f *promotionFlags) shortfall(t *api.Trial) string {
 	switch succeeded := t.Units - t.Failed; {
 	case f.verdict(t) <= rollout.Failing:
-		return cmp.Or(rollout.Unanswered(countsOf(t)), "it failed "+failuresText(t))
+		return cmp.Or(t.Objection, "it failed "+failuresText(t))
 	case f.verdict(t) != rollout.TooFew:
 		return ""
 	case t.Failed > 0:
@@ -186,7 +190,7 @@ func (r canaryRun) awaitEvidence(ctx context.Context, plugin, digest string) (ap
 	var watch trialWatch
 	for {
 		trial, err := r.admin.PluginTrial(ctx, plugin)
-		verdict, unanswered := r.verdict(&trial), rollout.Unanswered(countsOf(&trial))
+		verdict := r.verdict(&trial)
 		watch.observe(verdict)
 		isLast := watch.isLastPoll()
 		switch {
@@ -198,15 +202,15 @@ func (r canaryRun) awaitEvidence(ctx context.Context, plugin, digest string) (ap
 		case trial.SHA256 != digest || trial.Status == api.TrialShadow:
 			return trial, errTrialTakenOver
 		case trial.Status == api.TrialAborted:
-			return trial, errors.New("it was aborted after it failed " + failuresText(&trial))
+			return trial, errors.New("it was aborted after " + cmp.Or(trial.Objection, "it failed "+failuresText(&trial)))
 		case trial.Status == api.RolloutRefused:
 			return trial, errors.New("every host rejects it (parley plugin list shows why)")
-		case verdict == rollout.Abort && unanswered != "": // hosts abort only for failures
-			return trial, errors.New(unanswered + " (their callers still wait, until parley dialog end --error tells them)")
 		case verdict == rollout.Promote, verdict == rollout.Provisional && watch.isComplete():
 			return trial, nil
 		case isLast:
 			return trial, fmt.Errorf("in %v, %s", r.timeout, r.shortfall(&trial))
+		case trial.Objection != "":
+			waiting.Describe(fmt.Sprintf("canary of %s: %s", plugin, trial.Objection))
 		case verdict == rollout.Provisional:
 			waiting.Describe(fmt.Sprintf("canary of %s: watching %s", plugin, english.Plural(trial.Waiting, "provisional result")))
 		default:

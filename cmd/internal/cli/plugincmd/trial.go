@@ -9,7 +9,6 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/cmd/internal/cli/cmdutil"
-	"parley/host/rollout"
 	"parley/internal/english"
 )
 
@@ -86,8 +85,8 @@ func (g commands) printTrial(cmd *cobra.Command, t *api.Trial) error {
 	if t.Waiting > 0 {
 		pairs = append(pairs, "still waiting", english.Plural(t.Waiting, "provisional result"))
 	}
-	if unanswered := rollout.Unanswered(countsOf(t)); unanswered != "" {
-		pairs = append(pairs, "warning", unanswered)
+	if t.Objection != "" {
+		pairs = append(pairs, "warning", t.Objection)
 	}
 	for _, warning := range t.Warnings {
 		pairs = append(pairs, "warning", warning)

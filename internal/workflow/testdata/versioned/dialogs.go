@@ -35,7 +35,9 @@ func serveOrRun(u *sdk.Unit, m sdk.Message) error {
 	switch {
 	case m.Kind() != sdk.Application:
 		return nil
-	case string(m.Body()) == "lamp":
+	case string(m.Body()) == "only A replies" && version() != "A":
+		return nil
+	case string(m.Body()) == "lamp", string(m.Body()) == "only A replies":
 		return m.Reply(sdk.Outgoing{})
 	}
 	return runWorkflow(u, m)

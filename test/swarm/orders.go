@@ -42,7 +42,7 @@ func (p *plan) addOrders() {
 	if !p.has["workflow-dialogs"] {
 		return
 	}
-	d := newDice(p.seed, "orders")
+	d, ways := newDice(p.seed, "orders"), newDice(p.seed, "one-way orders")
 	orders, warehouse := p.addNamed(program.Orders, orderQueue), p.addNamed(program.Warehouse, warehouseQueue)
 	p.addNamed(program.Ledger, ledgerQueue)
 	drawDatabase := func() bool { return p.has["database"] && (!p.has["some-databases"] || d.chance(50)) }
@@ -54,6 +54,8 @@ func (p *plan) addOrders() {
 		ending := pick(d, program.Completes, program.Restarts, program.EndsEarly, program.Throws, program.AwaitsCancel, program.AwaitsCancel,
 			program.IsRefused, program.IsHungUpOn, program.IsDeadLettered)
 		drawn := &program.Order{Requests: d.between(1, 3), Millis: d.between(1, 300), Races: d.chance(50), Ending: ending}
+		mayBeOneWay := ending == program.Completes || ending == program.IsRefused || ending == program.IsDeadLettered
+		drawn.OneWay = mayBeOneWay && !p.has["release"] && ways.chance(50) // an older host does not wait for the service
 		p.orders = append(p.orders, &stockOrder{
 			Program: program.Program{ID: fmt.Sprint("order-", i), Order: drawn}, job: fmt.Sprint("order|", i/ordersPerID),
 			pause: d.IntN(activeMillis / 2), cancelAfter: d.between(100, 2000), isForced: d.chance(30),

@@ -41,6 +41,7 @@ type Order struct {
 	Requests int
 	Millis   int // of work on each
 	Races    bool
+	OneWay   bool // it gets no replies, and learns from its End how the requests went
 	Ending   Ending
 }
 
@@ -48,6 +49,7 @@ type Order struct {
 type Request struct {
 	Order          string
 	Number, Millis int
+	OneWay         bool
 	Ending         Ending // of the last one
 }
 
@@ -91,7 +93,7 @@ const WrongReply = "a wrong reply"
 
 func makeRequests(w *flow.Workflow, dialog *flow.Dialog, p Program) error {
 	for n := 1; n <= p.Order.Requests; n++ {
-		request, reply := Request{Order: p.ID, Number: n, Millis: p.Order.Millis}, Request{}
+		request, reply := Request{Order: p.ID, Number: n, Millis: p.Order.Millis, OneWay: p.Order.OneWay}, Request{}
 		if n == p.Order.Requests {
 			request.Ending = p.Order.Ending
 		}
@@ -102,6 +104,9 @@ func makeRequests(w *flow.Workflow, dialog *flow.Dialog, p Program) error {
 			return got.JSON(&reply)
 		}
 		err := dialog.Send("", request)
+		if err == nil && p.Order.OneWay {
+			continue
+		}
 		if err == nil && p.Order.Races {
 			err = w.Select(flow.OnReply(dialog, read), flow.OnSleep("impatient", time.Duration(p.Order.Millis)*time.Millisecond, nil))
 		}
@@ -114,6 +119,9 @@ func makeRequests(w *flow.Workflow, dialog *flow.Dialog, p Program) error {
 		if reply != request {
 			return errors.New(WrongReply)
 		}
+	}
+	if p.Order.OneWay {
+		return dialog.End()
 	}
 	return nil
 }
@@ -152,6 +160,9 @@ func (m WarehouseMessage) Serve() error {
 		return errors.Join(err, m.EndWithError(RefusalCode, "on purpose"))
 	case IsHungUpOn:
 		return errors.Join(err, m.End())
+	}
+	if request.OneWay {
+		return err
 	}
 	return errors.Join(err, m.Reply(m.Body))
 }

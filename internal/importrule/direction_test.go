@@ -70,7 +70,7 @@ var layers = append([]layer{
 	{".", []string{"broker", "client", "host/config", "host/native", "host/postgres", "internal/optionnames", "sdk", "server", "tracing"}, "the library's entry point only simplifies client and server"},
 	{"internal/consume", uses(), "the client and the command line receive and settle alike"},
 	{"internal/caller", uses(), "it is only context values"},
-	{"internal/authorized", uses([]string{"admin", "client", "internal/caller"}), "it only checks the caller of use cases"},
+	{"internal/authorized", uses([]string{"admin", "client", "internal/caller", "internal/hostsettings"}), "it only checks the caller of use cases"},
 	{"internal/remote", uses([]string{"admin", "host/config", "host/deploy", "host/guest", "host/manifest", "internal/authorized", "internal/caller", "internal/consume", "internal/hostsettings"}), "it carries use cases between the command line and a host"},
 	{"server/httpapi", uses([]string{"admin", "client", "host/signature", "internal/authorized", "internal/caller", "internal/remote", "internal/workernote"}), "a front end calls use cases, and never Redis"},
 	{"server/console", uses([]string{"admin", "client", "internal/authorized", "internal/sso", "server/console/internal/openid", "server/console/internal/view"}), "a front end calls use cases, never Redis or a host"},

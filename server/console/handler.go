@@ -80,6 +80,11 @@ func (h *Handler) queueURL(path string) string {
 	return h.url("queue", "name", broker.ParsePath(path).Entity)
 }
 
+// messagesURL is queueURL for the messages, also of a job queue.
+func (h *Handler) messagesURL(queue string) string {
+	return h.url("queue", "name", queue, "tab", "messages")
+}
+
 func (h *Handler) messageURL(path string, seq int64) string {
 	return h.url("message", "path", path, "seq", seq)
 }

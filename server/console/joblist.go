@@ -98,6 +98,9 @@ func showJobs(v *visit) error {
 		return err
 	}
 	p := jobsPage{queuePage: queuePage{queueRow: newQueueRow(&q, nil), Tab: "jobs"}}
+	if p.Recovery, err = v.recovery(&q); err != nil {
+		return err
+	}
 	if p.jobList, err = v.listJobs(api.JobSearchRequest{Queue: name, Filter: api.JobFilter{Status: broker.JobStatus(v.Param("status"))}}); err != nil {
 		return err
 	}

@@ -1,6 +1,10 @@
 package console
 
 import (
+	"maps"
+	"slices"
+	"strings"
+
 	"parley/api"
 	"parley/broker"
 	"parley/server/console/internal/view"
@@ -12,6 +16,10 @@ func showMap(v *visit) error {
 		return err
 	}
 	schedules, err := v.admin.Schedules(v.ctx)
+	if err != nil {
+		return err
+	}
+	wiring, err := v.admin.Wiring(v.ctx)
 	if err != nil {
 		return err
 	}
@@ -30,12 +38,20 @@ func showMap(v *visit) error {
 		node := t.Add("schedule", &view.Node{Name: schedule.Name, Detail: "schedule · " + schedule.Cron, Class: "schedule", URL: v.url("schedules")})
 		t.Connect(node, t.Find("queue", schedule.Queue), "sends", "sends to")
 	}
+	for _, hook := range wiring.Webhooks {
+		target := t.Find("queue", hook.Queue)
+		node := &view.Node{Name: hook.Name, Detail: "webhook", Class: "webhook", URL: v.queueURL(hook.Queue)}
+		t.Connect(t.Add("webhook", node), target, "", "delivers to")
+	}
+	for _, plugin := range slices.Sorted(maps.Keys(wiring.Grants)) {
+		connectGrants(t, plugin, wiring.Grants[plugin])
+	}
 	t.LayOut(func(n *view.Node) bool { return v.matchesSearch(n.Name) })
 	return v.render("map", "map", "Map", t)
 }
 
 func (v *visit) queueNode(q *queueRow) *view.Node {
-	node := &view.Node{Name: q.Name, URL: v.queueURL(q.Name), Detail: "queue"}
+	node := &view.Node{Name: q.Name, URL: v.queueURL(q.Name), Detail: "queue", IsTopic: q.IsTopic()}
 	if _, short, ok := broker.SplitSubscription(q.Name); ok {
 		node.Label, node.Detail = short, "subscription"
 	}
@@ -60,6 +76,10 @@ func (v *visit) connectQueue(t *view.Map, s *snapshot, q *queueRow) {
 	if topic, _, ok := broker.SplitSubscription(q.Name); ok {
 		t.Connect(t.Find("queue", topic), node, "", "fans out to")
 	}
+	for _, name := range q.Services {
+		service := &view.Node{Name: name, Detail: "service", Class: "service", URL: v.url("conversations", "service", name)}
+		t.Connect(t.Add("service", service), node, "", "receives on")
+	}
 	handlers := func(monitors []api.HostMonitor, class, title string) {
 		for i := range monitors {
 			name := monitors[i].Plugin
@@ -70,4 +90,33 @@ func (v *visit) connectQueue(t *view.Map, s *snapshot, q *queueRow) {
 	t.Connect(node, t.Find("queue", q.ForwardTo), "", "forwards to")
 	handlers(s.monitors[broker.FormatDeadLetterPath(q.Name)], "dead", "has its dead letters handled by")
 	t.Connect(node, t.Find("queue", q.ForwardDeadTo), "dead", "forwards dead letters to")
+}
+
+// grantTargets has the capabilities that let a handler reach another node, with that node's kind.
+var grantTargets = map[string]struct{ kind, verb string }{
+	"queue": {"queue", "may send to"}, "topic": {"queue", "may publish to"}, "signal": {"queue", "may signal the jobs of"},
+	"service": {"service", "may begin dialogs with"},
+}
+
+// connectGrants leaves out a grant for every name, which would connect everything.
+func connectGrants(t *view.Map, plugin string, grants []string) {
+	node := t.Find("plugin", plugin)
+	for _, grant := range grants {
+		capability, pattern, _ := strings.Cut(grant, ":")
+		target, isSend := grantTargets[capability]
+		prefix, isPrefix := strings.CutSuffix(pattern, "*")
+		switch {
+		case !isSend || prefix == "":
+		case !isPrefix:
+			t.Connect(node, t.Find(target.kind, pattern), "sends", target.verb)
+		default:
+			for _, to := range t.WithPrefix(target.kind, prefix) {
+				_, _, isSubscription := broker.SplitSubscription(to.Name)
+				fitsCapability := to.IsTopic == (capability == "topic")
+				if fitsCapability && !isSubscription {
+					t.Connect(node, to, "sends", target.verb)
+				}
+			}
+		}
+	}
 }

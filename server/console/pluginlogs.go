@@ -12,6 +12,7 @@ const tailLines = 200
 
 type pluginLogsPage struct {
 	Lines  []api.PluginLogLine // newest first, so that new ones appear without scrolling
+	Queues []string            // that the plugin handles
 	Levels []string
 	Full   bool
 }
@@ -25,6 +26,13 @@ func showPluginLogs(v *visit) error {
 	})
 	if err != nil {
 		return err
+	}
+	if s, err := v.snapshot(); err == nil { // the log is of use without its links
+		for _, q := range s.queues {
+			if slices.ContainsFunc(q.Monitors, func(m api.HostMonitor) bool { return m.Plugin == req.Plugin }) {
+				p.Queues = append(p.Queues, q.Name)
+			}
+		}
 	}
 	slices.Reverse(p.Lines)
 	p.Full = len(p.Lines) == tailLines

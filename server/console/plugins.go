@@ -1,6 +1,7 @@
 package console
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -78,7 +79,11 @@ func showPlugins(v *visit) error {
 
 type pluginPage struct {
 	pluginRow
+	Tab                string
 	History            []api.PluginVersion
+	ShownVersions      []api.PluginVersion
+	FailureGroups      []failureGroup
+	TroubledHosts      []api.PluginHost
 	Detail             api.PluginDetail
 	Charts             []view.Chart
 	Workers, Instances int // of all hosts
@@ -93,7 +98,10 @@ func showPlugin(v *visit) error {
 	}
 	name := v.Param("name")
 	i := slices.IndexFunc(rows, func(p pluginRow) bool { return p.Plugin.Plugin == name })
-	var p pluginPage
+	p := pluginPage{Tab: cmp.Or(v.Param("tab"), "activity")}
+	if p.Tab != "activity" && p.Tab != "hosts" {
+		return broker.ErrInvalid.With("tab must be activity or hosts")
+	}
 	if i >= 0 {
 		p.pluginRow = rows[i]
 	} else if !v.Unscoped() { // others can still see what a plugin left behind
@@ -110,12 +118,49 @@ func showPlugin(v *visit) error {
 	if p.Detail, err = v.admin.Plugin(v.ctx, api.PluginRequest{Plugin: name, Span: span}); err != nil {
 		return err
 	}
-	p.Charts = view.PluginCharts(&p.Detail)
+	if p.ShownVersions = p.History; v.Param("versions") != "all" {
+		p.ShownVersions = versionsInUse(p.History)
+	}
+	p.Charts, p.FailureGroups = view.PluginCharts(&p.Detail), groupFailures(p.Detail.Failures)
 	for _, h := range p.Detail.Hosts {
 		p.Workers, p.Instances, p.Memory = p.Workers+h.Workers, p.Instances+h.Instances, p.Memory+h.Memory
 		p.MaxWorkers = max(p.MaxWorkers, h.MaxWorkers)
+		if h.Refused != "" || h.Error != "" {
+			p.TroubledHosts = append(p.TroubledHosts, h)
+		}
 	}
 	return v.render("plugin", "plugins", name, p)
+}
+
+// newestVersions is how many versions the page lists at first, besides older ones that are in use.
+const newestVersions = 3
+
+func versionsInUse(newestFirst []api.PluginVersion) (shown []api.PluginVersion) {
+	for i, version := range newestFirst {
+		if isIdle := version.Status == "kept" || version.Status == "aborted"; i < newestVersions || !isIdle || version.Jobs > 0 {
+			shown = append(shown, version)
+		}
+	}
+	return shown
+}
+
+// failureGroup is the failures of one version with the same error, apart from its numbers and ids.
+type failureGroup struct {
+	Newest  api.PluginFailure
+	Earlier []api.PluginFailure
+}
+
+func groupFailures(newestFirst []api.PluginFailure) (groups []failureGroup) {
+	places := map[[3]string]int{}
+	for _, f := range newestFirst {
+		cause := [3]string{f.SHA256, f.Reason, broker.ErrorPattern(f.Text)}
+		if i, isKnown := places[cause]; isKnown {
+			groups[i].Earlier = append(groups[i].Earlier, f)
+		} else {
+			places[cause], groups = len(groups), append(groups, failureGroup{Newest: f})
+		}
+	}
+	return groups
 }
 
 // seenState is the deployment that the form's page showed. Sending it along makes a repeated click fail instead of acting again.
@@ -142,7 +187,7 @@ func (v *visit) finishRollout(result api.Rollout, err error) error {
 		text = fmt.Sprintf("The trial has ended. Version %s handles all work.", broker.ShortDigest(d.SHA256))
 	}
 	if result.Incomplete != "" {
-		text += " Not every host has switched: see the list of hosts below."
+		text += " Not every host has switched: see the tab of its hosts."
 	}
 	for _, warning := range result.Warnings {
 		text += " " + capitalized(warning) + "."

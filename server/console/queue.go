@@ -1,6 +1,7 @@
 package console
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net/http"
@@ -63,6 +64,11 @@ func (v *visit) renderQueue(tab string, sendErr error) error {
 	if q.Info.Topic != nil && tab != "send" {
 		return v.redirect(v.url("topic", "name", name))
 	}
+	asksForMessages := cmp.Or(v.Param("state"), v.Param("where"), v.Param("from"), v.Param("span")) != ""
+	if tab == "" && q.Info.Jobs.On() && !asksForMessages {
+		return v.redirect(v.url("queue/jobs", "name", name))
+	}
+	tab = cmp.Or(tab, "messages")
 	s, err := v.snapshot()
 	if err != nil {
 		return err
@@ -70,14 +76,14 @@ func (v *visit) renderQueue(tab string, sendErr error) error {
 	p := queuePage{queueRow: newQueueRow(&q, s.monitors[name]), Tab: tab}
 	p.Topic, _, _ = broker.SplitSubscription(name)
 	switch tab {
-	case "":
+	case "messages":
 		err = v.fillMessages(&p)
 	case "settings":
 		p.Settings = slices.DeleteFunc(q.Info.Words(), func(s broker.Setting) bool { return s.Value == "" })
 	case "send":
 		err = v.checkSends(name)
 	default:
-		err = broker.ErrInvalid.With("tab must be send or settings, or absent for the messages")
+		err = broker.ErrInvalid.With("tab must be messages, send or settings")
 	}
 	if err != nil {
 		return err

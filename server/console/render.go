@@ -55,7 +55,7 @@ func serveAsset(w http.ResponseWriter, r *http.Request) {
 // parsePages combines each page with the layout and the shared fragments.
 func (h *Handler) parsePages() map[string]*template.Template {
 	funcs := template.FuncMap{
-		"url": h.url, "item": itemValue, "escapeID": url.QueryEscape, "queueURL": h.queueURL, "messageURL": h.messageURL, "jobURL": h.jobURL, "traceURL": h.externalTraceURL,
+		"url": h.url, "item": itemValue, "escapeID": url.QueryEscape, "queueURL": h.queueURL, "messagesURL": h.messagesURL, "messageURL": h.messageURL, "jobURL": h.jobURL, "traceURL": h.externalTraceURL,
 		"asset":     func(name string) string { return h.url("static/"+name, "v", assetVersion()) },
 		"eventText": func(e api.Event) string { return english.Truncate(admin.EventText(&e.Event), 400) },
 	}

@@ -1,6 +1,7 @@
 package console
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -15,6 +16,7 @@ import (
 
 type tracePage struct {
 	ID        string
+	Queue     string // where it began
 	State     searchState
 	JobQueues map[string]bool
 	view.Waterfall
@@ -52,9 +54,10 @@ func showTrace(v *visit) error {
 	if err != nil {
 		return err
 	}
-	p.JobQueues = map[string]bool{}
+	p.Queue, p.JobQueues = req.Queue, map[string]bool{}
 	for _, step := range found {
 		q := s.byName[step.Queue]
+		p.Queue = cmp.Or(p.Queue, step.Queue)
 		p.JobQueues[step.Queue] = q != nil && q.Info.Jobs.On()
 	}
 	return v.render("trace", "traces", "Trace of "+p.ID, p)

@@ -97,6 +97,7 @@ const PAGES = {
   plugins: "/plugins",
   canary: "/plugin?name=shop",
   shadow: "/plugin?name=auditor",
+  pluginHosts: "/plugin?name=shop&tab=hosts",
   hosts: "/hosts",
   memory: "/memory",
   events: "/events",
@@ -254,7 +255,6 @@ test("an edit shows its diff and keeps large numbers exact", async () => {
 
 test("a job is retried, and its page follows it to its end", async () => {
   await page.goto("/queue?name=reports");
-  await link("Jobs", page.getByRole("main")).click();
   await page.getByLabel("Words, or a condition").fill(MARKUP);
   await button("Search").click();
   await link(MARKUP).click();
@@ -319,7 +319,7 @@ test("the overview leads to the line and the output of a failing TypeScript hand
   await link(/TypeError at handler\.ts/).click();
   await page.locator('main a[href*="/message?"]').first().click();
   await findsCause("failure-dead-letter");
-  await link("Trace", page.getByRole("main")).click();
+  await link(/^Trace$/, page.getByRole("main")).click();
   await page.getByText("Output of attempt 2").click();
   await findsCause("failure-trace");
 

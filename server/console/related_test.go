@@ -1,0 +1,87 @@
+package console
+
+import (
+	"encoding/json"
+	"fmt"
+	"html"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"parley/api"
+	"parley/broker"
+	"parley/host/config"
+	"parley/internal/hostsettings"
+)
+
+const wiredShop = `
+webhooks: [{name: paid, provider: github, secret: "env:SECRET", queue: shop}]
+services: [{name: Warehouse, queue: stock}]
+topics: [{name: news, subscriptions: [{name: all}]}]
+queues: [{name: shop, jobs: {}}, {name: stock}, {name: mail-eu}, {name: mail-us}, {name: newsletter}, {name: vault}]
+`
+
+// withWiredShop has a host whose plugin worker handles the job queue shop.
+func withWiredShop(t *testing.T) *site {
+	s := withQueues(t)
+	f, err := config.Parse("f.yaml", []byte(wiredShop))
+	s.ok(err)
+	defs, err := f.Definitions(func(string) bool { return false })
+	s.ok(err)
+	plan, err := s.admin.PlanApply(s.ctx, defs)
+	s.ok(err)
+	_, err = s.admin.Apply(s.ctx, plan)
+	s.ok(err)
+	s.ok(s.broker.PublishHost(s.ctx, broker.HostReport{Name: "h", Monitors: []broker.MonitorReport{
+		{Queue: "shop", Plugin: "worker", Capabilities: "clock\nqueue:shop\nqueue:mail-*\ntopic:news*\nservice:Warehouse"},
+		{Queue: "stock", Plugin: "free", Capabilities: "queue:*\nservice:*"},
+	}}, time.Hour))
+	settings, err := json.Marshal(hostsettings.Of(f))
+	s.ok(err)
+	s.ok(s.broker.PublishHostSettings(s.ctx, "h", string(settings), time.Hour))
+	return s
+}
+
+func TestAQueueItsPluginJobsDeadLettersAndTracesAreOneClickApart(t *testing.T) {
+	t.Parallel()
+	s := withWiredShop(t)
+	seq := s.deadLetter("shop", api.Outgoing{MessageID: "o-1"}, "Bad", "")
+	b := s.login(api.RoleRead)
+	pages := []string{"queue?name=shop&tab=messages", "queue/jobs?name=shop", "deadletters?queue=shop", "trace?queue=shop", "plugin?name=worker"}
+	details := []string{"queue/job?name=shop&id=o-1", fmt.Sprint("message?path=shop&seq=", seq), "trace?id=o-1", "plugin/logs?name=worker"}
+	for _, from := range slices.Concat(pages, details) {
+		_, content, _ := strings.Cut(html.UnescapeString(b.get(from).want(200).body), "<main")
+		for _, to := range pages {
+			if to != from && !strings.Contains(content, `href="`+prefix+"/"+to+`"`) {
+				t.Errorf("%s has no link to %s", from, to)
+			}
+		}
+	}
+	for target, want := range map[string]string{"queue?name=shop": "/queue/jobs", "queue?name=shop&state=ready": "/queue", "queue?name=stock": "/queue"} {
+		if got := b.get(target).want(200).Request.URL.Path; got != prefix+want {
+			t.Errorf("%s opens %s, want %s", target, got, want)
+		}
+	}
+	if text := s.login(api.RoleRead, "stock").get("trace?queue=shop").text(); strings.Contains(text, "worker") {
+		t.Errorf("a token of another queue sees the plugin: %s", text)
+	}
+}
+
+func TestTheMapHasWebhooksServicesAndGrantedSends(t *testing.T) {
+	t.Parallel()
+	s := withWiredShop(t)
+	text := s.login(api.RoleRead).get("map").want(200, "paid delivers to shop", "Warehouse receives on stock", "worker may send to shop",
+		"worker may send to mail-eu", "worker may send to mail-us", "worker may publish to news", "worker may begin dialogs with Warehouse").text()
+	for _, edge := range []string{"free may", "to newsletter", "publish to news/", "to vault"} {
+		if strings.Contains(text, edge) {
+			t.Errorf("the map has %q", edge)
+		}
+	}
+	text = s.login(api.RoleRead, "shop").get("map").want(200, "worker may send to shop").text()
+	for _, name := range []string{"paid", "Warehouse", "mail-eu"} {
+		if strings.Contains(text, name) {
+			t.Errorf("a scoped token sees %s", name)
+		}
+	}
+}

@@ -13,8 +13,8 @@ import (
 	"parley/broker"
 )
 
-// batchSize bounds how many messages are locked at once, so that none waits long under its lock.
-const batchSize = 250
+// defaultBatchSize bounds how many messages are locked at once, so that none waits long under its lock.
+const defaultBatchSize = 250
 
 // settleGrace is how long a batch may take to settle after the context has ended.
 const settleGrace = 10 * time.Second
@@ -27,6 +27,8 @@ type Consumer struct {
 	Use       func([]api.Message) error
 	// Released makes the error of a batch that Use failed on, and that went back to its queue.
 	Released func(useErr error) error
+
+	BatchSize int // 0: the default
 }
 
 // Run receives up to req.Max messages, passes each batch to Use, and then settles it with s, even if ctx has ended meanwhile.
@@ -41,7 +43,7 @@ func (c *Consumer) Run(ctx context.Context, req api.ReceiveRequest, s api.Settle
 	oneCall := s.Action == api.ActionAbandon || s.Action == api.ActionRelease || req.OneGroup || len(req.SequenceNumbers) > 0
 	for left := cmp.Or(req.Max, 1); ; req.Wait = 0 {
 		if req.Max = left; !oneCall {
-			req.Max = min(left, batchSize)
+			req.Max = min(left, cmp.Or(c.BatchSize, defaultBatchSize))
 		}
 		messages, err := c.Receive(ctx, req)
 		if err != nil || len(messages) == 0 {

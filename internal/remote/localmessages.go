@@ -3,6 +3,8 @@ package remote
 import (
 	"cmp"
 	"context"
+	"math"
+	"slices"
 	"time"
 
 	"parley/api"
@@ -36,9 +38,6 @@ func (l local) SettleAll(ctx context.Context, path string, lockTokens []string, 
 	if err := l.AuthorizeSettlement(ctx, path, s.Action); err != nil {
 		return nil, err
 	}
-	if len(lockTokens) > maxSettlements {
-		return nil, broker.ErrInvalid.With("one call settles at most %d deliveries", maxSettlements)
-	}
 	requests := make([]api.SettleRequest, len(lockTokens))
 	for i, token := range lockTokens {
 		requests[i] = api.SettleRequest{Path: path, LockToken: token, Settlement: s}
@@ -47,8 +46,22 @@ func (l local) SettleAll(ctx context.Context, path string, lockTokens []string, 
 	return failures, nil
 }
 
-// maxSettlements is far above what one receive returns, and bounds the memory of a request.
-const maxSettlements = 100_000
+// EachSession streams its result, since a queue may have more sessions than one frame takes.
+func (l local) EachSession(ctx context.Context, queue string, yield func(api.Session) bool) error {
+	all, err := l.Sessions(ctx, queue)
+	slices.Values(all)(yield)
+	return err
+}
+
+// EachEndpoint yields the endpoints as they are read, unless the filter asks for an order.
+func (l local) EachEndpoint(ctx context.Context, filter api.EndpointFilter, yield func(api.Endpoint) bool) error {
+	if filter.Service == "" && !filter.Unanswered {
+		return l.Layer.EachEndpoint(ctx, filter.Queue, filter.State, yield)
+	}
+	found, _, err := l.FindEndpoints(ctx, filter, "", math.MaxInt)
+	slices.Values(found)(yield)
+	return err
+}
 
 func (l local) ClearSessionState(ctx context.Context, queue, session string, keys []string) (api.SessionStateChanged, error) {
 	return l.Layer.ClearSessionState(ctx, queue, session, keys...)

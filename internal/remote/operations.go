@@ -76,7 +76,7 @@ func (u *UseCases) bindings(l local) []binding {
 		bind("Renew", &u.Renew, l.Renew, changes),
 		bind("RenewWithProgress", &u.RenewWithProgress, l.RenewWithProgress, changes),
 
-		bind("Sessions", &u.Sessions, l.Sessions),
+		bind("EachSession", &u.EachSession, l.EachSession),
 		bind("SessionState", &u.SessionState, l.SessionState),
 		bind("SetSessionState", &u.SetSessionState, l.SetSessionState, changes, recorded),
 		bind("ClearSessionState", &u.ClearSessionState, l.ClearSessionState, changes, recorded),
@@ -94,7 +94,6 @@ func (u *UseCases) bindings(l local) []binding {
 		bind("MoveDialog", &u.MoveDialog, l.MoveDialog, changes, recorded),
 		bind("Endpoint", &u.Endpoint, l.Endpoint),
 		bind("EachEndpoint", &u.EachEndpoint, l.EachEndpoint),
-		bind("FindEndpoints", &u.FindEndpoints, l.FindEndpoints),
 		bind("Dialog", &u.Dialog, l.Dialog),
 		bind("RetainedMessages", &u.RetainedMessages, l.RetainedMessages),
 		bind("ArchivedDialogs", &u.ArchivedDialogs, l.ArchivedDialogs),

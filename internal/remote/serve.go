@@ -44,6 +44,24 @@ func (r *Request) Decode(body []byte, maxJSON int) error {
 	if err != nil {
 		return broker.ErrInvalid.With("the request %s is rejected: %v", r.Name, err)
 	}
+	return r.checkBatchSize()
+}
+
+// MaxReceived is how many messages one call receives or settles, as in the HTTP API. A host holds them all in memory.
+const MaxReceived = 100
+
+func (r *Request) checkBatchSize() error {
+	size := 0
+	switch r.Name {
+	case "Receive":
+		req := r.arguments[0].Interface().(api.ReceiveRequest)
+		size = max(req.Max, len(req.SequenceNumbers))
+	case "SettleAll":
+		size = r.arguments[1].Len()
+	}
+	if size > MaxReceived {
+		return broker.ErrInvalid.With("a host delivers at most %d messages at once, and these %d cannot be split into batches: ask for fewer", MaxReceived, size)
+	}
 	return nil
 }
 

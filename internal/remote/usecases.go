@@ -42,7 +42,7 @@ type UseCases struct {
 	Renew             func(context.Context, string, string) (api.Settled, error)
 	RenewWithProgress func(context.Context, string, string, []byte) (api.Settled, error)
 
-	Sessions          func(context.Context, string) ([]api.Session, error)
+	EachSession       func(context.Context, string, func(api.Session) bool) error
 	SessionState      func(context.Context, string, string) ([]api.SessionState, error)
 	SetSessionState   func(context.Context, string, string, string, []byte) (api.SessionStateChanged, error)
 	ClearSessionState func(context.Context, string, string, []string) (api.SessionStateChanged, error)
@@ -59,8 +59,7 @@ type UseCases struct {
 	SetTimer         func(context.Context, api.TimerRequest) (api.Timer, error)
 	MoveDialog       func(context.Context, api.MoveDialogRequest) (api.Endpoint, error)
 	Endpoint         func(context.Context, string) (api.Endpoint, error)
-	EachEndpoint     func(context.Context, string, string, func(api.Endpoint) bool) error
-	FindEndpoints    func(context.Context, api.EndpointFilter, string, int) ([]api.Endpoint, string, error)
+	EachEndpoint     func(context.Context, api.EndpointFilter, func(api.Endpoint) bool) error
 	Dialog           func(context.Context, string, int) (_ api.Dialog, isScoped bool, _ error)
 	RetainedMessages func(context.Context, string) ([]api.RetainedMessage, error)
 	ArchivedDialogs  func(context.Context, api.ArchiveRequest) ([]api.ArchivedDialog, string, error)

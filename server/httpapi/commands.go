@@ -67,6 +67,9 @@ func (c *call) conceal(err error) error {
 	if cause := context.Cause(c.ctx); errors.Is(cause, broker.ErrUnauthenticated) {
 		return cause
 	}
+	if err == context.Canceled && c.h.draining.Err() != nil { // one that wraps it says more, such as how to resume
+		return broker.ErrUnreachable.With("the host is shutting down; run the command again")
+	}
 	if c.isTrusted() {
 		return err
 	}

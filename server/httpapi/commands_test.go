@@ -27,7 +27,7 @@ var commandRoles = map[string]string{
 	"send operate":                    "SignalJob CancelJob",
 	"read operate": "Queues Queue MemoryUsage DeadLetterState DeadLetterGroups SearchDeadLetters ResubmitJobs BulkActions BulkAction JobFailures Jobs " +
 		"ArchivedDialogs Transcript JobWithSteps SearchJobs PreviewBulkJobs PlanRerun SchedulePage Schedule AllDefinitions Plugin PluginLogs Events Trace Workers " +
-		"Sessions SessionState Topics Topic Rules Rule TestRules Endpoint EachEndpoint FindEndpoints Dialog RetainedMessages Definition Hosts Monitor Audit Databases",
+		"EachSession SessionState Topics Topic Rules Rule TestRules Endpoint EachEndpoint Dialog RetainedMessages Definition Hosts Monitor Audit Databases",
 	"operate":             "Resubmit PlanResubmit RunResubmit StartBulkAction ResumeBulkAction CancelBulkAction RetryJob RerunJob",
 	"read operate deploy": "Plugins PluginVersions PluginTrial",
 	"deploy":              "CheckPluginName DeployPlugin PromotePlugin RollBackPlugin RolloutStatus",

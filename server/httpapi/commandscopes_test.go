@@ -82,7 +82,7 @@ func TestCommandsThatNameAConversationEnforceScopes(t *testing.T) {
 	if shown := fmt.Sprintf("%+v", dialog); err != nil || !isScoped || len(dialog.Sides) != 1 || strings.Contains(shown, "bank-ledger") {
 		t.Errorf("a conversation with a foreign far side: got %s, %v", shown, err)
 	}
-	must(t, shop.EachEndpoint(ctx, "", "", func(e api.Endpoint) bool {
+	must(t, shop.EachEndpoint(ctx, api.EndpointFilter{}, func(e api.Endpoint) bool {
 		if e.Queue == "bank-ledger" {
 			t.Errorf("the list has a foreign side: %+v", e)
 		}

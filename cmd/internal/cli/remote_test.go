@@ -243,3 +243,41 @@ func TestADeployTokenGetsTheHintsOfItsErrors(t *testing.T) {
 	h.must("plugin", "deploy", "shop", "--file", h.asks("none", "[]"))
 	pipeline.fails(2, "plugin deploy shop --file "+h.asks("more", "[state]"), "may not do: deploy it with --allow")
 }
+
+func TestAReceiveThroughAHostIsBoundedAndEndsWithTheHost(t *testing.T) {
+	t.Parallel()
+	h := newRemoteHost(t)
+	h.must("send", "plain", "--count", "250", "--body", "x")
+	h.fails(2, "receive plain --max 101 --settle abandon", "at most 100 messages at once")
+	if r := h.remotely("receive", "plain", "--max", "1000", "-o", "json"); r.code != 0 || len(r.lines(t)) != 250 {
+		t.Errorf("a receive in batches: exit %d with %d messages: %s", r.code, len(r.lines(t)), r.err)
+	}
+	h.wantCount("plain", "total", 0)
+
+	isWaiting := make(chan struct{})
+	front := h.behind(func(w http.ResponseWriter, r *http.Request, host http.Handler) {
+		if filepath.Base(r.URL.Path) == "Receive" {
+			w = headerWatcher{w, isWaiting}
+		}
+		host.ServeHTTP(w, r)
+	})
+	front.Start()
+	go func() {
+		<-isWaiting
+		h.restart()
+		close(isWaiting)
+	}()
+	h.with("PARLEY_REMOTE", front.URL).fails(5, "receive plain --wait 1h", "the host is shutting down")
+	<-isWaiting
+}
+
+// headerWatcher reports when the host has begun its answer.
+type headerWatcher struct {
+	http.ResponseWriter
+	begun chan<- struct{}
+}
+
+func (w headerWatcher) WriteHeader(status int) {
+	w.ResponseWriter.WriteHeader(status)
+	w.begun <- struct{}{}
+}

@@ -11,6 +11,7 @@ import (
 	"parley/broker"
 	"parley/cmd/internal/cli/term"
 	"parley/internal/consume"
+	"parley/internal/remote"
 )
 
 // PrintAndSettle receives messages, prints them, and then settles them with s. Nobody knows how much was seen of output that
@@ -41,6 +42,9 @@ func PrintAndSettle(c *term.Console, cmd *cobra.Command, conn *Link, req api.Rec
 		Released: func(err error) error { // not wrapped: a closed pipe would otherwise end the command silently
 			return fmt.Errorf("the output cannot be written, so the messages were released to %s: %v", req.Path, errors.Unwrap(err))
 		},
+	}
+	if isRemote := conn.Redis == nil; isRemote {
+		consumer.BatchSize = remote.MaxReceived
 	}
 	if err := consumer.Run(cmd.Context(), req, s); err != nil {
 		return err

@@ -1,10 +1,6 @@
 package dialogcmd
 
 import (
-	"context"
-	"math"
-	"slices"
-
 	"github.com/spf13/cobra"
 
 	"parley/api"
@@ -27,7 +23,7 @@ handler that never ends its conversations.`,
 		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, _ []string) error {
 			p := g.Out.Rows(cmd, "HANDLE", "STATE", "QUEUE", "SERVICE", "FAR SERVICE", "WAITING", "IN TRANSMISSION", "EXPIRES", "SENT", "RECEIVED", "SKIPPED", "UNANSWERED SINCE")
 			n := 0
-			err := eachEndpoint(cmd.Context(), c, filter, func(e api.Endpoint) bool {
+			err := c.Admin.EachEndpoint(cmd.Context(), filter, func(e api.Endpoint) bool {
 				n++
 				p.Row(e, e.ConversationHandle, e.State, e.Queue, e.ServiceName, e.FarServiceName, e.Waiting, e.InTransmission, e.ExpiresAt,
 					countCell(e.NextSend), countCell(e.NextReceive), e.Skipped, e.UnansweredSince)
@@ -54,16 +50,6 @@ handler that never ends its conversations.`,
 	cmd.Flags().StringVar(&filter.Service, "service", "", "only those with this service on either side, oldest first")
 	cmd.Flags().BoolVar(&filter.Unanswered, "unanswered", false, "only initiators that have received nothing since they last sent, longest wait first")
 	return cmd
-}
-
-// eachEndpoint streams the endpoints, unless the filter asks for an order.
-func eachEndpoint(ctx context.Context, c *cmdutil.Link, filter api.EndpointFilter, yield func(api.Endpoint) bool) error {
-	if filter.Service == "" && !filter.Unanswered {
-		return c.Admin.EachEndpoint(ctx, filter.Queue, filter.State, yield)
-	}
-	found, _, err := c.Admin.FindEndpoints(ctx, filter, "", math.MaxInt)
-	slices.Values(found)(yield)
-	return err
 }
 
 // countCell is empty for a side that has ended.

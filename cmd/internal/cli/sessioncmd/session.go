@@ -3,6 +3,7 @@ package sessioncmd
 import (
 	"github.com/spf13/cobra"
 
+	"parley/api"
 	"parley/cmd/internal/cli/cmdutil"
 )
 
@@ -18,13 +19,13 @@ func (g commands) list() *cobra.Command {
 		Short: "List the sessions that have messages or state",
 		Args:  cmdutil.Exactly("QUEUE"),
 		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, args []string) error {
-			all, err := c.Admin.Sessions(cmd.Context(), args[0])
+			p := g.Out.Rows(cmd, "SESSION", "READY", "LOCKED", "RETRYING", "DEFERRED", "OLDEST", "STATE KEYS")
+			err := c.Admin.EachSession(cmd.Context(), args[0], func(s api.Session) bool {
+				p.Row(s, s.Session, s.Ready, s.Locked, s.Retrying, s.Deferred, s.Oldest, s.StateKeys)
+				return p.Err == nil
+			})
 			if err != nil {
 				return err
-			}
-			p := g.Out.Rows(cmd, "SESSION", "READY", "LOCKED", "RETRYING", "DEFERRED", "OLDEST", "STATE KEYS")
-			for _, s := range all {
-				p.Row(s, s.Session, s.Ready, s.Locked, s.Retrying, s.Deferred, s.Oldest, s.StateKeys)
 			}
 			return p.End("no sessions on " + args[0])
 		}),

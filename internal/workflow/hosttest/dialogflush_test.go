@@ -54,7 +54,8 @@ func TestAWorkflowEndsOnlyOnceItsSendsAreHandled(t *testing.T) {
 				return len(sides) == 1 && sides[0].Waiting == int64(strings.Count(c[0], " "))
 			})
 			if !strings.HasSuffix(c[0], "receive") {
-				x.await("o", awaitsFlush)
+				poll := x.await("o", awaitsFlush).DueAt
+				x.eventually("a poll that finds them unhandled", func() bool { return x.await("o", awaitsFlush).DueAt.After(poll) })
 			}
 			stop := x.host(nil, x.warehouse())
 			x.await("o", c[1])

@@ -91,5 +91,10 @@ func TestWhatAHandlerSendsInVain(t *testing.T) {
 	if list := s.text("queue", "list"); !strings.Contains(list, "\nin: 1 transfer dead letter; parley deadletter list 'in/$Transfer/$DeadLetterQueue'\n") {
 		t.Errorf("the list has no note about it:\n%s", list)
 	}
+	for line, isNamed := range map[string]bool{"list in": true, "groups in": true, "list in/$Transfer/$DeadLetterQueue": false, "list out": false} {
+		if r := s.must(strings.Fields("deadletter " + line)...); strings.Contains(r.err, "1 transfer dead letter") != isNamed {
+			t.Errorf("deadletter %s warns %q", line, r.err)
+		}
+	}
 	s.must("audit")
 }

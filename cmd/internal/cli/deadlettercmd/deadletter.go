@@ -37,7 +37,7 @@ func (g commands) list() *cobra.Command {
 				return err
 			}
 			g.Out.WarnSkipped(skipped)
-			return p.End("no dead letters on " + args[0])
+			return g.endList(cmd, c, p, args[0])
 		}),
 	}
 	cmd.Flags().Int64Var(&from, "from", 0, "first sequence number to show")

@@ -32,7 +32,7 @@ Dead letters in a group have the same reason, plugin, message type and error tex
 			for _, one := range found.Groups {
 				p.Row(one, one.Group, one.Count, one.Reason, one.Pattern, term.ShortType(one.MessageType), one.Digest[:min(len(one.Digest), term.ShownDigest)], one.First, one.Last)
 			}
-			return p.End("no dead letters on " + args[0])
+			return g.endList(cmd, c, p, args[0])
 		}),
 	}
 	s.Flags(cmd)

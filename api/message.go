@@ -110,7 +110,7 @@ func NewMessage(m *broker.Message) Message {
 		ConversationHandle: m.Conversation, ConversationGroupID: m.Group, MessageSequenceNumber: m.MessageSeq,
 		ServiceName: m.Service, FarServiceName: m.FarService, Contract: m.Contract, Validation: m.Validation,
 		Priority: m.Priority, Status: string(m.Status), EnqueuedTime: Time(m.EnqueuedAt), ExpiresAt: Time(m.ExpiresAt),
-		ScheduledTime: Time(m.ScheduledAt), DeliveryCount: m.DeliveryCount, RollbackCount: m.PoisonCount, LastError: m.LastError,
+		ScheduledTime: dueTime(m), DeliveryCount: m.DeliveryCount, RollbackCount: m.PoisonCount, LastError: m.LastError,
 		StandardProperties: StandardProperties(m.StandardProperties), BodyBase64: base64.StdEncoding.EncodeToString(m.Body),
 	}
 	j.Stored = m
@@ -204,4 +204,11 @@ func (j *Message) addProperties(m *broker.Message) {
 			j.PropertiesBase64[k] = []byte(text)
 		}
 	}
+}
+
+func dueTime(m *broker.Message) Time {
+	if m.WaitsWithoutDeadline() {
+		return Time{}
+	}
+	return Time(m.ScheduledAt)
 }

@@ -150,3 +150,9 @@ type Receipt struct {
 	MessageID      string
 	Duplicate      bool // it was dropped, because its id is that of an unfinished job, or of a recent message in a queue that detects duplicates
 }
+
+// WaitsWithoutDeadline reports whether m stands for a workflow that no timer will wake. It is then scheduled for 68 years; no deadline is later than 30.
+func (m *Message) WaitsWithoutDeadline() bool {
+	const never = 60 * 365 * 24 * time.Hour
+	return m.JobUID != "" && time.Until(m.ScheduledAt) > never
+}

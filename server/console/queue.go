@@ -148,6 +148,9 @@ func (v *visit) peekMessages(p *queuePage, tab stateTab, matcher *api.Matcher) e
 			return true
 		}
 		if matcher.Match(m.Stored) {
+			if m.Stored.WaitsWithoutDeadline() {
+				m.Status = string(broker.JobWaiting)
+			}
 			p.Messages = append(p.Messages, messageRow{
 				Seq: m.SequenceNumber, ID: m.MessageID, Type: m.MessageType, Status: m.Status, Preview: view.Preview(m.Bytes()),
 				LastError: english.Truncate(m.LastError, 300), Deliveries: m.DeliveryCount, Enqueued: m.EnqueuedTime, Due: m.ScheduledTime,

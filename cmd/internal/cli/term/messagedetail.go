@@ -77,6 +77,8 @@ func WaitsFor(m *broker.Message) string {
 		return "its group, held by " + m.Holder.Name
 	case m.Parked:
 		return "a dead letter that parks its group"
+	case m.WaitsWithoutDeadline():
+		return "what its workflow awaits"
 	case m.ScheduledAt.IsZero():
 		return ""
 	case m.Status == broker.StatusRetrying:

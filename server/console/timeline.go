@@ -75,6 +75,15 @@ func newTimelineRow(row jobview.Row, failure int) timelineRow {
 	return r
 }
 
+// workerWaitRow is the time before row in which the job was ready, and no worker had taken it.
+func workerWaitRow(row jobview.Row, since time.Time) timelineRow {
+	name := "Waiting for a worker"
+	if row.Index == 0 { // a delay may be part of it
+		name = "Before the first attempt"
+	}
+	return timelineRow{JobStep: api.JobStep{Kind: "queue", Name: name, Status: "queued", StartedTime: api.Time(since), FinishedTime: row.Steps[0].StartedTime}}
+}
+
 // foldedRow lasts from the first start to the last end, and has the most urgent status of its children.
 func foldedRow(children []api.JobStep) timelineRow {
 	r := timelineRow{Folded: jobview.Ordered(jobview.CountChildren(children)), Entries: len(children)}
@@ -108,7 +117,12 @@ func (v *visit) timelineOf(job *api.Job) (t timeline, err error) {
 		}
 		rows = jobview.Shorten(job.Steps, rows, failure, latest)
 	}
+	workerWaits := jobview.WorkerWaits(job)
 	for _, row := range rows {
+		if since, hasWaited := workerWaits[row.Index]; hasWaited && !row.IsGap && v.Param("children") == "" {
+			t.Timeline = append(t.Timeline, workerWaitRow(row, since))
+			delete(workerWaits, row.Index) // a failing child repeats the index of its fold
+		}
 		r := newTimelineRow(row, failure)
 		var own []timelineRow
 		if r.IsUnfolded = r.Child != nil && (r.IsFailure || r.Child.ID == v.Param("unfold")); r.IsUnfolded {

@@ -27,7 +27,23 @@ func (j *Journal) Timeline(job *broker.Job) []api.JobStep {
 	for i := len(j.undos) - 1; j.undoing() && i >= 0; i-- {
 		steps = append(steps, j.describe(j.undos[i], job))
 	}
+	startRepliesAtTheirRequests(steps)
 	return append(steps, j.unreadSignals()...)
+}
+
+// startRepliesAtTheirRequests corrects the start of a dialog's calls. A request and the wait for its reply are recorded together, but the request leaves
+// only when a worker takes the job again.
+func startRepliesAtTheirRequests(steps []api.JobStep) {
+	sent := map[string]api.Time{} // by conversation
+	for i := range steps {
+		switch step := &steps[i]; {
+		case step.Conversation == nil:
+		case step.Kind == "send" && step.Status == "completed":
+			step.StartedTime, sent[step.Conversation.ConversationID] = step.FinishedTime, step.FinishedTime
+		case step.Kind == "receive" && sent[step.Conversation.ConversationID].Time().After(step.StartedTime.Time()):
+			step.StartedTime = sent[step.Conversation.ConversationID]
+		}
+	}
 }
 
 func (j *Journal) unreadSignals() (steps []api.JobStep) {

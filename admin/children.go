@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"time"
@@ -13,7 +14,7 @@ import (
 )
 
 // addChildren gives the unfinished children of a timeline the status of their own jobs, where the principal may read those, and counts all.
-// It returns how many jobs it has asked for.
+// It returns how many jobs it has asked for. If some cannot be read, job gets a warning in place of the counts.
 func (a *Admin) addChildren(ctx context.Context, job *api.Job) (asked int) {
 	open := map[string][]*api.JobStep{}
 	for i := range job.Steps {
@@ -21,16 +22,24 @@ func (a *Admin) addChildren(ctx context.Context, job *api.Job) (asked int) {
 			open[step.Child.Queue] = append(open[step.Child.Queue], step)
 		}
 	}
+	var unread error
 	for queue, steps := range open {
 		ids := make([]string, len(steps))
 		for i, step := range steps {
 			ids[i] = step.Child.ID
 		}
 		asked += len(ids)
-		children, _ := a.broker.JobHistory().FindStatuses(ctx, queue, ids) // they then count as unfinished, and the parent can still be shown
+		children, err := a.broker.JobHistory().FindStatuses(ctx, queue, ids)
+		if broker.KindOf(err) != broker.ErrorNotFound { // else they have not arrived
+			unread = cmp.Or(unread, err)
+		}
 		for i := range children {
 			steps[i].ChildStatus, steps[i].Error = children[i].Status, children[i].Error
 		}
+	}
+	if unread != nil {
+		job.Warnings = append(job.Warnings, "the status of its children is unknown, because they could not be read: "+sharedText(unread))
+		return asked
 	}
 	job.Children = jobview.CountChildren(job.Steps)
 	return asked

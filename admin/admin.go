@@ -7,8 +7,10 @@
 package admin
 
 import (
+	"parley/broker"
 	"parley/broker/redisbroker"
 	"parley/client"
+	"parley/internal/stranded"
 )
 
 // Admin operates one namespace. It is safe for concurrent use.
@@ -17,12 +19,17 @@ type Admin struct {
 	broker *redisbroker.Broker
 	tokens cached[tokenIndex]
 	routes cached[routes]
+	losses cached[[]broker.Event]
+
+	requests *stranded.RequestFinder
 
 	histories *histories // by database; a pointer keeps Admin comparable
 }
 
 // New returns an Admin that uses c's connections.
-func New(c *client.Client) *Admin { return &Admin{client: c, broker: c.Broker()} }
+func New(c *client.Client) *Admin {
+	return &Admin{client: c, broker: c.Broker(), requests: new(stranded.RequestFinder)}
+}
 
 // Client returns the client that a was created with.
 func (a *Admin) Client() *client.Client { return a.client }

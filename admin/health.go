@@ -2,22 +2,22 @@ package admin
 
 import (
 	"context"
-	"fmt"
+	"slices"
+	"strings"
 	"time"
 
 	"parley/api"
 	"parley/broker"
 	"parley/internal/bottleneck"
-	"parley/internal/english"
 )
 
 const (
 	lagThreshold = time.Minute     // the wait for a worker at which a queue is lagging
-	inflowSpan   = 5 * time.Minute // over which new dead letters are counted
+	inflowSpan   = 5 * time.Minute // over which failures are counted
 )
 
-// describeQueues adds to each queue its hosts and its health.
-func (a *Admin) describeQueues(ctx context.Context, infos ...broker.QueueInfo) ([]api.Queue, error) {
+// describeQueues adds to each queue its hosts, its incidents and its health. all has the other queues too, or is nil.
+func (a *Admin) describeQueues(ctx context.Context, infos, all []broker.QueueInfo) ([]api.Queue, error) {
 	hosts, err := a.broker.ListHosts(ctx)
 	if err != nil {
 		return nil, err
@@ -30,20 +30,16 @@ func (a *Admin) describeQueues(ctx context.Context, infos ...broker.QueueInfo) (
 	if err != nil {
 		return nil, err
 	}
-	serving, stalled := map[string][]string{}, map[string]string{}
-	monitors := map[string][]broker.MonitorReport{}
+	serving, monitors := map[string][]string{}, map[string][]broker.MonitorReport{}
 	for _, h := range hosts {
 		for _, m := range h.Monitors {
 			if !principal(ctx).Unscoped() {
 				m.MemoryHolders = "" // it names the plugins of other scopes
 			}
-			monitors[m.Queue] = append(monitors[m.Queue], m)
-			if serving[m.Queue] = append(serving[m.Queue], h.Name); m.Recess != "" && stalled[m.Queue] == "" {
-				stalled[m.Queue] = "Plugin " + m.Plugin + " cannot run: " + m.Recess
-			}
+			monitors[m.Queue], serving[m.Queue] = append(monitors[m.Queue], m), append(serving[m.Queue], h.Name)
 		}
 	}
-	queues := make([]api.Queue, len(infos))
+	queues, inbound := make([]api.Queue, len(infos)), transmissionsByTarget(all)
 	var mayHaveFailed []string
 	for i := range infos {
 		q := &queues[i]
@@ -51,6 +47,9 @@ func (a *Admin) describeQueues(ctx context.Context, infos ...broker.QueueInfo) (
 		q.QueueState = api.NewQueueState(q.Info, serving)
 		q.Workers = workers[q.Name]
 		q.HeldBack = (*api.HeldBack)(bottleneck.Find(q.Info, monitors[q.Name], len(q.Workers) > 0))
+		for _, target := range append([]string{queueTarget + q.Name}, q.Services...) {
+			q.Inbound += inbound[target]
+		}
 		if q.Counts.DeadLetter+q.Counts.TransferDeadLetter > 0 || q.ForwardDeadTo != "" || len(q.DeadBy) > 0 {
 			mayHaveFailed = append(mayHaveFailed, q.Name)
 		}
@@ -61,19 +60,46 @@ func (a *Admin) describeQueues(ctx context.Context, infos ...broker.QueueInfo) (
 			return nil, err
 		}
 	}
-	memoryOf := a.memoryByQueue(ctx)
+	memoryOf, examiner := a.memoryByQueue(ctx), a.newExaminer(ctx)
 	for i := range queues {
 		q := &queues[i]
 		for _, t := range recent.Queues[q.Name] {
 			q.RecentDead += t.DeadLettered
 		}
-		q.Health, q.HealthDetail = healthOf(q, stalled[q.Name])
+		setHealth(q, examiner.examine(ctx, q, monitors[q.Name]))
 		addMemoryHealth(q, memoryOf(q.Name))
 	}
 	return queues, nil
 }
 
-// addMemoryHealth replaces the health of q if its server's memory is the worse trouble.
+// queueTarget precedes the name of a queue in the target of a transmission. Any other target is a service.
+const queueTarget = "queue:"
+
+func targetName(target string) string { return strings.Replace(target, queueTarget, "queue ", 1) }
+
+// transmissionsByTarget counts the messages that their target has rejected for now, or that wait behind such a one.
+func transmissionsByTarget(senders []broker.QueueInfo) map[string]int64 {
+	waiting := map[string]int64{}
+	for i := range senders {
+		for _, t := range senders[i].Transmit {
+			if t.Status != "" {
+				waiting[t.Target] += t.Waiting
+			}
+		}
+	}
+	return waiting
+}
+
+// setHealth gives q its incidents, and the health of the worst.
+func setHealth(q *api.Queue, found *evidence) {
+	q.Incidents = slices.Concat(stoppages(q, found), delays(q), failures(q, found))
+	api.SortIncidents(q.Incidents)
+	if q.Health, q.HealthDetail = api.HealthOK, ""; len(q.Incidents) > 0 {
+		q.Health, q.HealthDetail = q.Incidents[0].Health, q.Incidents[0].Cause
+	}
+}
+
+// addMemoryHealth replaces the health of q if its server's memory is the worse trouble. The incident is the namespace's.
 func addMemoryHealth(q *api.Queue, memory broker.ServerMemory) {
 	switch warning := memoryWarning(memory); {
 	case isFull(memory) && q.Health != api.HealthOff && q.Health != api.HealthBlocked:
@@ -81,34 +107,4 @@ func addMemoryHealth(q *api.Queue, memory broker.ServerMemory) {
 	case warning != "" && q.Health == api.HealthOK:
 		q.Health, q.HealthDetail = api.HealthLowMemory, warning+"; "+memoryAdvice
 	}
-}
-
-// healthOf returns the worst trouble of q. stalled says why its plugin cannot run, if so.
-func healthOf(q *api.Queue, stalled string) (health, detail string) {
-	d, age := q.Info.Disabled, q.Info.LongestWait()
-	switch off := q.Info.Status == broker.QueueOff; {
-	case off && d != nil:
-		return api.HealthOff, fmt.Sprintf("Message %d failed %s in a row: %s", d.SequenceNumber, english.Plural(d.Failures, "time"), english.Truncate(d.LastError, 300))
-	case off:
-		return api.HealthOff, "A poison message stopped it"
-	case len(q.Blocked) > 0:
-		return api.HealthBlocked, q.Blocked[0].Task + " is blocked: " + q.Blocked[0].Reason
-	case stalled != "":
-		return api.HealthBlocked, stalled
-	case q.ParkedGroups > 0:
-		return api.HealthBlocked, english.Plural(q.ParkedGroups, "group") + " parked behind dead letters"
-	case q.Info.Status != broker.QueueActive && d != nil && d.Client != "":
-		return api.HealthDisabled, "Disabled by " + d.Client
-	case q.Info.Status != broker.QueueActive:
-		return api.HealthDisabled, "Disabled by an operator"
-	case q.Counts.Ready > 0 && q.Counts.Locked == 0 && len(q.Hosts)+len(q.Workers)+q.Readers == 0 && q.ForwardTo == "" && q.Info.Topic == nil:
-		return api.HealthNoHost, "Messages are ready, and no host has a plugin for this queue"
-	case age >= lagThreshold:
-		return api.HealthLagging, "The oldest message has waited " + english.Duration(age)
-	case q.RecentDead > 0:
-		return api.HealthFailing, english.Plural(q.RecentDead, "new dead letter") + " in " + english.Duration(inflowSpan)
-	case !q.Info.WorkflowFailedAt.IsZero() && q.Info.At.Sub(q.Info.WorkflowFailedAt) < inflowSpan:
-		return api.HealthFailing, "A workflow failed in the last " + english.Duration(inflowSpan)
-	}
-	return api.HealthOK, ""
 }

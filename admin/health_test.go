@@ -24,15 +24,15 @@ func TestHealthIsTheWorstTrouble(t *testing.T) {
 		{func() { info.Counts.Ready = 1 }, api.HealthNoHost, "Messages are ready, and no host has a plugin for this queue"},
 		{func() { info.Status = broker.QueueSendDisabled }, api.HealthDisabled, "Disabled by an operator"},
 		{func() { info.Parked = 1 }, api.HealthBlocked, "1 group parked behind dead letters"},
-		{func() { stalled = "cannot run" }, api.HealthBlocked, "cannot run"},
+		{func() { stalled = "no key" }, api.HealthBlocked, "Plugin p cannot run: no key"},
 		{func() { info.Blocked = []broker.BlockedTask{{Task: "forwarding", Reason: "full"}} }, api.HealthBlocked, "forwarding is blocked: full"},
 		{func() { info.Status = broker.QueueOff }, api.HealthOff, "A poison message stopped it"},
 	} {
 		c.add()
 		q := api.NewQueue(info)
 		q.QueueState = &api.QueueState{RecentDead: recent}
-		if health, detail := healthOf(&q, stalled); health != c.health || detail != c.detail {
-			t.Errorf("got %s, %q; want %s, %q", health, detail, c.health, c.detail)
+		if setHealth(&q, &evidence{monitors: []broker.MonitorReport{{Plugin: "p", Recess: stalled}}}); q.Health != c.health || q.HealthDetail != c.detail {
+			t.Errorf("got %s, %q; want %s, %q", q.Health, q.HealthDetail, c.health, c.detail)
 		}
 	}
 }

@@ -52,7 +52,7 @@ func (a *Admin) RecordHistory(ctx context.Context) error {
 	return a.broker.RecordHistory(ctx)
 }
 
-// Monitor returns the counts and activation of every queue, each followed by its dead-letter queue if a plugin handles that.
+// Monitor returns the counts, activation and incidents of every queue, each followed by its dead-letter queue if a plugin handles that.
 // If some queues cannot be read, it returns the others and an error.
 func (a *Admin) Monitor(ctx context.Context) ([]api.QueueMonitor, error) {
 	hosts, err := a.Hosts(ctx)
@@ -60,13 +60,13 @@ func (a *Admin) Monitor(ctx context.Context) ([]api.QueueMonitor, error) {
 		return nil, err
 	}
 	monitors := api.MonitorsByQueue(hosts)
-	queues, failed := a.queueInfos(ctx)
+	queues, failed := a.Queues(ctx)
 	var samples []api.QueueMonitor
 	for i := range queues {
-		q := &queues[i]
+		q := queues[i].Info
 		samples = append(samples, api.QueueMonitor{
 			Time: api.Time(q.At), Name: q.Name, Status: string(q.Status), Readers: q.Readers, Counts: api.Counts(q.Counts),
-			Activation: api.NewActivation(monitors[q.Name]), Info: q,
+			Activation: api.NewActivation(monitors[q.Name]), Incidents: queues[i].Incidents, Info: q,
 		})
 		path := broker.FormatDeadLetterPath(q.Name)
 		if len(monitors[path]) == 0 {

@@ -30,7 +30,7 @@ func (a *Admin) Queues(ctx context.Context) ([]api.Queue, error) {
 	if failed != nil && len(infos) == 0 {
 		return nil, failed
 	}
-	queues, err := a.describeQueues(ctx, infos...)
+	queues, err := a.describeQueues(ctx, infos, infos)
 	return queues, cmp.Or(err, failed)
 }
 
@@ -63,7 +63,12 @@ func (a *Admin) Queue(ctx context.Context, name string) (api.Queue, error) {
 	if err != nil {
 		return api.Queue{}, err
 	}
-	described, err := a.describeQueues(ctx, info)
+	var senders []broker.QueueInfo
+	mayBeFull := info.MaxSize > 0 && info.QuotaBytes+int64(info.MaxMessageSize) > int64(info.MaxSize)
+	if info.Status != broker.QueueActive || mayBeFull {
+		senders, _ = a.queueInfos(ctx) // one that cannot be read must not hide this queue
+	}
+	described, err := a.describeQueues(ctx, []broker.QueueInfo{info}, senders)
 	if err != nil {
 		return api.Queue{}, err
 	}

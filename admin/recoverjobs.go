@@ -5,6 +5,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/stranded"
 )
 
 // withdrawnVersions returns the digests of the withdrawn versions that workflows of a queue are pinned to.
@@ -19,7 +20,7 @@ func (a *Admin) withdrawnVersions(ctx context.Context, queue string) (map[string
 		if err != nil {
 			return nil, err
 		}
-		withdrawn[v.Digest] = isWithdrawn(&d, v.Digest)
+		withdrawn[v.Digest] = stranded.IsWithdrawn(&d, v.Digest)
 	}
 	return withdrawn, err
 }

@@ -3,13 +3,13 @@ package admin
 import (
 	"context"
 	"fmt"
-	"slices"
 	"time"
 
 	"parley/api"
 	"parley/broker"
 	"parley/host/guest"
 	"parley/internal/english"
+	"parley/internal/stranded"
 	"parley/internal/workflow"
 	"parley/internal/workflow/journal"
 )
@@ -39,7 +39,7 @@ func (a *Admin) stayingChildWarnings(ctx context.Context, d *broker.Deployment, 
 	held, _ := a.broker.HeldVersions(ctx) // the rollback has succeeded, and must not report the opposite
 	for i := range held {
 		v := &held[i]
-		if v.Plugin != d.Plugin || v.Jobs == 0 || !isWithdrawn(d, v.Digest) {
+		if v.Plugin != d.Plugin || v.Jobs == 0 || !stranded.IsWithdrawn(d, v.Digest) {
 			continue
 		}
 		count := childCount{admin: a, withdrawn: v, deployed: d.Digest}
@@ -57,12 +57,6 @@ func (a *Admin) stayingChildWarnings(ctx context.Context, d *broker.Deployment, 
 		}
 	}
 	return warnings
-}
-
-// isWithdrawn reports whether a rollback or an aborted canary has ended a version.
-func isWithdrawn(d *broker.Deployment, digest string) bool {
-	_, isKnown := d.Version(digest)
-	return isKnown && digest != d.Digest && digest != d.OnTrial() && !slices.Contains(d.WayBack(), digest)
 }
 
 // search visits the version's workflows. Most parents wait, so it rarely has to read a backlog.

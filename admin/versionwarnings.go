@@ -10,6 +10,7 @@ import (
 	"parley/broker"
 	"parley/host/guest"
 	"parley/internal/english"
+	"parley/internal/stranded"
 )
 
 // These warnings follow a change that has been made. So a read that fails leaves one out, and must not report the opposite.
@@ -39,7 +40,7 @@ func (a *Admin) notePinnedJobs(ctx context.Context, d *api.Deployed) (warnings [
 // strandedJobWarnings says what rollbacks and aborted canaries have left.
 func strandedJobWarnings(d *broker.Deployment, held []broker.HeldVersion) (warnings []string) {
 	for _, v := range held {
-		if v.Plugin == d.Plugin && v.Jobs > 0 && isWithdrawn(d, v.Digest) {
+		if v.Plugin == d.Plugin && v.Jobs > 0 && stranded.IsWithdrawn(d, v.Digest) {
 			warnings = append(warnings, fmt.Sprintf("the withdrawn version %s still has %s; to bring such jobs back to version %s, run parley job upgrade %s --recover",
 				broker.ShortDigest(v.Digest), english.Plural(v.Jobs, "unfinished job"), broker.ShortDigest(d.Digest), english.ShellWord(v.Queue)))
 		}

@@ -13,7 +13,8 @@ type QueueMonitor struct {
 	Counts    Counts   `json:"counts"`
 	PerSecond *float64 `json:"total_change_per_second"` // null in the first sample
 
-	Activation *Activation `json:"activation"` // null if no host runs a plugin on it
+	Activation *Activation `json:"activation"`          // null if no host runs a plugin on it
+	Incidents  []Incident  `json:"incidents,omitempty"` // the worst first
 
 	Info *broker.QueueInfo `json:"-"` // nil for a dead-letter queue
 }

@@ -215,13 +215,16 @@ type QueueState struct {
 	HealthDetail string `json:"health_detail"`       // what causes it
 	RecentDead   int64  `json:"recent_dead_letters"` // dead-lettered in the last five minutes
 
+	Incidents []Incident `json:"incidents,omitempty"`            // the worst first
+	Inbound   int64      `json:"inbound_transmission,omitempty"` // messages that wait for it in the transmission queues of others
+
 	HeldBack     *HeldBack `json:"held_back"`     // null unless messages wait for a limit
 	WaitingSince Time      `json:"waiting_since"` // start of the longest current wait for a worker, without backoffs; null if no message waits for one
 }
 
 // HeldBack is the limit that keeps a queue's messages waiting.
 type HeldBack struct {
-	Limit   string `json:"reason"`  // readers, memory, connections, rate, circuit, suspects or no_consumer
+	Limit   string `json:"reason"`  // readers, memory, connections, rate, circuit, suspects, pinned_version or no_consumer
 	Setting string `json:"setting"` // that lifts it; empty if none does
 	Detail  string `json:"detail"`  // the cause and the remedy, for people
 }
@@ -229,11 +232,11 @@ type HeldBack struct {
 // The values of QueueState.Health, worst first.
 const (
 	HealthOff       = "off"        // a poison message stopped it
-	HealthBlocked   = "blocked"    // maintenance cannot proceed, Redis is full, its plugin cannot run, or dead letters park a group
+	HealthBlocked   = "blocked"    // maintenance or transmission cannot proceed, Redis is full, its plugin cannot run, or dead letters park a group
 	HealthDisabled  = "disabled"   // an operator stopped it, or its sends or receives
 	HealthNoHost    = "no_host"    // messages are ready, and nobody receives them
 	HealthLagging   = "lagging"    // a message has waited for a worker for a minute or more
-	HealthFailing   = "failing"    // it has recent dead letters
+	HealthFailing   = "failing"    // work has recently failed, or is stranded
 	HealthLowMemory = "low_memory" // its Redis server is nearly full
 	HealthOK        = "healthy"
 )

@@ -62,8 +62,9 @@ type DatabaseReport struct {
 
 	FenceIsLate bool `json:"fence_is_late,omitempty"` // the recovery fence rises only when a host reconnects; set by the broker
 
-	PendingReceipts int64         `json:"pending_receipts"` // committed, and not yet applied
-	OutboxLag       time.Duration `json:"outbox_lag"`       // age of the oldest unsent row
+	PendingReceipts int64         `json:"pending_receipts"`      // committed, and not yet applied
+	PendingFor      time.Duration `json:"pending_for,omitempty"` // for how long every sweep of the reporting host has left some
+	OutboxLag       time.Duration `json:"outbox_lag"`            // age of the oldest unsent row
 	StuckRows       int64         `json:"stuck_rows"`
 	RewoundQueues   int64         `json:"rewound_queues,omitempty"` // queues for which the broker was found, in the last day, to have lost data older than the horizon
 	Stuck           []StuckRow    `json:"stuck,omitempty"`          // the first MaxStuckRows

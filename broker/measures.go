@@ -11,6 +11,8 @@ type Measures struct {
 	Hosts   int            // that publish queue monitors
 	Servers []ServerMemory // the server, or each master of a Cluster
 
+	HostDifferences int // settings in which the config files of hosts differ; a host fills it in
+
 	Databases []DatabaseReport
 	// Masters says of each master of a Cluster, by address, whether it answers and accepts writes.
 	Masters map[string]bool
@@ -27,6 +29,10 @@ type QueueMeasures struct {
 	JobCounts map[JobStatus]int64 // nil unless it is a job queue
 	Monitors  []MonitorReport     // of all hosts; nil if no message is ready, locked or retrying
 	IsPolled  bool                // by a Node or Python worker; set like Monitors
+
+	// A host fills these in.
+	WithdrawnJobs      int64 // unfinished workflows on a version that was aborted or rolled back
+	UnansweredRequests int64 // of its initiators, which their service has consumed without a reply; within a sample
 }
 
 // MaxMeasuredReasons caps the dead-letter reasons that Measure reports per queue, because handlers can make up any number.

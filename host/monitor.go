@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/bottleneck"
 )
 
 // monitor is the queue monitor of one activated queue. It holds the parts that serve the queue, and the Host reaches them only through its methods. See wiring.go.
@@ -97,6 +98,9 @@ func (m *monitor) info() MonitorInfo {
 	}
 	m.activation.describe(&i)
 	i.waitsFor = waitsFor(m.database, p, i.Running, i.MaxReaders)
+	if i.waitsFor == "" && time.Since(time.Unix(m.attempts.unloadableAt.Load(), 0)) < unloadableFor {
+		i.waitsFor = bottleneck.PinnedVersion
+	}
 	i.Fault, i.RetryAt = m.breaker.lastFault()
 	i.LastError, i.LastEmpty = cmp.Or(m.log.lastError(), i.Fault), m.reporter.lastFoundEmpty()
 	return i

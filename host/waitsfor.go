@@ -1,6 +1,13 @@
 package host
 
-import "parley/internal/bottleneck"
+import (
+	"time"
+
+	"parley/internal/bottleneck"
+)
+
+// unloadableFor outlasts the backoff of a job whose pinned version cannot be loaded.
+const unloadableFor = 6 * time.Minute
 
 // memoryWaiter is a Runner whose attempts may wait for memory.
 type memoryWaiter interface{ WaitingForMemory() bool }

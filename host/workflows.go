@@ -3,6 +3,8 @@ package host
 import (
 	"context"
 	"fmt"
+	"sync/atomic"
+	"time"
 
 	"parley/broker"
 	"parley/internal/workflow"
@@ -24,6 +26,8 @@ type jobCode struct {
 	plugin *plugin
 	inv    *Invocation
 	ran    Result // of the last run
+
+	unloadableAt *atomic.Int64 // of attempts
 }
 
 // runJob makes the attempt at a job, which may turn out to be a workflow.
@@ -31,7 +35,7 @@ func (a *attempts) runJob(ctx context.Context, p *plugin, inv *Invocation) Resul
 	if a.workflows.Store == nil {
 		return p.runner.Run(ctx, inv)
 	}
-	code := &jobCode{pinned: a.pinned, plugin: p, inv: inv}
+	code := &jobCode{pinned: a.pinned, plugin: p, inv: inv, unloadableAt: &a.unloadableAt}
 	settlement, report, err := a.workflows.Deliver(ctx, workflow.Delivery{
 		Namespace: inv.Namespace, Queue: inv.Queue, Unit: inv.Unit, Code: code, Now: inv.Now, Trial: p.trial,
 		Check: func(ctx context.Context, e *broker.Effect) error { return inv.Effects.CheckEffect(ctx, inv.Unit, e) },
@@ -59,7 +63,7 @@ func (c *jobCode) Run(ctx context.Context, digest string, call *workflow.Call) (
 	default:
 		var err error
 		if runner, err = c.pinned.Load(ctx, digest); err != nil {
-			c.ran = Result{Settlement: unloadable(ctx, inv.Unit, digest, err)}
+			c.ran = Result{Settlement: c.unloadable(ctx, inv.Unit, digest, err)}
 			return c.ran.Settlement, digest
 		}
 		inv.Digest = digest
@@ -68,7 +72,7 @@ func (c *jobCode) Run(ctx context.Context, digest string, call *workflow.Call) (
 	c.ran = runner.Run(ctx, inv)
 	inv.Workflow = nil
 	if c.ran.Fault != nil && runner != c.plugin.runner { // an old version must not open the breaker of the current one
-		c.ran = Result{Settlement: unloadable(ctx, inv.Unit, digest, c.ran.Fault), Logs: c.ran.Logs}
+		c.ran = Result{Settlement: c.unloadable(ctx, inv.Unit, digest, c.ran.Fault), Logs: c.ran.Logs}
 	}
 	return c.ran.Settlement, inv.Digest
 }
@@ -95,10 +99,11 @@ func (a *attempts) preloadPinned(ctx context.Context, p *plugin, digest string) 
 	}
 }
 
-func unloadable(ctx context.Context, unit *broker.Unit, digest string, err error) broker.Settlement {
+func (c *jobCode) unloadable(ctx context.Context, unit *broker.Unit, digest string, err error) broker.Settlement {
 	if ctx.Err() != nil {
 		return broker.Settlement{Unit: unit, Verdict: broker.VerdictRelease}
 	}
+	c.unloadableAt.Store(time.Now().Unix())
 	text := fmt.Sprintf("the workflow is pinned to version %s, which this host cannot run: %v; fix that, or upgrade the job", broker.ShortDigest(digest), err)
 	return broker.Settlement{Unit: unit, Verdict: broker.VerdictPostpone, FailReason: broker.ReasonRemoteUnavailable, FailText: text}
 }

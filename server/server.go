@@ -16,6 +16,7 @@ import (
 	"parley/host/deploy"
 	"parley/host/guest"
 	"parley/host/postgres"
+	"parley/internal/stranded"
 	"parley/server/console"
 	"parley/server/health"
 	"parley/server/httpapi"
@@ -34,10 +35,11 @@ type Server struct {
 	hasConfig bool                   // opt.Config is the caller's
 	newQueues []broker.QueueSettings // of native handlers, to be created
 
-	probes     *health.Server    // nil without host.http
-	api        *httpapi.Listener // nil without host.api.listen
-	apiHandler *httpapi.Handler  // nil without host.api.listen
-	console    *console.Handler  // nil without the API, or if it is turned off
+	requests   stranded.RequestFinder // for the metrics
+	probes     *health.Server         // nil without host.http
+	api        *httpapi.Listener      // nil without host.api.listen
+	apiHandler *httpapi.Handler       // nil without host.api.listen
+	console    *console.Handler       // nil without the API, or if it is turned off
 	resources  *resources
 	databases  []*postgres.Database // those of opt.Config
 	plugins    *deploy.Manager

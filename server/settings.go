@@ -44,6 +44,7 @@ func (s *Server) publishSettings(ctx context.Context, f *config.File) {
 	// That of the start, so that hosts which reload a file with new environments can be restarted into one of them, one by one.
 	report.Environment = hostsettings.EnvironmentOf(s.opt.Config)
 	s.settings.mu.Lock()
+	report.Started = cmp.Or(s.settings.report.Started, time.Now())
 	s.settings.report = report
 	s.settings.mu.Unlock()
 	s.sendSettings(ctx)
@@ -63,6 +64,7 @@ func (s *Server) sendSettings(ctx context.Context) {
 	}
 	s.settings.mu.Lock()
 	defer s.settings.mu.Unlock()
+	s.settings.report.ExportFails = s.telemetry.ExportFails()
 	text, _ := json.Marshal(s.settings.report) // strings always encode
 	if err := s.broker.PublishHostSettings(ctx, s.opt.Name, string(text), settingsTTL); err != nil {
 		s.log.Debug("failed to publish the host's settings", slog.Any("error", err)) // the heartbeat warns of an outage

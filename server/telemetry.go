@@ -41,7 +41,7 @@ func (s *Server) telemetryOptions() tracing.Options {
 	opt.OneTrace = opt.OneTrace || h.Telemetry.Attempts == "child"
 	opt.Namespace, opt.Instance, opt.Version = s.broker.Namespace(), s.opt.Name, buildinfo.Current().String()
 	opt.Log, opt.Getenv = s.log, s.opt.Getenv
-	opt.Keep, opt.Measure, opt.Check = s.broker.KeepSteps, s.broker.Measure, s.checkRedis
+	opt.Keep, opt.Measure, opt.Check = s.broker.KeepSteps, s.measure, s.checkRedis
 	if s.probes != nil {
 		opt.Page = s.probes.ShowMetrics
 		if samePort(h.HTTP, opt.Prometheus) {

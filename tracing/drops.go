@@ -22,6 +22,9 @@ func (t *Telemetry) countDrop(count *dropCount, items int, why string) {
 // CountUnstored adds traces of successful attempts that were not stored for the console to the metric parley.telemetry.dropped.
 func (t *Telemetry) CountUnstored(traces int) { t.unstored.Add(int64(traces)) }
 
+// ExportFails reports whether the OTLP collector has failed the latest request with spans, or with log records.
+func (t *Telemetry) ExportFails() bool { return t != nil && t.failingSignals.Load() > 0 }
+
 // dropsByReason has the values of parley.telemetry.dropped.
 func (t *Telemetry) dropsByReason() map[string]int64 {
 	return map[string]int64{

@@ -44,6 +44,7 @@ type exportRequests struct {
 	slots    chan struct{}
 	running  sync.WaitGroup
 	retrying atomic.Int32
+	failing  atomic.Int32 // 1 if the latest try has failed
 	lines    trouble
 }
 
@@ -127,7 +128,10 @@ func (r *exportRequests) retry(send func(context.Context) error) error {
 func (r *exportRequests) try(send func(context.Context) error) error {
 	ctx, cancel := context.WithTimeout(r.t.life, r.timeout)
 	defer cancel()
-	return send(ctx)
+	err := send(ctx)
+	failing := int32(oneIf(err != nil && !partial.MatchString(err.Error()) && !isTooLarge(err)))
+	r.t.failingSignals.Add(failing - r.failing.Swap(failing))
+	return err
 }
 
 // retryAfter reports whether OTLP says to retry after err, and how long the collector has asked to wait.

@@ -22,8 +22,8 @@ type gauges struct {
 	queueGauges
 	storeGauges
 	poolGauges
-	dropped             metric.Int64ObservableCounter
-	build, reloadFailed metric.Int64ObservableGauge
+	dropped                          metric.Int64ObservableCounter
+	build, reloadFailed, exportFails metric.Int64ObservableGauge
 
 	mu    sync.Mutex // guards the rest
 	stale time.Time  // when known must be refreshed
@@ -81,6 +81,7 @@ func (t *Telemetry) observe(meter metric.Meter, m *metrics) error {
 	g.dropped = k.counter(metricNames.Dropped, "Attempts and spans that were not exported")
 	g.build = k.gauge(metricNames.Build, "1, and the version that runs")
 	g.reloadFailed = k.gauge(metricNames.ReloadFailed, "1 if the latest reload of the config file, secrets or certificates failed")
+	g.exportFails = k.gauge(metricNames.ExportFails, "1 if the collector has failed the latest request with spans or log records")
 	err := t.register(meter, g.read, k.all...)
 	return errors.Join(append(k.errs, err)...)
 }
@@ -129,6 +130,7 @@ func (g *gauges) read(ctx context.Context, o metric.Observer) error {
 	}
 	o.ObserveInt64(g.build, 1, metric.WithAttributes(attr.Version.String(label(g.t.opt.Version))))
 	o.ObserveInt64(g.reloadFailed, oneIf(g.m.reloadFailed.Load()))
+	o.ObserveInt64(g.exportFails, oneIf(g.t.ExportFails()))
 	for reason, n := range g.t.dropsByReason() {
 		o.ObserveInt64(g.dropped, n, metric.WithAttributes(attr.Reason.String(reason)))
 	}

@@ -16,7 +16,7 @@ import (
 type queueGauges struct {
 	messages, conversations, off, queueReaders, transmission, blocked, fenced, timers, dead, jobs metric.Int64ObservableGauge
 	arrivals, deadAdded, deadReasons, jobsEvicted                                                 metric.Int64ObservableCounter
-	heldBack                                                                                      metric.Int64ObservableGauge
+	heldBack, withdrawn, unanswered                                                               metric.Int64ObservableGauge
 	age, deadAge, rateLimit                                                                       metric.Float64ObservableGauge
 }
 
@@ -32,6 +32,8 @@ func makeQueueGauges(k *maker) queueGauges {
 		blocked:       k.gauge(metricNames.QueueBlocked, "Maintenance tasks that cannot make progress; parley queue show has the reasons"),
 		fenced:        k.gauge(metricNames.QueueFenced, "1 while the queue waits for a database after Redis has restarted or failed over"),
 		heldBack:      k.gauge(metricNames.QueueHeldBack, "1 while messages wait for a limit, with the setting that lifts it"),
+		withdrawn:     k.gauge(metricNames.WithdrawnJobs, "Unfinished workflows on a version that was aborted or rolled back"),
+		unanswered:    k.gauge(metricNames.Unanswered, "Requests that their service has consumed without a reply, of a sample of at most 20"),
 		timers:        k.gauge(metricNames.QueueTimers, "Timers, schedules and scheduled messages that wait for their time, and those that are late"),
 		jobs:          k.gauge(metricNames.QueueJobs, "Jobs by status; finished ones while they are kept"),
 		jobsEvicted:   k.counter(metricNames.JobsEvicted, "Finished jobs that were deleted before their retention, by the setting that caused it"),
@@ -47,7 +49,7 @@ func makeQueueGauges(k *maker) queueGauges {
 type storeGauges struct {
 	up, masterUp, hosts, memory, memoryLimit metric.Int64ObservableGauge
 	databaseUp, receipts, stuckRows, rewound metric.Int64ObservableGauge
-	fenceIsLate                              metric.Int64ObservableGauge
+	fenceIsLate, differences                 metric.Int64ObservableGauge
 	outboxLag                                metric.Float64ObservableGauge
 }
 
@@ -56,6 +58,7 @@ func makeStoreGauges(k *maker) storeGauges {
 		up:          k.gauge(metricNames.RedisUp, "1 while Redis answers this host and accepts writes"),
 		masterUp:    k.gauge(metricNames.RedisMasterUp, "1 while a master of the Cluster answers this host and accepts writes"),
 		hosts:       k.gauge(metricNames.Hosts, "Hosts that run plugins in the namespace"),
+		differences: k.gauge(metricNames.HostDifferences, "Settings in which the config files of the hosts differ"),
 		memory:      k.bytes(metricNames.RedisMemory, "Memory that the server uses"),
 		memoryLimit: k.bytes(metricNames.RedisLimit, "Memory that the server may use (maxmemory); none without a limit"),
 		databaseUp:  k.gauge(metricNames.DatabaseUp, "1 while the sweep of the database's receipts works"),
@@ -96,6 +99,10 @@ func (g *queueGauges) readQueue(q *broker.QueueMeasures, limit *reasonLimit, o m
 	if _, hasEvicted := q.FinishedJobs.EvictedEarly[evictedForMemory]; q.JobCounts != nil && !hasEvicted {
 		o.ObserveInt64(g.jobsEvicted, 0, metric.WithAttributes(name, attr.Reason.String(evictedForMemory)))
 	}
+	if q.JobCounts != nil {
+		o.ObserveInt64(g.withdrawn, q.WithdrawnJobs, set)
+	}
+	o.ObserveInt64(g.unanswered, q.UnansweredRequests, set)
 	if rate := q.RateLimit.Rate; rate.Per > 0 {
 		o.ObserveFloat64(g.rateLimit, float64(rate.Count)/rate.Per.Seconds(), set)
 	}
@@ -157,6 +164,7 @@ func (g *storeGauges) readStore(m *reading, o metric.Observer) {
 	o.ObserveInt64(g.up, oneIf(allUp))
 	if !m.partial || m.Hosts > 0 { // otherwise 0 may mean unknown
 		o.ObserveInt64(g.hosts, int64(m.Hosts))
+		o.ObserveInt64(g.differences, int64(m.HostDifferences))
 	}
 	for _, d := range m.Databases {
 		set := metric.WithAttributes(attr.Database.String(label(d.Name)))

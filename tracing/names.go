@@ -18,7 +18,7 @@ var metricNames = struct {
 	Hosts, RedisUp, RedisMasterUp, RedisMemory, RedisLimit, ScriptDuration, Dropped, Build     string
 	DatabaseUp, PendingReceipts, OutboxLag, OutboxStuck, RewoundQueues, FenceIsLate            string
 	RequestDuration, WebhookRejections, QueueJobs, JobDuration                                 string
-	QueueRateLimit, ReloadFailed                                                               string
+	QueueRateLimit, ReloadFailed, ExportFails, HostDifferences, WithdrawnJobs, Unanswered      string
 	CallDuration, StatementDuration, WorkflowSteps, JobsEvicted, JobsFailed                    string
 	TypeDeliveries, TypeDuration, SentMessages, ConsumedMessages, SendDuration                 string
 	ProcessMemory, ProcessCPU, ProcessUptime                                                   string
@@ -62,6 +62,10 @@ var metricNames = struct {
 	DeadReasons:        "parley.queue.dead_letters.reasons",
 	QueueRateLimit:     "parley.queue.rate_limit",
 	ReloadFailed:       "parley.reload.failed",
+	ExportFails:        "parley.telemetry.export.failing",
+	HostDifferences:    "parley.hosts.differences",
+	WithdrawnJobs:      "parley.queue.jobs.withdrawn",
+	Unanswered:         "parley.queue.requests.unanswered",
 	JobsEvicted:        "parley.queue.jobs.evicted",
 	JobsFailed:         "parley.jobs.failed",
 	QueueJobs:          "parley.queue.jobs",

@@ -32,6 +32,8 @@ type sweeper struct {
 	// forgettable records, for each queue, which applied receipts Redis may forget once a horizon has passed. Until then a host may still try to apply
 	// a receipt that it read before the deletion.
 	forgettable map[string]forgetting
+
+	pendingSince time.Time // zero if the last sweep applied every receipt
 }
 
 type forgetting struct {
@@ -105,6 +107,12 @@ func (s *sweeper) sweepIfDue(ctx context.Context, hurried bool) error {
 			err = cmp.Or(err, s.endRecovery(ctx))
 		}
 		err = cmp.Or(err, unchecked, unknown, s.measureOutbox(ctx, &report))
+		if report.PendingReceipts == 0 {
+			s.pendingSince = time.Time{}
+		} else {
+			s.pendingSince = cmp.Or(s.pendingSince, time.Now())
+			report.PendingFor = time.Since(s.pendingSince)
+		}
 	}
 	if err != nil {
 		report.Error = oneLine(err)

@@ -12,15 +12,16 @@ import (
 	"parley/internal/english"
 )
 
-// The limits. A host reports Memory and Connections in broker.MonitorReport.WaitsFor, since only it knows of them.
+// The limits. A host reports Memory, Connections and PinnedVersion in broker.MonitorReport.WaitsFor, since only it knows of them.
 const (
-	NoConsumer  = "no_consumer"
-	Circuit     = "circuit"
-	Connections = "connections"
-	Memory      = "memory"
-	Readers     = "readers"
-	Rate        = "rate"
-	Suspects    = "suspects"
+	NoConsumer    = "no_consumer"
+	Circuit       = "circuit"
+	Connections   = "connections"
+	Memory        = "memory"
+	PinnedVersion = "pinned_version"
+	Readers       = "readers"
+	Rate          = "rate"
+	Suspects      = "suspects"
 )
 
 // What else a host can report in WaitsFor.
@@ -48,6 +49,9 @@ func Find(q *broker.QueueInfo, monitors []broker.MonitorReport, isPolled bool) *
 	}
 	if cause := postponedBy(monitors); cause != nil && q.Counts.Ready+q.Counts.Retrying > 0 {
 		return cause
+	}
+	if q.Counts.Retrying > 0 && slices.ContainsFunc(monitors, func(m broker.MonitorReport) bool { return m.WaitsFor == PinnedVersion }) {
+		return &Bottleneck{Limit: PinnedVersion, Detail: "a workflow is pinned to a version that a host cannot run; restore its grant or key, or run parley job upgrade"}
 	}
 	if q.WaitingSuspects > q.Counts.Ready { // else most of the backlog waits for something else
 		return waitingSuspects(q)

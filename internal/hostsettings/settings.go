@@ -11,6 +11,7 @@ import (
 	"reflect"
 	"slices"
 	"strings"
+	"time"
 
 	"parley/host/config"
 )
@@ -25,6 +26,9 @@ type Report struct {
 
 	// ReloadFailed says that the host has rejected its file, and runs an earlier one. The error may quote a value, so only its log has that.
 	ReloadFailed bool `json:"reload_failed,omitempty"`
+
+	Started     time.Time `json:"started,omitzero"`       // by the host's clock
+	ExportFails bool      `json:"export_fails,omitempty"` // its latest request to the OTLP collector has failed
 
 	// Sections has the stated keys by section, such as "host" or "plugin worker". It is nil for a host that publishes none.
 	Sections map[string]Section `json:"sections"`

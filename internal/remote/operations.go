@@ -170,6 +170,7 @@ func (u *UseCases) bindings(l local) []binding {
 
 		bind("Hosts", &u.Hosts, l.Hosts),
 		bind("Monitor", &u.Monitor, l.Monitor),
+		bind("NamespaceIncidents", &u.NamespaceIncidents, l.NamespaceIncidents),
 		bind("Audit", &u.Audit, l.Audit),
 		bind("Repair", &u.Repair, l.Repair, changes, recorded),
 		bind("Databases", &u.Databases, l.Databases),

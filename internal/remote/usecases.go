@@ -134,15 +134,16 @@ type UseCases struct {
 	DeletePlugin     func(context.Context, string) error
 	ReplayDeadLetter func(context.Context, api.ReplayRequest) (admin.Replayed, error)
 
-	Hosts     func(context.Context) ([]api.Host, error)
-	Monitor   func(context.Context) ([]api.QueueMonitor, error)
-	Audit     func(context.Context, []string) (broker.AuditReport, error)
-	Repair    func(context.Context, []string) (broker.AuditReport, error)
-	Databases func(context.Context) ([]api.Database, error)
-	LiftFence func(context.Context, string) (api.FenceLifted, error)
-	Events    func(context.Context, api.EventQuery, func(api.Event) bool) error
-	Trace     func(context.Context, api.TraceRequest) ([]api.TraceStep, error)
-	Workers   func(context.Context) ([]api.Worker, error)
+	Hosts              func(context.Context) ([]api.Host, error)
+	Monitor            func(context.Context) ([]api.QueueMonitor, error)
+	NamespaceIncidents func(context.Context) ([]api.Incident, error)
+	Audit              func(context.Context, []string) (broker.AuditReport, error)
+	Repair             func(context.Context, []string) (broker.AuditReport, error)
+	Databases          func(context.Context) ([]api.Database, error)
+	LiftFence          func(context.Context, string) (api.FenceLifted, error)
+	Events             func(context.Context, api.EventQuery, func(api.Event) bool) error
+	Trace              func(context.Context, api.TraceRequest) ([]api.TraceStep, error)
+	Workers            func(context.Context) ([]api.Worker, error)
 }
 
 // Configured is a plugin of the caller's config file, with the values of its secrets.

@@ -1,11 +1,6 @@
 package console
 
-import (
-	"context"
-	"time"
-
-	"parley/api"
-)
+import "parley/api"
 
 type memoryPage struct {
 	api.MemoryUsage
@@ -25,20 +20,4 @@ func showMemory(v *visit) error {
 	}
 	p.Queues, p.Pager = paginate(v, p.Queues)
 	return v.render("memory", "memory", "Memory", p)
-}
-
-// memoryTimeout keeps a Cluster's dead master from delaying the overview.
-const memoryTimeout = 500 * time.Millisecond
-
-// memoryWarnings returns the servers that are nearly full. A scoped user sees that only as the health of queues.
-func (v *visit) memoryWarnings() (nearlyFull []api.ServerMemory) {
-	ctx, cancel := context.WithTimeout(v.ctx, memoryTimeout)
-	defer cancel()
-	servers, _ := v.admin.ServerMemory(ctx) // the table of queues reports an unreachable server
-	for _, s := range servers {
-		if s.Warning != "" {
-			nearlyFull = append(nearlyFull, s)
-		}
-	}
-	return nearlyFull
 }

@@ -10,8 +10,8 @@ import (
 
 // How much the overview lists.
 const (
-	overviewQueues = 12
-	overviewAlarms = 3
+	overviewQueues    = 12
+	overviewIncidents = 6
 )
 
 // queueTable is the data of the shared template "queue-table".
@@ -35,9 +35,8 @@ func (v *visit) newQueueTable(s *snapshot, rows []*queueRow) (t queueTable, err 
 type overview struct {
 	Queues, Troubled, Hosts int
 	Backlog, Dead           int64
-	Off                     []*queueRow
-	Databases               []databaseRow
-	NearlyFull              []api.ServerMemory
+	Incidents               []incidentRow
+	MoreIncidents           int
 	Charts                  []view.Chart
 	Table                   queueTable
 }
@@ -49,23 +48,22 @@ func showOverview(v *visit) error {
 	}
 	rows := v.visibleQueues(s)
 	slices.SortStableFunc(rows, byTrouble)
-	o := overview{Queues: len(rows), Hosts: len(v.visibleHosts(s)), NearlyFull: v.memoryWarnings()}
+	o := overview{Queues: len(rows), Hosts: len(v.visibleHosts(s))}
 	scope := []string{}
 	for _, q := range rows {
-		o.Backlog, o.Dead, scope = o.Backlog+q.Backlog, o.Dead+q.Dead, append(scope, q.Name)
+		o.Backlog, o.Dead, scope = o.Backlog+q.Backlog+q.Inbound, o.Dead+q.Dead, append(scope, q.Name)
 		if q.Health != api.HealthOK {
 			o.Troubled++
-		}
-		if q.Health == api.HealthOff && len(o.Off) < overviewAlarms {
-			o.Off = append(o.Off, q)
 		}
 	}
 	if v.Unscoped() {
 		scope = nil
 	}
-	if o.Databases, err = v.databases(); err != nil {
+	incidents, err := v.incidents(s)
+	if err != nil {
 		return err
 	}
+	o.Incidents, o.MoreIncidents = incidents[:min(len(incidents), overviewIncidents)], max(len(incidents)-overviewIncidents, 0)
 	if o.Charts, err = v.charts(scope); err != nil {
 		return err
 	}
@@ -73,6 +71,29 @@ func showOverview(v *visit) error {
 		return err
 	}
 	return v.render("overview", "overview", "Overview", o)
+}
+
+// incidentRow is an incident with the page on which its repair begins.
+type incidentRow struct {
+	api.Incident
+	Queue *queueRow // nil: it is the namespace's
+}
+
+// incidents returns all that the user may see, the worst first.
+func (v *visit) incidents(s *snapshot) (rows []incidentRow, err error) {
+	shared, err := v.admin.NamespaceIncidents(v.ctx)
+	for _, incident := range shared {
+		rows = append(rows, incidentRow{Incident: incident})
+	}
+	for _, q := range s.queues {
+		for _, incident := range q.Incidents {
+			if v.Sees(q.Name) {
+				rows = append(rows, incidentRow{incident, q})
+			}
+		}
+	}
+	slices.SortStableFunc(rows, func(a, b incidentRow) int { return severityOf(b.Health) - severityOf(a.Health) })
+	return rows, err
 }
 
 func showQueues(v *visit) error {

@@ -35,6 +35,18 @@ func (q *queueRow) severity() int { return severityOf(q.Health) }
 // Scheduled leaves out waiting workflows, although each has a scheduled message.
 func (q *queueRow) Scheduled() int64 { return max(q.Counts.Scheduled-q.Info.WaitingWorkflows, 0) }
 
+// Limit is what holds the queue back, unless an incident has that as its cause.
+func (q *queueRow) Limit() string {
+	if q.HeldBack == nil {
+		return ""
+	}
+	cause, _, _ := strings.Cut(q.HeldBack.Detail, "; ")
+	if slices.ContainsFunc(q.Incidents, func(i api.Incident) bool { return strings.Contains(i.Cause, cause) }) {
+		return ""
+	}
+	return q.HeldBack.Detail
+}
+
 // IsTopic reports whether the row is a topic.
 func (q *queueRow) IsTopic() bool { return q.Info.Topic != nil }
 

@@ -27,7 +27,7 @@ var commandRoles = map[string]string{
 	"send operate":                    "SignalJob CancelJob",
 	"read operate": "Queues Queue MemoryUsage DeadLetterState DeadLetterGroups SearchDeadLetters ResubmitJobs BulkActions BulkAction JobFailures Jobs " +
 		"ArchivedDialogs Transcript JobWithSteps SearchJobs PreviewBulkJobs PlanRerun SchedulePage Schedule AllDefinitions Plugin PluginLogs Events Trace Workers " +
-		"EachSession SessionState Topics Topic Rules Rule TestRules Endpoint EachEndpoint Dialog RetainedMessages Definition Hosts Monitor Audit Databases",
+		"EachSession SessionState Topics Topic Rules Rule TestRules Endpoint EachEndpoint Dialog RetainedMessages Definition Hosts Monitor NamespaceIncidents Audit Databases",
 	"operate":             "Resubmit PlanResubmit RunResubmit StartBulkAction ResumeBulkAction CancelBulkAction RetryJob RerunJob",
 	"read operate deploy": "Plugins PluginVersions PluginTrial",
 	"deploy":              "CheckPluginName DeployPlugin PromotePlugin RollBackPlugin RolloutStatus",
@@ -97,7 +97,7 @@ func TestEveryCommandEnforcesRolesAndScopes(t *testing.T) {
 		tokens[role] = x.newToken(string(role), role)
 	}
 	foreign := x.newToken("foreign", api.RoleManage, "bank*")
-	lists := strings.Fields("Namespace Target Queues BulkActions Plugins Events Trace Workers Topics Hosts Monitor")
+	lists := strings.Fields("Namespace Target Queues BulkActions Plugins Events Trace Workers Topics Hosts Monitor NamespaceIncidents")
 	for _, op := range new(remote.UseCases).Handlers() {
 		allowed := []string{"manage"}
 		for roles, operations := range commandRoles {

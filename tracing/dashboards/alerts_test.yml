@@ -678,3 +678,140 @@ tests:
       - {series: 'parley_telemetry_dropped_total{service_namespace="shop",instance="a",parley_reason="log_limit"}', values: '0+900x30'}
     alert_rule_test:
       - {eval_time: 30m, alertname: ParleyTelemetryDropped, exp_alerts: []}
+  - name: ParleySendsUndelivered fires
+    interval: 1m
+    input_series:
+      - {series: 'parley_queue_messages{service_namespace="shop",messaging_destination_name="orders",parley_state="transfer_dead_letter"}', values: '0x9 1x20'}
+    alert_rule_test:
+      - eval_time: 30m
+        alertname: ParleySendsUndelivered
+        exp_alerts:
+          - exp_labels: {service_namespace: shop, messaging_destination_name: orders, severity: warning}
+            exp_annotations:
+              summary: "Sends of queue orders did not arrive, and are transfer dead letters"
+              runbook: docs/operations/runbook.md#a-send-did-not-arrive
+  - name: "ParleySendsUndelivered is silent: somebody is resubmitting them"
+    interval: 1m
+    input_series:
+      - {series: 'parley_queue_messages{service_namespace="shop",messaging_destination_name="orders",parley_state="transfer_dead_letter"}', values: '0x26 1x3'}
+    alert_rule_test:
+      - {eval_time: 30m, alertname: ParleySendsUndelivered, exp_alerts: []}
+  - name: ParleyRequestsUnanswered fires
+    interval: 1m
+    input_series:
+      - {series: 'parley_queue_requests_unanswered{service_namespace="shop",messaging_destination_name="orders"}', values: '0x9 1x20'}
+    alert_rule_test:
+      - eval_time: 30m
+        alertname: ParleyRequestsUnanswered
+        exp_alerts:
+          - exp_labels: {service_namespace: shop, messaging_destination_name: orders, severity: warning}
+            exp_annotations:
+              summary: "A service has consumed requests of queue orders, and does not reply"
+              runbook: docs/operations/runbook.md#a-conversation-gets-no-reply
+  - name: "ParleyRequestsUnanswered is silent: a reply takes a few minutes"
+    interval: 1m
+    input_series:
+      - {series: 'parley_queue_requests_unanswered{service_namespace="shop",messaging_destination_name="orders"}', values: '0x26 1x3'}
+    alert_rule_test:
+      - {eval_time: 30m, alertname: ParleyRequestsUnanswered, exp_alerts: []}
+  - name: ParleyJobsOnWithdrawnVersion fires
+    interval: 1m
+    input_series:
+      - {series: 'parley_queue_jobs_withdrawn{service_namespace="shop",messaging_destination_name="orders"}', values: '0x9 1x20'}
+    alert_rule_test:
+      - eval_time: 30m
+        alertname: ParleyJobsOnWithdrawnVersion
+        exp_alerts:
+          - exp_labels: {service_namespace: shop, messaging_destination_name: orders, severity: warning}
+            exp_annotations:
+              summary: "Workflows of queue orders are left on a version that was aborted or rolled back"
+              runbook: docs/operations/runbook.md#a-canary-was-aborted
+  - name: "ParleyJobsOnWithdrawnVersion is silent: they are finishing"
+    interval: 1m
+    input_series:
+      - {series: 'parley_queue_jobs_withdrawn{service_namespace="shop",messaging_destination_name="orders"}', values: '0x26 1x3'}
+    alert_rule_test:
+      - {eval_time: 30m, alertname: ParleyJobsOnWithdrawnVersion, exp_alerts: []}
+  - name: ParleyQueueHeldBack fires
+    interval: 1m
+    input_series:
+      - {series: 'parley_queue_held_back{service_namespace="shop",messaging_destination_name="orders",parley_reason="memory"}', values: '0x9 1x20'}
+    alert_rule_test:
+      - eval_time: 30m
+        alertname: ParleyQueueHeldBack
+        exp_alerts:
+          - exp_labels: {service_namespace: shop, messaging_destination_name: orders, parley_reason: memory, severity: warning}
+            exp_annotations:
+              summary: "Messages of queue orders are held back: memory"
+              runbook: docs/operations/runbook.md#messages-are-not-consumed
+  - name: "ParleyQueueHeldBack is silent: a burst"
+    interval: 1m
+    input_series:
+      - {series: 'parley_queue_held_back{service_namespace="shop",messaging_destination_name="orders",parley_reason="memory"}', values: '0x26 1x3'}
+    alert_rule_test:
+      - {eval_time: 30m, alertname: ParleyQueueHeldBack, exp_alerts: []}
+  - name: ParleyHostsDiffer fires
+    interval: 1m
+    input_series:
+      - {series: 'parley_hosts_differences{service_namespace="shop"}', values: '0x9 1x20'}
+    alert_rule_test:
+      - eval_time: 30m
+        alertname: ParleyHostsDiffer
+        exp_alerts:
+          - exp_labels: {service_namespace: shop, severity: warning}
+            exp_annotations:
+              summary: "The hosts of namespace shop have different config files"
+              runbook: docs/operations/runbook.md#hosts-have-different-config-files
+  - name: "ParleyHostsDiffer is silent: a rolling restart"
+    interval: 1m
+    input_series:
+      - {series: 'parley_hosts_differences{service_namespace="shop"}', values: '0x26 1x3'}
+    alert_rule_test:
+      - {eval_time: 30m, alertname: ParleyHostsDiffer, exp_alerts: []}
+  - name: ParleyCollectorAway fires
+    interval: 1m
+    input_series:
+      - {series: 'parley_telemetry_export_failing{service_namespace="shop",instance="a"}', values: '0x9 1x20'}
+    alert_rule_test:
+      - eval_time: 30m
+        alertname: ParleyCollectorAway
+        exp_alerts:
+          - exp_labels: {service_namespace: shop, instance: a, severity: warning}
+            exp_annotations:
+              summary: "Host a cannot export telemetry: its collector is away or rejects it"
+              runbook: docs/operations/runbook.md#telemetry-is-dropped
+  - name: "ParleyCollectorAway is silent: the collector restarts"
+    interval: 1m
+    input_series:
+      - {series: 'parley_telemetry_export_failing{service_namespace="shop",instance="a"}', values: '0x26 1x3'}
+    alert_rule_test:
+      - {eval_time: 30m, alertname: ParleyCollectorAway, exp_alerts: []}
+  - name: ParleyCallsSlow fires
+    interval: 1m
+    input_series:
+      - {series: 'http_client_request_duration_seconds_sum{service_namespace="shop",messaging_destination_name="orders",parley_plugin="p",server_address="api"}', values: '0+60x30'}
+      - {series: 'http_client_request_duration_seconds_count{service_namespace="shop",messaging_destination_name="orders",parley_plugin="p",server_address="api"}', values: '0+10x30'}
+      - {series: 'parley_queue_messages_age_seconds{service_namespace="shop",messaging_destination_name="orders"}', values: '0+60x30'}
+    alert_rule_test:
+      - eval_time: 30m
+        alertname: ParleyCallsSlow
+        exp_alerts:
+          - exp_labels: {service_namespace: shop, messaging_destination_name: orders, server_address: api, severity: warning}
+            exp_annotations:
+              summary: "Messages of queue orders wait, and its calls to api take 6s"
+              runbook: docs/operations/runbook.md#http-calls-are-slow
+  - name: "ParleyCallsSlow is silent: the workers keep up"
+    interval: 1m
+    input_series:
+      - {series: 'http_client_request_duration_seconds_sum{service_namespace="shop",messaging_destination_name="orders",parley_plugin="p",server_address="api"}', values: '0+60x30'}
+      - {series: 'http_client_request_duration_seconds_count{service_namespace="shop",messaging_destination_name="orders",parley_plugin="p",server_address="api"}', values: '0+10x30'}
+      - {series: 'parley_queue_messages_age_seconds{service_namespace="shop",messaging_destination_name="orders"}', values: '0x30'}
+    alert_rule_test:
+      - {eval_time: 30m, alertname: ParleyCallsSlow, exp_alerts: []}
+  - name: "ParleyJobsFail is silent: one in twenty is declined at once, and the others wait for a week"
+    interval: 1m
+    input_series:
+      - {series: 'parley_job_duration_seconds_count{service_namespace="shop",messaging_destination_name="orders",parley_state="failed"}', values: '0+1x30'}
+      - {series: 'parley_queue_jobs{service_namespace="shop",messaging_destination_name="orders",parley_state="waiting"}', values: '0+19x30'}
+    alert_rule_test:
+      - {eval_time: 30m, alertname: ParleyJobsFail, exp_alerts: []}

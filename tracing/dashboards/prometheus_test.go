@@ -100,7 +100,7 @@ func TestEveryQueryReturnsData(t *testing.T) {
 
 // compared takes the comparisons off a rule, whose parts return data only while it fires.
 func compared(rule string) (parts []string) {
-	for _, part := range regexp.MustCompile(`\s+(?:and|unless)\s+`).Split(rule, -1) {
+	for _, part := range regexp.MustCompile(`\s+(?:and|unless)\s+(?:on \([^)]*\) )?`).Split(rule, -1) {
 		part = regexp.MustCompile(` (?:>|==) [\d.]+$`).ReplaceAllString(part, "")
 		parts = append(parts, regexp.MustCompile(`^absent\((.*)\)$`).ReplaceAllString(part, "$1"))
 	}

@@ -8,9 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"parley/api"
-	"parley/broker"
 	"parley/cmd/internal/cli/cmdutil"
-	"parley/cmd/internal/cli/queuecmd"
 	"parley/cmd/internal/cli/term"
 )
 
@@ -27,6 +25,9 @@ ACTIVATION is the state of the queue monitor on the most active host: INACTIVE (
 (messages are waiting and a reader was started) or RECEIVES_OCCURRING (readers are receiving). "plugin cannot run" means
 that the plugin fails to start or its broker calls get no response. It is retried automatically, its messages wait
 without counting attempts, and -o json shows the cause. The last report of a host that died stays for up to 15 s.
+
+Below the table are the incidents, as in the console's overview: each with its cause, the next step, and its section
+of parley docs runbook.
 
 --hosts prints one line per host and queue, with counters since the host started.`,
 		Args: cmdutil.Exactly(),
@@ -98,7 +99,6 @@ func (m *Monitor) pass(now time.Time) error {
 	m.top(now)
 	p := m.out.Rows(m.cmd, "QUEUE", "STATUS", "ACTIVATION", "RUNNING", "READERS", "READY", "LOCKED", "RETRYING", "SCHEDULED", "DEAD", "TRANSMISSION", "TOTAL", "PER SECOND")
 	next := make(map[string]int64, len(samples))
-	var infos []broker.QueueInfo
 	for _, q := range samples {
 		n := q.Counts
 		q.Time, q.PerSecond, next[q.Name] = api.Time(now), m.Rate(q.Name, n.Total, now), n.Total
@@ -111,14 +111,12 @@ func (m *Monitor) pass(now time.Time) error {
 			state, running = q.Activation.StateText(), q.Activation.Running
 		}
 		p.Row(q, q.Name, q.Status, state, running, q.Readers, n.Ready, n.Locked, n.Retrying, n.Scheduled, n.DeadLetter, n.Transmission, n.Total, change)
-		if q.Info != nil {
-			infos = append(infos, *q.Info)
-		}
 	}
 	m.Last, m.At = next, now
 	err := p.End("no queues in namespace " + m.client.Opt.Namespace)
-	if err == nil && !p.JSON {
-		err = queuecmd.WriteNotes(m.cmd, infos)
+	incidents, unread := m.client.Admin.NamespaceIncidents(ctx)
+	if failed = cmp.Or(failed, unread); err == nil {
+		err = m.printIncidents(incidents, samples)
 	}
 	if m.goesOn && failed != nil { // the next pass may read them
 		m.out.Warn(failed.Error())

@@ -58,7 +58,7 @@ failing, low_memory or healthy.`,
 			}
 			err := p.End("no " + what + " in namespace " + c.Opt.Namespace)
 			if err == nil && !p.JSON {
-				err = WriteNotes(cmd, listed)
+				err = writeNotes(cmd, listed)
 			}
 			return cmp.Or(err, failed)
 		}),
@@ -67,8 +67,8 @@ failing, low_memory or healthy.`,
 	return cmd
 }
 
-// WriteNotes prints below a list what its columns leave out: why queues are not active, and which have transfer dead letters.
-func WriteNotes(cmd *cobra.Command, infos []broker.QueueInfo) error {
+// writeNotes prints below a list what its columns leave out: why queues are not active, and which have transfer dead letters.
+func writeNotes(cmd *cobra.Command, infos []broker.QueueInfo) error {
 	var notes []string
 	for i := range infos {
 		q := &infos[i]
@@ -210,6 +210,9 @@ func queueDetail(q *broker.QueueInfo, state *api.QueueState) []any {
 	}
 	if held := state.HeldBack; held != nil {
 		pairs = append(pairs, "held back by", held.Limit+": "+held.Detail)
+	}
+	if state.Inbound > 0 {
+		pairs = append(pairs, "waiting for it", english.Plural(state.Inbound, "message")+" in the transmission queues of others")
 	}
 	if hosts := state.DeadBy; len(hosts) > 0 {
 		pairs = append(pairs, "dead letters", "handled by "+english.Plural(len(hosts), "host")+" ("+english.FirstFew(hosts)+")")

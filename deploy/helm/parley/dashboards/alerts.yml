@@ -224,11 +224,19 @@ groups:
         annotations:
           summary: "At its rate limit, queue {{ $labels.messaging_destination_name }} needs {{ $value | humanizeDuration }} to drain"
           runbook: docs/operations/runbook.md#a-rate-limit-causes-a-backlog
+      # Workflows that have begun to wait count as successes, since the failures among them may come at once and the rest end in a week.
       - alert: ParleyJobsFail
         expr: |
           sum by (service_namespace, messaging_destination_name) (rate(parley_job_duration_seconds_count{parley_state="failed"}[10m]))
           /
           sum by (service_namespace, messaging_destination_name) (rate(parley_job_duration_seconds_count[10m])) > 0.1
+          unless
+          (
+            sum by (service_namespace, messaging_destination_name) (rate(parley_job_duration_seconds_count[10m]))
+            + max by (service_namespace, messaging_destination_name) (deriv(parley_queue_jobs{parley_state="waiting"}[10m]))
+          )
+          /
+          sum by (service_namespace, messaging_destination_name) (rate(parley_job_duration_seconds_count{parley_state="failed"}[10m])) > 10
         for: 15m
         labels: {severity: warning}
         annotations:
@@ -257,4 +265,62 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Host {{ $labels.instance }} drops telemetry: {{ $labels.parley_reason }}"
+          runbook: docs/operations/runbook.md#telemetry-is-dropped
+      - alert: ParleySendsUndelivered
+        expr: 'max by (service_namespace, messaging_destination_name) (parley_queue_messages{parley_state="transfer_dead_letter"}) > 0'
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Sends of queue {{ $labels.messaging_destination_name }} did not arrive, and are transfer dead letters"
+          runbook: docs/operations/runbook.md#a-send-did-not-arrive
+      - alert: ParleyRequestsUnanswered
+        expr: max by (service_namespace, messaging_destination_name) (parley_queue_requests_unanswered) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "A service has consumed requests of queue {{ $labels.messaging_destination_name }}, and does not reply"
+          runbook: docs/operations/runbook.md#a-conversation-gets-no-reply
+      - alert: ParleyJobsOnWithdrawnVersion
+        expr: max by (service_namespace, messaging_destination_name) (parley_queue_jobs_withdrawn) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "Workflows of queue {{ $labels.messaging_destination_name }} are left on a version that was aborted or rolled back"
+          runbook: docs/operations/runbook.md#a-canary-was-aborted
+      # The limits that it leaves out are routine, or have their own alerts.
+      - alert: ParleyQueueHeldBack
+        expr: |
+          max by (service_namespace, messaging_destination_name, parley_reason) (parley_queue_held_back) > 0
+          unless
+          max by (service_namespace, messaging_destination_name, parley_reason) (parley_queue_held_back{parley_reason=~"readers|rate|circuit|no_consumer"})
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "Messages of queue {{ $labels.messaging_destination_name }} are held back: {{ $labels.parley_reason }}"
+          runbook: docs/operations/runbook.md#messages-are-not-consumed
+      - alert: ParleyCallsSlow
+        expr: |
+          sum by (service_namespace, messaging_destination_name, server_address) (rate(http_client_request_duration_seconds_sum{parley_plugin!=""}[10m]))
+          /
+          sum by (service_namespace, messaging_destination_name, server_address) (rate(http_client_request_duration_seconds_count{parley_plugin!=""}[10m])) > 1
+          and on (service_namespace, messaging_destination_name)
+          max by (service_namespace, messaging_destination_name) (queue:parley_queue_messages_age_seconds:held) > 60
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "Messages of queue {{ $labels.messaging_destination_name }} wait, and its calls to {{ $labels.server_address }} take {{ $value | humanizeDuration }}"
+          runbook: docs/operations/runbook.md#http-calls-are-slow
+      - alert: ParleyHostsDiffer
+        expr: max by (service_namespace) (parley_hosts_differences) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "The hosts of namespace {{ $labels.service_namespace }} have different config files"
+          runbook: docs/operations/runbook.md#hosts-have-different-config-files
+      - alert: ParleyCollectorAway
+        expr: max by (service_namespace, instance) (parley_telemetry_export_failing) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Host {{ $labels.instance }} cannot export telemetry: its collector is away or rejects it"
           runbook: docs/operations/runbook.md#telemetry-is-dropped

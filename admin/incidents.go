@@ -1,0 +1,224 @@
+package admin
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"parley/api"
+	"parley/broker"
+	"parley/internal/bottleneck"
+	"parley/internal/english"
+)
+
+// The headings of the runbook.
+const (
+	runbookOff          = "A queue is OFF"
+	runbookDeadLetters  = "Messages are dead-lettered"
+	runbookUndelivered  = "A send did not arrive"
+	runbookUnanswered   = "A conversation gets no reply"
+	runbookTransmission = "Transmission is stuck"
+	runbookMaintenance  = "Maintenance is blocked"
+	runbookNotConsumed  = "Messages are not consumed"
+	runbookRetrying     = "Messages stay in RETRYING"
+	runbookCallsFail    = "HTTP calls fail"
+	runbookCallsSlow    = "HTTP calls are slow"
+	runbookRateLimit    = "A rate limit causes a backlog"
+	runbookJobsFail     = "Jobs or workflow steps fail"
+	runbookParked       = "A workflow is parked"
+	runbookPinned       = "A pinned version cannot be loaded"
+	runbookReload       = "A reload failed"
+	runbookHostsDiffer  = "Hosts have different config files"
+	runbookTelemetry    = "Telemetry is dropped"
+	runbookHostLost     = "A host was lost"
+	runbookCanary       = "A canary was aborted"
+	runbookDatabase     = "A database is in trouble"
+	runbookFenced       = "A queue is fenced"
+	runbookRedisDown    = "Redis is down"
+	runbookRedisFull    = "Redis is full"
+)
+
+const maxErrorText = 300
+
+// incidentList collects incidents.
+type incidentList []api.Incident
+
+func (l *incidentList) add(health, runbook, title, cause, remedy string) {
+	*l = append(*l, api.Incident{Health: health, Title: title, Cause: cause, Remedy: remedy, Runbook: runbook})
+}
+
+// stoppages returns what keeps a queue, or a part of its work, from moving at all.
+func stoppages(q *api.Queue, found *evidence) (list incidentList) {
+	word, d, inbound := english.ShellWord(q.Name), q.Info.Disabled, ""
+	if q.Inbound > 0 {
+		inbound = "; " + english.Plural(q.Inbound, "message") + " for it in transmission"
+	}
+	switch {
+	case q.Info.Status == broker.QueueOff && d != nil:
+		cause := fmt.Sprintf("Message %d failed %s in a row: %s", d.SequenceNumber, english.Plural(d.Failures, "time"), english.Truncate(d.LastError, maxErrorText))
+		list.add(api.HealthOff, runbookOff, q.Name+" is OFF", cause+inbound, "fix the handler or remove the message, then run parley queue enable "+word)
+	case q.Info.Status == broker.QueueOff:
+		list.add(api.HealthOff, runbookOff, q.Name+" is OFF", "A poison message stopped it"+inbound, "run parley queue enable "+word)
+	case q.Info.Status != broker.QueueActive:
+		by := "an operator"
+		if d != nil {
+			by = cmp.Or(d.Client, by)
+		}
+		list.add(api.HealthDisabled, runbookOff, q.Name+" is "+q.Status, "Disabled by "+by+inbound, "run parley queue enable "+word)
+	}
+	rejected := slices.IndexFunc(q.Transmission, func(t api.TransmissionTarget) bool { return t.Status != "" })
+	for _, task := range q.Blocked {
+		switch cause := task.Task + " is blocked: " + task.Reason; {
+		case rejected >= 0 && strings.HasPrefix(task.Task, "transmission to "): // it follows, with its count
+		case task.Task == "delivery":
+			list.add(api.HealthBlocked, runbookFenced, q.Name+" is fenced", cause, "restore the database; parley database list has its error")
+		default:
+			list.add(api.HealthBlocked, runbookMaintenance, q.Name+" is blocked", cause, "remove that cause; hosts keep retrying")
+		}
+	}
+	if at := slices.IndexFunc(found.monitors, func(m broker.MonitorReport) bool { return m.Recess != "" }); at >= 0 {
+		m := &found.monitors[at]
+		list.add(api.HealthBlocked, runbookNotConsumed, q.Name+" is not consumed", "Plugin "+m.Plugin+" cannot run: "+m.Recess,
+			"fix its config, or run parley plugin rollback "+english.ShellWord(m.Plugin))
+	}
+	if q.ParkedGroups > 0 {
+		list.add(api.HealthBlocked, runbookDeadLetters, q.Name+" is blocked", english.Plural(q.ParkedGroups, "group")+" parked behind dead letters",
+			"resubmit or purge those of parley deadletter list "+word)
+	}
+	if rejected >= 0 {
+		t := &q.Transmission[rejected]
+		list.add(api.HealthBlocked, runbookTransmission, q.Name+" cannot transmit", english.Plural(t.Waiting, "message")+" for "+targetName(t.Target)+" must wait: "+t.Status,
+			"enable the target, make room in it, or define its service")
+	}
+	return list
+}
+
+// delays returns why the messages of a queue wait for longer than they should.
+func delays(q *api.Queue) (list incidentList) {
+	held, age := cmp.Or(q.HeldBack, &api.HeldBack{}), q.Info.LongestWait()
+	if held.Limit == bottleneck.Memory || held.Limit == bottleneck.Connections { // locked messages wait too
+		age = max(age, q.Info.At.Sub(cmp.Or(q.Info.Oldest, q.Info.At)))
+	}
+	limit, remedy := splitAdvice(held.Detail)
+	hasNoConsumer := q.Counts.Locked == 0 && len(q.Hosts)+len(q.Workers)+q.Readers == 0 && q.ForwardTo == "" && q.Info.Topic == nil
+	switch {
+	case !q.Info.Status.CanReceive() || len(q.Blocked) > 0: // that is the cause
+	case q.Counts.Ready > 0 && hasNoConsumer:
+		list.add(api.HealthNoHost, runbookNotConsumed, q.Name+" is not consumed", "Messages are ready, and no host has a plugin for this queue", "start a host or a worker for it")
+	case held.Limit == bottleneck.Circuit:
+		list.add(api.HealthFailing, runbookRetrying, q.Name+" waits for an API", "Its messages are postponed: "+limit, "repair that service; the breaker closes at its first answer")
+	case held.Limit == bottleneck.PinnedVersion:
+		list.add(api.HealthFailing, runbookPinned, "Workflows of "+q.Name+" cannot run", "They are postponed: "+limit, remedy)
+	case held.Limit == bottleneck.Suspects:
+		list.add(api.HealthLagging, runbookNotConsumed, q.Name+" recovers from a crash", limit, "let it end by itself; "+remedy)
+	case age >= lagThreshold:
+		section := runbookNotConsumed
+		if held.Limit == bottleneck.Rate {
+			section = runbookRateLimit
+		} else if strings.HasPrefix(held.Detail, slowCallsPrefix) {
+			section = runbookCallsSlow
+		}
+		cause := "The oldest message has waited " + english.Duration(age)
+		if limit != "" {
+			cause += ": " + limit
+		}
+		list.add(api.HealthLagging, section, q.Name+" is lagging", cause, cmp.Or(remedy, "no limit holds it back; check the CPU of the hosts and of Redis"))
+	}
+	return list
+}
+
+// splitAdvice separates the two parts of the detail of api.HeldBack.
+func splitAdvice(detail string) (cause, remedy string) {
+	if at := strings.LastIndex(detail, "; "); at >= 0 {
+		return detail[:at], detail[at+2:]
+	}
+	return detail, ""
+}
+
+// failures returns the work of a queue that has failed, or that will not end well by itself.
+func failures(q *api.Queue, found *evidence) (list incidentList) {
+	word, lastError := english.ShellWord(q.Name), ""
+	if found.lastError != "" {
+		lastError = "; latest error: " + english.Truncate(found.lastError, maxErrorText)
+	}
+	for _, v := range found.withdrawn {
+		list.add(api.HealthFailing, runbookCanary, q.Name+" has jobs on a withdrawn version",
+			fmt.Sprintf("Version %s of plugin %s was aborted or rolled back, and still has %s", broker.ShortDigest(v.Digest), v.Plugin, english.Plural(v.Jobs, "unfinished job")),
+			"run parley job upgrade "+word+" --recover")
+	}
+	if n := q.Counts.TransferDeadLetter; n > 0 {
+		list.add(api.HealthFailing, runbookUndelivered, "Sends of "+q.Name+" did not arrive", english.Plural(n, "transfer dead letter")+": the target was disabled, full or deleted",
+			"fix the target, and resubmit those of parley deadletter list "+english.ShellWord(broker.FormatTransferDeadLetterPath(q.Name)))
+	}
+	if onlyTransfers := q.Counts.DeadLetter == 0 && q.Counts.TransferDeadLetter >= q.RecentDead; q.RecentDead > 0 && !onlyTransfers {
+		cause := english.Plural(q.RecentDead, "new dead letter") + " in " + english.Duration(inflowSpan)
+		if found.deadReason != "" {
+			cause += "; most frequent reason: " + english.Truncate(found.deadReason, maxErrorText)
+		}
+		if q.Info.Jobs.On() {
+			list.add(api.HealthFailing, runbookParked, "Jobs of "+q.Name+" are dead-lettered", cause+lastError, "fix the cause, and retry those of parley job list "+word+" --status failed")
+		} else {
+			list.add(api.HealthFailing, runbookDeadLetters, "Messages of "+q.Name+" are dead-lettered", cause+lastError, "fix the cause, and resubmit those of parley deadletter groups "+word)
+		}
+	}
+	if s := &found.jobs; s.isAbnormal() {
+		cause := fmt.Sprintf("%d of %s failed", s.failed, english.Plural(s.all, "recent job"))
+		if s.newest.Version != "" {
+			cause += ", the latest on version " + broker.ShortDigest(s.newest.Version)
+		}
+		list.add(api.HealthFailing, runbookJobsFail, "Workflows of "+q.Name+" fail", cause+": "+english.Truncate(s.newest.Error, maxErrorText),
+			"fix the cause or roll the plugin back, and rerun those of parley job list "+word+" --status failed")
+	}
+	if found.isFailureUnsampled {
+		list.add(api.HealthFailing, runbookJobsFail, "Workflows of "+q.Name+" fail", "A workflow failed in the last "+english.Duration(inflowSpan), "read its error in the console's traces")
+	}
+	if isCircuitOpen := q.HeldBack != nil && q.HeldBack.Limit == bottleneck.Circuit; q.Counts.Retrying > 0 && !isCircuitOpen {
+		list = append(list, failingAttempts(q, found, lastError)...)
+	}
+	if r := found.unanswered; r.Count > 0 {
+		count := english.Plural(r.Count, "request")
+		if r.HasMore {
+			count = "at least " + count
+		}
+		list.add(api.HealthFailing, runbookUnanswered, "Conversations of "+q.Name+" get no reply",
+			fmt.Sprintf("Service %s has consumed %s without a reply, the oldest %s ago", r.Service, count, english.Duration(q.Info.At.Sub(r.Since))),
+			"fix its handler, and tell the caller with parley dialog end "+r.FarHandle+" --error 127 --description TEXT")
+	}
+	if at := slices.IndexFunc(found.monitors, func(m broker.MonitorReport) bool { return m.Refused != "" }); at >= 0 {
+		m := &found.monitors[at]
+		list.add(api.HealthFailing, runbookNotConsumed, "A host rejects the deployed version of "+m.Plugin, english.Truncate(m.Refusal, maxErrorText),
+			"remove that cause, or run parley plugin rollback "+english.ShellWord(m.Plugin))
+	}
+	if found.err != nil {
+		list.add(api.HealthFailing, runbookRedisDown, q.Name+" could not be examined", sharedText(found.err), "run parley doctor on a host")
+	}
+	return list
+}
+
+// failingAttempts explains the backoffs of a queue if they are the rule. A message that fails once and then succeeds is not enough for that.
+func failingAttempts(q *api.Queue, found *evidence, lastError string) (list incidentList) {
+	const several = 5
+	total := found.plugin.Total
+	failed := total.Failed + total.Postponed
+	if failed < several || 3*failed < 2*total.Attempts {
+		return nil
+	}
+	for _, d := range found.plugin.Destinations {
+		if d.Failed >= several && 2*d.Failed > d.Calls {
+			list.add(api.HealthFailing, runbookCallsFail, "Calls of "+q.Name+" fail", fmt.Sprintf("%d of %s to %s failed in %s%s",
+				d.Failed, english.Plural(d.Calls, "call"), d.Destination, english.Duration(inflowSpan), lastError), "repair that service before the messages are dead-lettered")
+			return list
+		}
+	}
+	if total.Failed < several { // a handler may postpone on purpose
+		return nil
+	}
+	section := runbookRetrying
+	if q.Info.Jobs.On() {
+		section = runbookJobsFail
+	}
+	list.add(api.HealthFailing, section, "Attempts of "+q.Name+" fail", fmt.Sprintf("%d of %s failed in %s%s", failed, english.Plural(total.Attempts, "attempt"),
+		english.Duration(inflowSpan), lastError), "fix the cause; parley plugin show "+english.ShellWord(found.monitors[0].Plugin)+" has the errors")
+	return list
+}

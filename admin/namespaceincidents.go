@@ -1,0 +1,137 @@
+package admin
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"parley/api"
+	"parley/broker"
+	"parley/internal/english"
+	"parley/internal/hostsettings"
+)
+
+// NamespaceIncidents returns the incidents of Redis, the databases and the hosts. Those of a queue are in its Incidents. A scoped principal gets none.
+func (a *Admin) NamespaceIncidents(ctx context.Context) ([]api.Incident, error) {
+	if err := mayList(ctx); err != nil || !principal(ctx).Unscoped() {
+		return nil, err
+	}
+	var list incidentList
+	limited, cancel := context.WithTimeout(ctx, memoryTimeout)
+	defer cancel()
+	servers, _ := a.broker.ServerMemory(limited) // reading its queues reports an unreachable server
+	for _, s := range servers {
+		health := api.HealthLowMemory
+		if isFull(s) {
+			health = api.HealthBlocked
+		}
+		if warning := memoryWarning(s); warning != "" {
+			list.add(health, runbookRedisFull, s.Addr+" is short of memory", warning, memoryAdvice)
+		}
+	}
+	if err := a.broker.CheckWritable(limited); err != nil && limited.Err() == nil && !errors.Is(err, broker.ErrRights) { // a reader may lack the permission
+		list.add(api.HealthBlocked, runbookRedisDown, "Redis rejects writes", err.Error(), "restore its replicas, or point the hosts at the master")
+	}
+	databases, databasesErr := a.broker.Databases(ctx)
+	for i := range databases {
+		list = append(list, databaseIncidents(&databases[i])...)
+	}
+	stored, settingsErr := a.broker.HostSettings(ctx)
+	hosts := hostsettings.Decode(stored)
+	losses, lossesErr := a.losses.get(ctx, time.Now().Add(-lossesFreshFor), a.readLosses)
+	if lossesErr == nil && settingsErr == nil {
+		list = append(list, lossIncidents(losses.value, hosts)...)
+	}
+	return append(list, hostIncidents(hosts)...), cmp.Or(databasesErr, settingsErr, lossesErr)
+}
+
+func databaseIncidents(d *broker.DatabaseReport) (list incidentList) {
+	title := "Database " + d.Name + " needs attention"
+	switch {
+	case d.Error != "":
+		list.add(api.HealthBlocked, runbookDatabase, title, english.Truncate(d.Error, maxErrorText), "remove that cause; its messages are postponed, and hosts reconnect by themselves")
+	case d.RewoundQueues > 0:
+		list.add(api.HealthFailing, runbookDatabase, title, "Redis has lost committed effects of "+english.Plural(d.RewoundQueues, "queue"),
+			"check the queues of parley events --type receipts_lost against your tables")
+	case d.StuckRows > 0:
+		cause := "The broker rejects " + english.Plural(d.StuckRows, "row") + " of its outbox"
+		if len(d.Stuck) > 0 {
+			cause += ": " + english.Truncate(d.Stuck[0].Error, maxErrorText)
+		}
+		list.add(api.HealthFailing, runbookDatabase, title, cause, "remove the causes that parley database stuck lists")
+	case d.OutboxLag >= lagThreshold:
+		list.add(api.HealthLagging, runbookDatabase, title, "The oldest row of its outbox has waited "+english.Duration(d.OutboxLag), "check that a running host has outbox: on")
+	}
+	if d.PendingFor >= lagThreshold {
+		list.add(api.HealthLagging, runbookDatabase, title, "The effects of "+english.Plural(d.PendingReceipts, "committed transaction")+" are pending",
+			"release the lock of their session, create their queue again, or free memory in Redis")
+	}
+	if d.FenceIsLate {
+		list.add(api.HealthFailing, runbookFenced, "Database "+d.Name+" has a late recovery fence",
+			"Scripts cannot call INFO, so after a failover jobs can run before its commits are restored", "grant the hosts' Redis user +info, and restart them")
+	}
+	return list
+}
+
+func hostIncidents(hosts []hostsettings.Report) (list incidentList) {
+	if failed := hostsettings.FailedReloads(hosts); len(failed) > 0 {
+		list.add(api.HealthFailing, runbookReload, "A reload failed", "The config file was rejected on "+someOf(failed)+", which keeps its previous config",
+			"fix the error that its log names, and reload it; a restart would fail")
+	}
+	if differences := hostsettings.Differences(hosts); len(differences) > 0 {
+		cause := describeDifference(differences[0])
+		if len(differences) > 1 {
+			cause += ", and " + english.Plural(len(differences)-1, "more difference")
+		}
+		list.add(api.HealthFailing, runbookHostsDiffer, "Hosts have different config files", cause, "give them the same file, and reload or restart them")
+	}
+	var failing []string
+	for i := range hosts {
+		if hosts[i].ExportFails {
+			failing = append(failing, hosts[i].Host)
+		}
+	}
+	if len(failing) > 0 {
+		list.add(api.HealthFailing, runbookTelemetry, "Telemetry is not exported", "The OTLP collector is away or rejects the exports of "+someOf(failing),
+			"bring it back; the host's log has its answer, and messages are not affected")
+	}
+	return list
+}
+
+const (
+	lossSpan       = 10 * time.Minute
+	lossesFreshFor = 5 * time.Second
+	lossNoticeTime = 30 * time.Second // at most this long after a crash, another host emits its event
+)
+
+// readLosses returns the latest event host_lost of each host that has recently died or stalled, oldest first.
+func (a *Admin) readLosses(ctx context.Context, _ []broker.Event) (losses []broker.Event, err error) {
+	const most = 100
+	err = a.broker.Events(ctx, broker.EventQuery{Types: []string{"host_lost"}, Within: lossSpan, Last: most}, func(e broker.Event) bool {
+		losses = append(slices.DeleteFunc(losses, func(earlier broker.Event) bool { return lostHost(earlier) == lostHost(e) }), e)
+		return true
+	})
+	return losses, err
+}
+
+func lostHost(e broker.Event) string { return fmt.Sprint(e.Fields["host"]) }
+
+// lossIncidents leaves out a single loss after which a host has started.
+func lossIncidents(losses []broker.Event, live []hostsettings.Report) (list incidentList) {
+	if len(losses) == 0 {
+		return nil
+	}
+	last := losses[len(losses)-1]
+	isReplaced := slices.ContainsFunc(live, func(h hostsettings.Report) bool { return h.Started.After(last.Time.Add(-lossNoticeTime)) })
+	cause := lostHost(last) + " died or stalled in the last " + english.Duration(lossSpan)
+	switch {
+	case len(losses) > 1:
+		list.add(api.HealthFailing, runbookHostLost, english.Plural(len(losses), "host")+" were lost", "Most recently, "+cause, "check their logs and the kernel's OOM log")
+	case !isReplaced:
+		list.add(api.HealthFailing, runbookHostLost, "A host was lost", cause, "start a new one, and check the old one's log and the kernel's OOM log")
+	}
+	return list
+}

@@ -31,7 +31,8 @@ help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / {printf "%-13s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
 demo: ## run a short demo on an embedded broker; DEMO=--console shows live traffic in the web console
-	go run ./cmd/runtime demo $(DEMO)
+	@.ci/compile bin/parley-demo ./cmd/runtime
+	@bin/parley-demo demo $(DEMO)
 
 # What parley version prints. VERSION is for prereleases and your own builds, such as 1.2.0-rc1.
 VERSION ?= $(shell sed -n 's/^const Release = "\(.*\)"$$/\1/p' internal/buildinfo/buildinfo.go)

@@ -166,7 +166,7 @@ func linkName(l sdktrace.Link) string {
 func eventText(e sdktrace.Event) string {
 	texts := make([]string, 0, 1)
 	for _, a := range e.Attributes {
-		if a.Key == attr.LogMessage {
+		if a.Key == attr.LogMessage || a.Key == attr.ExceptionMessage {
 			texts = append(texts, a.Value.String())
 		}
 	}

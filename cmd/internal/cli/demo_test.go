@@ -17,14 +17,14 @@ func TestDemo(t *testing.T) {
 		t.Fatalf("exit %d, stderr %q\n%s", code, errs.String(), out.String())
 	}
 	for _, want := range []string{
-		"235 sorted", "40 dead letters", "rolled back 5 times in a row → queue inventory is OFF, 1 event", "Error 127: Unable to process message.",
-		"38 NoRepository", "last error FuelExhausted", "triaged 235 → 236", "└─ process inventory", "differences found: 0", "checks passed",
+		"235 routed", "38 in the dead-letter queue: NoRepository", "After 5 rollbacks, queue inventory is OFF", "attempt=5  outcome=queue_turned_off",
+		"error: part shaft-2", "Error 127: Unable to process message.", "with no restart", `"granted":false`, "a DialogTimer at", "checks passed", "parley demo --console",
 	} {
 		if !strings.Contains(out.String(), want) {
 			t.Errorf("the story does not tell %q", want)
 		}
 	}
-	if lines := strings.Count(out.String(), "\n"); lines > 50 {
-		t.Errorf("the story has %d lines: more than a screen", lines)
+	if lines := strings.Count(out.String(), "\n"); lines > 48 {
+		t.Errorf("the story has %d lines: more than two screens", lines)
 	}
 }

@@ -18,27 +18,42 @@ import (
 	"parley/plugins/examples"
 )
 
-// build compiles an embedded example.
-func (d *demo) build(ctx context.Context, name string) ([]byte, error) {
-	start := time.Now()
-	work, err := os.MkdirTemp("", "parley-demo-")
-	if err != nil {
-		return nil, fmt.Errorf("temporary folder: %w", err)
+// The fix of the plugin inventory declines a request for an obsolete part, instead of failing.
+const (
+	failingLine = `return fmt.Errorf("part %s: an order change made it obsolete, nothing can be withdrawn", r.Part)`
+	fixedLines  = `u.Log(sdk.Info, fmt.Sprint("obsolete part: ", r.Part)); return answer(u, m, reply{Part: r.Part})`
+)
+
+// buildPlugins writes the modules of configFile into folder, and sets d.fix.
+func (d *demo) buildPlugins(ctx context.Context, folder string) (err error) {
+	for _, name := range []string{triage, inventory} {
+		module, err := d.build(ctx, folder, name, name, strings.NewReplacer())
+		if err == nil {
+			err = os.WriteFile(filepath.Join(folder, name+".wasm"), module, 0o600)
+		}
+		if err != nil {
+			return err
+		}
 	}
-	defer func() { _ = os.RemoveAll(work) }()
-	source, err := examples.Sources.ReadFile(name + "/main.go")
+	d.fix, err = d.build(ctx, folder, inventory, "inventory-fixed", strings.NewReplacer(failingLine, fixedLines))
+	return err
+}
+
+// build compiles an embedded example, after the edits.
+func (d *demo) build(ctx context.Context, folder, example, name string, edits *strings.Replacer) ([]byte, error) {
+	start, work := time.Now(), filepath.Join(folder, name)
+	source, err := examples.Sources.ReadFile(example + "/main.go")
 	if err != nil {
 		return nil, err
 	}
-	if err := os.WriteFile(filepath.Join(work, "main.go"), source, 0o600); err != nil {
+	if err := errors.Join(os.Mkdir(work, 0o700), os.WriteFile(filepath.Join(work, "main.go"), []byte(edits.Replace(string(source))), 0o600)); err != nil {
 		return nil, err
 	}
-	code, err := pluginbuild.Compile(ctx, work)
-	if err != nil {
-		return nil, err
+	module, err := pluginbuild.Compile(ctx, work)
+	if err == nil {
+		d.say("   %s: %d KiB in %.1f s", name, len(module)>>10, time.Since(start).Seconds())
 	}
-	d.say("  built %s: %d KiB of WebAssembly in %.1f s", name, len(code)>>10, time.Since(start).Seconds())
-	return code, nil
+	return module, err
 }
 
 // webhook is one body to send, with what must become of it, judged without the
@@ -79,15 +94,4 @@ func readWebhooks() ([]webhook, error) {
 		}
 		all = append(all, w)
 	}
-}
-
-// names is how often the dear webhook names its repository.
-const names = 5000
-
-// dearHook is a webhook that is in order, and dearer than the plugin's fuel
-// limit allows: a decoder takes the last of many members of one name, so it has
-// to read them all. The escaped slash makes each one slow to decode.
-func dearHook() []byte {
-	name := `"full_name": "octo\/import"`
-	return []byte(`{"ref": "refs/heads/import", "repository": {` + strings.Repeat(name+", ", names-1) + name + `}, "sender": {"login": "bot"}}`)
 }

@@ -16,8 +16,8 @@ func demoCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "demo [--console [--port N]]",
 		Short: "Run a 30-second demo; needs the Go toolchain, but no Redis",
-		Long: `Run a 30-second demo on an embedded in-memory broker, with two example plugins built from source. It needs the Go
-toolchain, but no Redis. Exits with 0 only if all of the demo's checks pass.
+		Long: `Run a demo on an embedded in-memory broker: dead letters, a poison message and its trace, a deploy, and a cron timer.
+It builds its plugins, so it needs the Go toolchain, but no Redis. Exits with 0 only if all of the demo's checks pass.
 
 With --console, runs a small shop with live traffic and failures until interrupted, and prints a link to its web console.`,
 		Args: cmdutil.Exactly(),

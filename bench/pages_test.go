@@ -60,7 +60,7 @@ func TestPagesShowTheSavedReport(t *testing.T) {
 		t.Fatal(err)
 	}
 	for path, wanted := range map[string][]string{
-		"README.md": {"# Parley\n\n## Performance\n\nOn ", "**43,300 plain", ".\n\n## Limits\n\nkept\n\n## More\n"},
+		"README.md": {"# Parley\n\n## Performance\n\n| Per second", "senders | 43,300 |", ".\n\n## Limits\n\nkept\n\n## More\n"},
 		"docs/performance.md": {
 			"---|\n| end to end, 16 senders | JetStream 2.9.1 | 2,000 per second | 1,000 per second |\n" +
 				"| latency of one workflow, appendfsync always | DBOS | 1 ms | 2.5 ms |\n\n",

@@ -53,8 +53,8 @@ var eventTexts = map[string]func(eventFields) string{
 		return fmt.Sprintf("plugin %s has version %s as a %s%s", f.text("plugin"), f.digest("digest"), as, f.by())
 	},
 	"canary_given_up": func(f eventFields) string {
-		if reason := f.text("reason"); reason != "" {
-			return fmt.Sprintf("the canary %s of plugin %s was aborted: %s", f.digest("digest"), f.text("plugin"), reason)
+		if f.has("reason") {
+			return fmt.Sprintf("the canary %s of plugin %s was aborted: %s", f.digest("digest"), f.text("plugin"), f.text("reason"))
 		}
 		return fmt.Sprintf("the canary %s of plugin %s was aborted: %d of %d failed, and %d of %d of version %s", f.digest("digest"), f.text("plugin"), f.number("failed"),
 			f.number("units"), f.number("kept_failed"), f.number("kept_units"), f.digest("kept"))

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"net/http"
 	"slices"
 	"syscall"
 	"time"
@@ -151,6 +152,14 @@ func (s *Server) APIURL() string {
 		return ""
 	}
 	return s.api.URL()
+}
+
+// SignWebhook is httpapi.Handler.SignWebhook.
+func (s *Server) SignWebhook(name, id, event string, body []byte) (http.Header, error) {
+	if s.apiHandler == nil {
+		return nil, errors.New(noWebhooks)
+	}
+	return s.apiHandler.SignWebhook(name, id, event, body)
 }
 
 // stated returns the value of an optional config key, or zero.

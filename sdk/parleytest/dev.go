@@ -77,7 +77,7 @@ func Start(t testing.TB, o Options) *Dev {
 		<-d.logged
 		_ = cmd.Wait() // a failure was logged
 	})
-	ready := d.advance(0)
+	ready := d.request("0s")
 	d.URL, d.Token, d.databaseURLs = ready.API, ready.Token, &ready.DatabaseURLs
 	return d
 }
@@ -136,19 +136,20 @@ func (d *Dev) forwardLogs(stderr io.Reader) {
 // Advance moves the clock, and returns once everything that became due has happened. With 0 it only waits for that.
 func (d *Dev) Advance(by time.Duration) {
 	d.t.Helper()
-	d.advance(by)
+	d.request(by.String())
 }
 
 type reply struct {
 	API, Token, Outcome, Text string
 	DatabaseURLs              map[string]string `json:"database_urls"`
+	Messages                  []Message
 }
 
-func (d *Dev) advance(by time.Duration) (r reply) {
+func (d *Dev) request(line string) (r reply) {
 	d.t.Helper()
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	_, _ = fmt.Fprintln(d.requests, by) // if parley has ended, so have its replies
+	_, _ = fmt.Fprintln(d.requests, line) // if parley has ended, so have its replies
 	if err := d.replies.Decode(&r); err != nil {
 		_ = d.requests.Close()
 		<-d.logged

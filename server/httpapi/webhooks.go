@@ -201,3 +201,16 @@ func (h *Handler) storeDelivery(ctx context.Context, c *call, hook *endpoint, de
 	asSender := admin.WithPrincipal(ctx, api.Principal{Name: hook.Name, Role: api.RoleSend}) // its signature is the delivery's authority
 	return h.store(asSender, c, hook.Queue, opt, m)
 }
+
+// SignWebhook returns the headers with which a webhook's sender would deliver body. It is for tests. id and event may be "".
+func (h *Handler) SignWebhook(name, id, event string, body []byte) (http.Header, error) {
+	hook := h.webhook(name)
+	if hook == nil {
+		return nil, invalid("the config file has no webhook %q", name)
+	}
+	header, err := hook.verifier.Load().Sign(webhook.Delivery{ID: id, Event: event}, body, time.Now())
+	if err != nil {
+		return nil, invalid("webhook %s: %v", name, err)
+	}
+	return header, nil
+}

@@ -4,6 +4,7 @@ import { createInterface } from "node:readline";
 import { Client } from "./client.js";
 import { rejectUnknown } from "./outgoing.js";
 import { duration } from "./time.js";
+import type { Message } from "./wire.js";
 import type { Worker } from "./worker.js";
 
 export interface DevOptions {
@@ -26,6 +27,10 @@ export interface Dev<Queues extends object = Record<string, unknown>> extends Cl
   readonly token: string;
   /** The URL of a database of the config file, or of its fresh one. Close your connections to that before close. */
   databaseUrl(name: string): string;
+  /** Signs a delivery for a webhook of the config file, and posts it. A string is sent as it is, and any other body as JSON. */
+  deliverWebhook(name: string, body: unknown, options?: { id?: string; event?: string }): Promise<void>;
+  /** The messages of a queue, or of a path such as orders/$DeadLetterQueue, once nothing more happens without a jump of the clock. */
+  peek(queue: string): Promise<Message[]>;
   /** Moves the clock by so many milliseconds, and resolves once everything that became due has happened. With 0 it only waits for that. */
   advance(milliseconds: number): Promise<void>;
   /** Stops this client's workers and the broker. The end of the test's process stops the broker too. */
@@ -36,6 +41,7 @@ interface Reply {
   api: string;
   token: string;
   database_urls?: Record<string, string>;
+  messages?: Message[];
   outcome: string;
   text: string;
 }
@@ -67,7 +73,11 @@ class DevProcess {
   }
 
   async advance(milliseconds: number, workedQueues: string[] = []): Promise<Reply> {
-    this.#child.stdin.write(`${duration("the time to advance by", milliseconds)} ${JSON.stringify(workedQueues)}\n`);
+    return this.request(`${duration("the time to advance by", milliseconds)} ${JSON.stringify(workedQueues)}`);
+  }
+
+  async request(text: string): Promise<Reply> {
+    this.#child.stdin.write(`${text}\n`);
     const line = await Promise.race([this.#replies.next(), this.#ended]);
     if (typeof line === "string" || line.done) throw new Error(await this.#ended);
     const reply: Reply = JSON.parse(line.value);
@@ -106,6 +116,11 @@ export async function startDev<Queues extends object = Record<string, unknown>>(
       return worker;
     }) as unknown as Start;
 
+  async function advance(milliseconds: number): Promise<void> {
+    await dev.advance(milliseconds, [...workers.values()]);
+    if (failure !== undefined) throw failure;
+  }
+
   return Object.assign(client, {
     url,
     token,
@@ -116,9 +131,14 @@ export async function startDev<Queues extends object = Record<string, unknown>>(
     },
     work: tracked(client.work),
     workflow: tracked(client.workflow),
-    async advance(milliseconds: number) {
-      await dev.advance(milliseconds, [...workers.values()]);
-      if (failure !== undefined) throw failure;
+    advance,
+    async deliverWebhook(webhook: string, body: unknown, { id, event, ...rest }: { id?: string; event?: string } = {}) {
+      rejectUnknown(rest);
+      await dev.request(`deliver ${JSON.stringify({ webhook, body: typeof body === "string" ? body : JSON.stringify(body), id, event })}`);
+    },
+    async peek(queue: string) {
+      await advance(0);
+      return (await dev.request(`peek ${queue}`)).messages ?? [];
     },
     async close() {
       await Promise.all([...workers.keys()].map((worker) => worker.close()));

@@ -22,10 +22,26 @@ export interface Dev {
   databaseUrl(name: string): string;
   /** Starts a job with the input as JSON. */
   startJob<Result = unknown>(queue: string, input: unknown, options?: { type?: string; id?: string }): Promise<Job<Result>>;
+  /** Signs a delivery for a webhook of the config file, and posts it. A string is sent as it is, and any other body as JSON. */
+  deliverWebhook(name: string, body: unknown, options?: { id?: string; event?: string }): Promise<void>;
+  /** The messages of a queue, or of a path such as orders/$DeadLetterQueue, once nothing more happens without a jump of the clock. */
+  peek(queue: string): Promise<PeekedMessage[]>;
   /** Moves the clock by so many milliseconds, and resolves once everything that became due has happened. With 0 it only waits for that. */
   advance(milliseconds: number): Promise<void>;
   /** The end of the test's process does this too. */
   close(): Promise<void>;
+}
+
+/** A message as the HTTP API shows it. */
+export interface PeekedMessage {
+  message_id: string;
+  message_type: string;
+  /** Absent unless it is UTF-8. */
+  body?: string;
+  properties: Record<string, unknown>;
+  /** Of a dead letter. */
+  reason?: string;
+  [field: string]: unknown;
 }
 
 export interface Job<Result = unknown> {

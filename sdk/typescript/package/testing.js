@@ -27,16 +27,21 @@ function startProcess({ config = "parley.yaml", env = {}, mocks = {}, schedules 
     child.on("close", () => resolve(`parley dev has ended: ${lastLog}`));
   });
   const replies = createInterface(child.stdout)[Symbol.asyncIterator]();
+  /** @param {string} text */
+  async function request(text) {
+    child.stdin.write(`${text}\n`);
+    const line = await Promise.race([replies.next(), ended]);
+    if (typeof line === "string" || line.done) throw new Error(await ended);
+    const reply = JSON.parse(line.value);
+    if (reply.outcome === "failed") throw new Error(reply.text);
+    return reply;
+  }
   return {
+    request,
     /** @param {number} milliseconds */
     async advance(milliseconds) {
       if (!Number.isFinite(milliseconds)) throw new TypeError(`advance takes a number of milliseconds; got ${milliseconds}`);
-      child.stdin.write(`${Math.ceil(milliseconds)}ms\n`);
-      const line = await Promise.race([replies.next(), ended]);
-      if (typeof line === "string" || line.done) throw new Error(await ended);
-      const reply = JSON.parse(line.value);
-      if (reply.outcome === "failed") throw new Error(reply.text);
-      return reply;
+      return request(`${Math.ceil(milliseconds)}ms`);
     },
     async close() {
       child.stdin.end();
@@ -50,7 +55,7 @@ function startProcess({ config = "parley.yaml", env = {}, mocks = {}, schedules 
  * @returns {Promise<Dev>}
  */
 export async function startDev(options = {}) {
-  const { advance, close } = startProcess(options);
+  const { request, advance, close } = startProcess(options);
   const { api: url, token, database_urls: databaseUrls = {} } = await advance(0).catch((error) => close().then(() => Promise.reject(error)));
 
   /**
@@ -95,5 +100,17 @@ export async function startDev(options = {}) {
     return databaseUrls[name];
   }
 
-  return { url, token, databaseUrl, startJob, advance: async (milliseconds) => void (await advance(milliseconds)), close };
+  /** @type {Dev["deliverWebhook"]} */
+  async function deliverWebhook(webhook, body, { id, event, ...rest } = {}) {
+    rejectUnknown(rest);
+    await request(`deliver ${JSON.stringify({ webhook, body: typeof body === "string" ? body : JSON.stringify(body), id, event })}`);
+  }
+
+  /** @type {Dev["peek"]} */
+  async function peek(queue) {
+    await advance(0);
+    return (await request(`peek ${queue}`)).messages ?? [];
+  }
+
+  return { url, token, databaseUrl, startJob, deliverWebhook, peek, advance: async (milliseconds) => void (await advance(milliseconds)), close };
 }

@@ -90,6 +90,17 @@ class Dev(Client):
         self._request(f"{duration_text('duration', duration)} {json.dumps(worked_queues)}")
         self._raise_failure()
 
+    def deliver_webhook(self, name: str, body: object, *, id: str = "", event: str = "") -> None:
+        """Signs a delivery for a webhook of the config file, and posts it. A str is sent as it is, and any other body as JSON."""
+        text = body if isinstance(body, str) else json.dumps(body)
+        self._request("deliver " + json.dumps({"webhook": name, "body": text, "id": id, "event": event}))
+
+    def peek(self, queue: str) -> list[dict[str, Any]]:
+        """The messages of a queue, or of a path such as orders/$DeadLetterQueue, once nothing more happens without a jump of the clock."""
+        self.advance(0)
+        messages: list[dict[str, Any]] = self._request(f"peek {queue}").get("messages", [])
+        return messages
+
     def close(self) -> None:
         """Stops the workers and the broker."""
         try:

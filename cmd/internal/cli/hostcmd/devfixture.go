@@ -59,7 +59,8 @@ func (d *developer) readAdvances(ctx context.Context, stdin io.Reader, atEnd fun
 	defer atEnd()
 	previous := make(chan struct{})
 	close(previous)
-	for lines := bufio.NewScanner(stdin); lines.Scan(); {
+	lines := bufio.NewScanner(stdin)
+	for lines.Buffer(nil, maxFixtureRequest); lines.Scan(); {
 		request, before, taken := lines.Text(), previous, make(chan struct{})
 		previous = taken
 		go func() {
@@ -80,8 +81,8 @@ func (d *developer) serveAdvances(ctx context.Context, idle *idleness) {
 			return
 		case request := <-d.advances:
 			reply := DevJSON{Step: "advanced", API: d.server.APIURL(), Token: d.apiToken, Redis: d.client.Options().URL, DatabaseURLs: d.databases.URLs()}
-			if err := d.advance(ctx, idle, request); err != nil {
-				reply.Outcome, reply.Text = "failed", "cannot advance the clock: "+err.Error()
+			if err := d.answer(ctx, idle, request, &reply); err != nil {
+				reply.Outcome, reply.Text = "failed", err.Error()
 			}
 			if ctx.Err() != nil && d.isBuilding() { // the build's error follows, and says more
 				return

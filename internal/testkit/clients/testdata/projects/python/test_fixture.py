@@ -16,6 +16,14 @@ def test_a_plain_worker_gets_each_run_of_a_schedule_unless_those_are_off(tmp_pat
             assert len(runs) == want
 
 
+def test_a_delivery_can_be_peeked_at(tmp_path: Path) -> None:
+    config = tmp_path / "hook.yaml"
+    config.write_text("queues: [{name: q}]\nwebhooks: [{name: gh, provider: github, secret: 'env:KEY', queue: q}]")
+    with Dev(config, env={"KEY": "a secret"}) as dev:
+        dev.deliver_webhook("gh", {"a": 1}, id="d1", event="push")
+        assert [(m["message_id"], m["body"]) for m in dev.peek("q")] == [("d1", '{"a": 1}')]
+
+
 def test_mistakes_are_named(monkeypatch: pytest.MonkeyPatch) -> None:
     with pytest.raises(RuntimeError, match="missing.yaml"):
         Dev("missing.yaml")

@@ -20,6 +20,17 @@ test("a jump waits for a step in flight, and keeps the result of its job", async
   assert.deepEqual([(await job.state()).result, attempts], [1, 1]);
 });
 
+test("a webhook's delivery can be peeked at", async (t) => {
+  writeFileSync("hook.yaml", "queues: [{name: q}]\nwebhooks: [{name: gh, provider: github, secret: 'env:KEY', queue: q}]");
+  const dev = await startDev({ config: "hook.yaml", env: { KEY: "a secret" } });
+  t.after(() => dev.close());
+  await dev.deliverWebhook("gh", { pad: "x".repeat(100_000) }, { id: "d1", event: "push" });
+  const [message] = await dev.peek("q");
+  assert.deepEqual([message.message_id, message.properties.event, await dev.peek("q/$DeadLetterQueue")], ["d1", "push", []]);
+  await assert.rejects(dev.deliverWebhook("typo", ""), /no webhook "typo"/);
+  await assert.rejects(dev.peek("typo"), /typo/);
+});
+
 test("mistakes are named", async (t) => {
   writeFileSync("bad.yaml", "queus: []");
   await assert.rejects(startDev({ config: "bad.yaml" }), /unknown key "queus"/);

@@ -19,3 +19,9 @@ var Sources embed.FS
 //
 //go:embed webhooks.tar.gz
 var WebhookArchive []byte
+
+// Shops has the folders shop and shop-go, which parley init --example writes.
+//
+//go:embed shop/.env.example shop/*.yaml shop/*.sql shop/package.json shop/tsconfig.json shop/digest shop/shared shop/stock shop/test shop/tools shop/worker
+//go:embed shop-go/digest shop-go/stock shop-go/test shop-go/tools shop-go/worker
+var Shops embed.FS

@@ -12,7 +12,7 @@ import (
 var commandExamples = map[string][]string{
 	"":               {"parley demo", "parley send orders --body hello"},
 	"docs":           {"parley docs guide", "parley docs deploy from CI", "parley docs reference/filters"},
-	"init":           {"parley init", "parley init shop --lang python"},
+	"init":           {"parley init", "parley init billing --lang python", "parley init shop --lang go --example shop"},
 	"sdk":            {"parley sdk", "parley sdk shop --lang node"},
 	"dev":            {"parley dev", "parley dev orders --clock", "parley dev -f shop.yaml --data .parley"},
 	"apply":          {"parley apply -f shop.yaml --dry-run", "parley apply -f shop.yaml --prune --yes"},

@@ -54,11 +54,58 @@ func kindOf(lang string) (projectKind, error) {
 // NewProject writes a project in typescript, go, node or python into dir, which may have other files. It overwrites none, but adds lines
 // to .gitignore, .env and .env.example. It returns the paths of the new files as New does. Errors are broker.ErrInvalid.
 func NewProject(dir, lang string) ([]string, error) {
+	return Project{Language: lang, Name: templateName}.Write(dir)
+}
+
+// templateName is the name of the project and its queue in the templates.
+const templateName = "shop"
+
+// Project describes a new project.
+type Project struct {
+	Language string
+	Name     string // of its queue and its package; see ProjectName
+	Example  string // "shop" for the guide's finished shop, which keeps its own name; "" for a small start
+}
+
+// ProjectName derives a name from a folder's. It is "shop" if that cannot name a queue and a package.
+func ProjectName(dir string) string {
+	absolute, err := filepath.Abs(dir)
+	derived := strings.Trim(regexp.MustCompile(`[\s._-]+`).ReplaceAllString(strings.ToLower(filepath.Base(absolute)), "-"), "-")
+	isReserved := device.MatchString(derived) || slices.Contains([]string{"parley", "parley-client", "null"}, derived)
+	if err != nil || !name.MatchString(derived) || len(derived) > maxName || isReserved {
+		return templateName
+	}
+	return derived
+}
+
+func (p Project) files(kind projectKind) (own map[string][]byte, variables []string, err error) {
+	switch {
+	case p.Example == exampleShop:
+		own, err = exampleFiles(p.Language, kind)
+		delete(own, ".env.example")
+		return own, exampleVariables(), err
+	case p.Example != "":
+		return nil, nil, broker.ErrInvalid.With("there is no example %q: use %s", p.Example, exampleShop)
+	}
+	own, err = projectFiles(p.Language, kind)
+	word := regexp.MustCompile(`\b` + templateName + `\b`)
+	for file, text := range own {
+		own[file] = word.ReplaceAllLiteral(text, []byte(p.Name))
+	}
+	if variables = []string{"SHIPPING_KEY=change-me"}; !kind.isPlugin {
+		variables = append(variables, "SHIPPING_URL=https://api.example.com")
+	}
+	return own, variables, err
+}
+
+// Write is NewProject for p.
+func (p Project) Write(dir string) ([]string, error) {
+	lang := p.Language
 	kind, err := kindOf(lang)
 	if err != nil {
 		return nil, err
 	}
-	own, err := projectFiles(lang, kind)
+	own, variables, err := p.files(kind)
 	if err != nil {
 		return nil, err
 	}
@@ -77,10 +124,6 @@ func NewProject(dir, lang string) ([]string, error) {
 	maps.Copy(all, own)
 	if err := addFiles(dir, all); err != nil {
 		return nil, err
-	}
-	variables := []string{"SHIPPING_KEY=change-me"}
-	if !kind.isPlugin {
-		variables = append(variables, "SHIPPING_URL=https://api.example.com")
 	}
 	additions := map[string][]string{".gitignore": append(kind.ignored, ".env", "!.env.example"), ".env": variables, ".env.example": variables}
 	if lang != "go" {
@@ -117,10 +160,15 @@ func projectFiles(lang string, kind projectKind) (map[string][]byte, error) {
 		plugin, pluginErr = files(templates, lang, "shop")
 		own[name] = plugin[path.Base(name)]
 	}
-	var readme bytes.Buffer
-	readmeErr := template.Must(template.ParseFS(projects, "project/README.md.template")).Execute(&readme, kind.commands)
-	own["README.md"] = readme.Bytes()
+	readme, readmeErr := render("README.md.template", kind.commands)
+	own["README.md"] = readme
 	return own, errors.Join(baseErr, codeErr, pluginErr, readmeErr)
+}
+
+func render(file string, values any) ([]byte, error) {
+	var text bytes.Buffer
+	err := template.Must(template.ParseFS(projects, "project/"+file)).Execute(&text, values)
+	return text.Bytes(), err
 }
 
 // addLines appends the lines that a file lacks. A line NAME=VALUE counts as present if the file sets that name.

@@ -34,7 +34,7 @@ var programs = map[string]string{
 }
 
 // savedAs matches the first line of a Go block that the reader saves for later commands.
-var savedAs = regexp.MustCompile(`^// (\w+)/main\.go\n`)
+var savedAs = regexp.MustCompile(`^// (\w+)/(\w+\.go)\n`)
 
 func readPage(path string) (*page, error) {
 	text, err := os.ReadFile(path)
@@ -103,7 +103,7 @@ func (p *page) block(kind string, from, to int) error {
 	case "go", "wat":
 		text := strings.Join(p.lines[from:to], "\n")
 		if file := savedAs.FindStringSubmatch(text); file != nil {
-			p.steps = append(p.steps, step{line: from + 1, command: fmt.Sprintf("mkdir -p %s && cat > %[1]s/main.go <<'END'\n%s\nEND", file[1], text)})
+			p.steps = append(p.steps, step{line: from + 1, command: fmt.Sprintf("mkdir -p %s && cat > %[1]s/%s <<'END'\n%s\nEND", file[1], file[2], text)})
 		} else if strings.HasPrefix(text, "package main") || strings.HasPrefix(text, "(module") {
 			p.steps = append(p.steps, step{line: from + 1, command: fmt.Sprintf(programs[kind], text)})
 		}

@@ -20,19 +20,20 @@ type InitJSON struct {
 }
 
 func (g commands) initProject() *cobra.Command {
-	var lang string
+	var lang, example string
 	cmd := &cobra.Command{
-		Use:   "init [DIR] [--lang LANGUAGE]",
+		Use:   "init [DIR] [--lang LANGUAGE] [--example shop]",
 		Short: "Create a project with a config file, workflows and their tests",
 		Long: `Create a project in DIR (default: the current directory): parley.yaml, workflows, their tests, a README with the commands
-of a pipeline, and a .env that git ignores, with its .env.example. No file is overwritten.
+of a pipeline, and a .env that git ignores, with its .env.example. No file is overwritten. The queue is named after the folder.
 
 With typescript or go, the code is a WebAssembly plugin. With node or python it is an ordinary program, and the project
 gets this version's client. Only node downloads something: npm fetches the compiler that builds the client.`,
 		Args: cmdutil.Between(0, "DIR"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			dir, lang := append(args, ".")[0], cmdutil.Language(lang)
-			files, err := plugintemplate.NewProject(dir, lang)
+			project := plugintemplate.Project{Language: lang, Name: plugintemplate.ProjectName(dir), Example: example}
+			files, err := project.Write(dir)
 			if err != nil {
 				return err
 			}
@@ -49,14 +50,19 @@ gets this version's client. Only node downloads something: npm fetches the compi
 			if dir != "." {
 				text += "  cd " + english.ShellWord(dir) + "\n"
 			}
-			return term.WriteText(cmd.OutOrStdout(), text+nextSteps(lang, files))
+			return term.WriteText(cmd.OutOrStdout(), text+nextSteps(project, files))
 		},
 	}
 	cmd.Flags().StringVar(&lang, "lang", "typescript", "language of the project: typescript, go, node or python")
+	cmd.Flags().StringVar(&example, "example", "", "shop writes the guide's finished shop, in typescript or go; it needs PostgreSQL")
 	return cmd
 }
 
-func nextSteps(lang string, created []string) string {
+func nextSteps(project plugintemplate.Project, created []string) string {
+	if project.Example != "" {
+		return "  cat README.md\n"
+	}
+	lang := project.Language
 	npm, pip := "npm install && npm test", "pip install -r requirements.txt"
 	if !slices.Contains(created, "package.json") {
 		npm = plugintemplate.InstallCommand(lang) + " && node --test"
@@ -70,7 +76,7 @@ func nextSteps(lang string, created []string) string {
 	test := map[string]string{"typescript": npm, "node": npm, "go": "go test ./...", "python": "python3 -m venv .venv && . .venv/bin/activate\n  " + pip + " && pytest"}
 	worker := map[string]string{"node": "  node worker.mjs &\n", "python": "  .venv/bin/python worker.py &\n"}
 	return "  " + test[lang] + "\n  parley dev\n\nThen, in another terminal, after each export line that dev prints:\n" + worker[lang] +
-		`  parley job start shop --type checkout --body '{"email": "ada@example.com", "cents": 2500}' --wait 1m` + "\n"
+		"  parley job start " + project.Name + ` --type checkout --body '{"email": "ada@example.com", "cents": 2500}' --wait 1m` + "\n"
 }
 
 // SDKJSON is the output of sdk.

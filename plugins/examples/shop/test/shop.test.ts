@@ -48,3 +48,10 @@ test("the warehouse releases the reservation of a cancelled order", async () => 
   await dev.advance(60_000);
   expect(psql("SELECT count(reservation) FROM stock")).toBe("0");
 });
+
+test("webhooks order and pay, and the owner gets a digest", async () => {
+  await dev.deliverWebhook("orders", order, { id: "o-1" });
+  await dev.deliverWebhook("payments", { type: "payment.succeeded", order: "o-1" });
+  await dev.advance(61 * 60_000);
+  expect(await dev.peek("mail")).toMatchObject([{ body: "Sold: lamp" }]);
+});

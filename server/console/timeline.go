@@ -60,7 +60,7 @@ func (r timelineRow) IsWait() bool {
 	case "waiting", "queued", "scheduled", "retrying", jobview.Unfinished:
 		return true
 	}
-	return r.Kind == "sleep" || r.Kind == "signal" || r.Kind == "receive" || r.Kind == "flush"
+	return r.Kind == "sleep" || r.Kind == "signal" || r.Kind == "receive" || r.Kind == "queue" || r.Kind == "flush"
 }
 
 func newTimelineRow(row jobview.Row, failure int) timelineRow {
@@ -81,7 +81,7 @@ func workerWaitRow(row jobview.Row, since time.Time) timelineRow {
 	if row.Index == 0 { // a delay may be part of it
 		name = "Before the first attempt"
 	}
-	return timelineRow{JobStep: api.JobStep{Kind: "queue", Name: name, Status: "queued", StartedTime: api.Time(since), FinishedTime: row.Steps[0].StartedTime}}
+	return timelineRow{JobStep: api.JobStep{Kind: "queue", Name: name, Status: "completed", StartedTime: api.Time(since), FinishedTime: row.Steps[0].StartedTime}}
 }
 
 // foldedRow lasts from the first start to the last end, and has the most urgent status of its children.

@@ -22,8 +22,17 @@ func (t *Telemetry) countDrop(count *dropCount, items int, why string) {
 // CountUnstored adds traces of successful attempts that were not stored for the console to the metric parley.telemetry.dropped.
 func (t *Telemetry) CountUnstored(traces int) { t.unstored.Add(int64(traces)) }
 
-// ExportFails reports whether the OTLP collector has failed the latest request with spans, or with log records.
-func (t *Telemetry) ExportFails() bool { return t != nil && t.failingSignals.Load() > 0 }
+// ExportFails reports whether the OTLP collector has failed the latest request with spans, or log records wait for a retry. Rejected log
+// records do not count: some collectors take none, and a quiet host may not send the next for days.
+func (t *Telemetry) ExportFails() bool {
+	if t == nil {
+		return false
+	}
+	if spans := t.pipe.requests; spans != nil && spans.failing.Load() {
+		return true
+	}
+	return t.logs != nil && t.logs.pipe.requests != nil && t.logs.pipe.requests.retrying.Load() > 0
+}
 
 // dropsByReason has the values of parley.telemetry.dropped.
 func (t *Telemetry) dropsByReason() map[string]int64 {

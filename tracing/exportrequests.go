@@ -44,7 +44,7 @@ type exportRequests struct {
 	slots    chan struct{}
 	running  sync.WaitGroup
 	retrying atomic.Int32
-	failing  atomic.Int32 // 1 if the latest try has failed
+	failing  atomic.Bool // the latest try has failed
 	lines    trouble
 }
 
@@ -129,8 +129,7 @@ func (r *exportRequests) try(send func(context.Context) error) error {
 	ctx, cancel := context.WithTimeout(r.t.life, r.timeout)
 	defer cancel()
 	err := send(ctx)
-	failing := int32(oneIf(err != nil && !partial.MatchString(err.Error()) && !isTooLarge(err)))
-	r.t.failingSignals.Add(failing - r.failing.Swap(failing))
+	r.failing.Store(err != nil && !partial.MatchString(err.Error()) && !isTooLarge(err))
 	return err
 }
 

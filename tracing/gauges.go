@@ -81,7 +81,7 @@ func (t *Telemetry) observe(meter metric.Meter, m *metrics) error {
 	g.dropped = k.counter(metricNames.Dropped, "Attempts and spans that were not exported")
 	g.build = k.gauge(metricNames.Build, "1, and the version that runs")
 	g.reloadFailed = k.gauge(metricNames.ReloadFailed, "1 if the latest reload of the config file, secrets or certificates failed")
-	g.exportFails = k.gauge(metricNames.ExportFails, "1 if the collector has failed the latest request with spans or log records")
+	g.exportFails = k.gauge(metricNames.ExportFails, "1 if the collector has failed the latest request with spans, or log records wait for a retry")
 	err := t.register(meter, g.read, k.all...)
 	return errors.Join(append(k.errs, err)...)
 }

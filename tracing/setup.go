@@ -73,7 +73,6 @@ type Telemetry struct {
 	unlogged dropCount // log records dropped for either reason
 
 	failedMetricExports atomic.Int64
-	failingSignals      atomic.Int32 // of spans and log records, those whose latest request has failed
 
 	omittedStatements dropCount
 	lostSteps         dropCount

@@ -426,7 +426,7 @@ plugins: [{name: web, queue: news/Subscriptions/web, PUSH}]`,
 }, {
 	name: "Redis is down", section: "Redis is down", config: mail,
 	cause:  func(s *site) { s.redis.Kill(s) },
-	says:   `(?i)no answer from|Redis.*(unreachable|cannot be reached|does not answer)`,
+	says:   `Redis is unreachable|BrokerUnreachable: .*Redis`,
 	alerts: []string{"ParleyRedisDown"},
 	repair: func(s *site) { s.redis.Restart(s) },
 }, {

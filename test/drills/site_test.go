@@ -101,6 +101,10 @@ func newSite(t *testing.T, d *drill, shared *tools) *site {
 }
 
 func (s *site) serveAPI(w http.ResponseWriter, r *http.Request) {
+	if r.URL.Path == "/v1/logs" && s.collectorStatus.Load() == 0 { // as Jaeger does, which is no incident
+		http.NotFound(w, r)
+		return
+	}
 	if strings.HasPrefix(r.URL.Path, "/v1/") {
 		w.WriteHeader(cmp.Or(int(s.collectorStatus.Load()), http.StatusOK))
 		return

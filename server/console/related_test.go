@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"html"
+	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -82,6 +83,27 @@ func TestTheMapHasWebhooksServicesAndGrantedSends(t *testing.T) {
 	for _, name := range []string{"paid", "Warehouse", "mail-eu"} {
 		if strings.Contains(text, name) {
 			t.Errorf("a scoped token sees %s", name)
+		}
+	}
+}
+
+func TestAnIncidentHasItsCauseAndThenItsSteps(t *testing.T) {
+	t.Parallel()
+	s := withWiredShop(t)
+	_, err := s.admin.SetQueueStatus(s.ctx, "shop", broker.QueueDisabled)
+	s.ok(err)
+	_, err = s.admin.Client().Send(s.ctx, "vault", api.Outgoing{})
+	s.ok(err)
+	b := s.login(api.RoleRead)
+	for _, page := range []string{"queue?name=shop", "queue?name=shop&tab=messages"} {
+		b.get(page).want(200, "shop is disabled", "InspectVersions and errors of worker", "Repairrun parley queue enable shop")
+	}
+	b.get("queue?name=vault").want(200, "no host has a plugin for this queue. InspectHosts and workers")
+	runbook, err := os.ReadFile("../../docs/operations/runbook.md")
+	s.ok(err)
+	for section := range evidencePages {
+		if !strings.Contains(string(runbook), "\n## "+section+"\n") {
+			t.Errorf("the runbook has no section %q", section)
 		}
 	}
 }

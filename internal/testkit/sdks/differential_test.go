@@ -24,7 +24,7 @@ import (
 	"parley/host/guest"
 )
 
-// differentialMock serves the cases of testdata/differential/cases/fetch.txt. It has no ServeMux, which would resolve dot segments itself.
+// differentialMock serves the cases of testdata/differential/cases/fetch.txt and http.txt. It has no ServeMux, which would resolve dot segments itself.
 func differentialMock(w http.ResponseWriter, r *http.Request) {
 	kind, argument, _ := strings.Cut(r.URL.Path[1:], "/")
 	status, _ := strconv.Atoi(argument)
@@ -40,6 +40,13 @@ func differentialMock(w http.ResponseWriter, r *http.Request) {
 		writeStream(w, r)
 	case "encoded":
 		writeEncoded(w, argument)
+	case "hang":
+		<-r.Context().Done()
+	case "reset":
+		panic(http.ErrAbortHandler)
+	case "framing":
+		size, err := io.Copy(io.Discard, r.Body)
+		_, _ = fmt.Fprint(w, size, err, r.ContentLength, r.TransferEncoding, r.Header["Authorization"])
 	default:
 		body, _ := io.ReadAll(r.Body)
 		echo := map[string]string{"method": r.Method, "target": r.RequestURI, "body": string(body)}

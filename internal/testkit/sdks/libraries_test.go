@@ -15,6 +15,7 @@ import (
 	"io"
 	"net/http"
 	"strconv"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -67,7 +68,13 @@ func awsMock(mails *atomic.Int32) http.Handler {
 		_, _ = fmt.Fprintf(w, "<SendEmailResponse><SendEmailResult><MessageId>%s %d</MessageId></SendEmailResult></SendEmailResponse>",
 			r.PostFormValue("Message.Subject.Data"), mails.Add(1))
 	})
-	return mux
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if strings.Contains(r.URL.Path, "/../") { // the mux would redirect it
+			w.Header().Set("ETag", r.URL.Path)
+			return
+		}
+		mux.ServeHTTP(w, r)
+	})
 }
 
 // openBookshop returns a transaction in a database with the tables of testdata/libraries/databases.ts.
@@ -93,7 +100,7 @@ func TestTypeScriptLibraries(t *testing.T) {
 	})
 	t.Run("the AWS SDK", func(t *testing.T) {
 		wantSent(t, run(t, p, plain("s3", api)), `["+9NwcQ==","Grüße",[["a&%0D%E2%80%A8%EF%BF%BD",7,"2026-03-08T07:00:00.000Z"]],true,1]`)
-		wantSent(t, run(t, p, plain("s3Exact", api)), `["gzip",31,"NotSupportedError"]`)
+		wantSent(t, run(t, p, plain("s3Exact", api)), `["gzip",31,"/shop/a/../b"]`)
 		wantSent(t, run(t, p, plain("upload", api)), uploadChecksum())
 		wantSent(t, run(t, p, plain("ses", api)), `"Grüße 1"`)
 		wantSent(t, run(t, p, plain("sqs", api)), `"Grüße"`)

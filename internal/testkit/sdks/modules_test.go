@@ -38,16 +38,16 @@ func TestTypeScriptModuleHasOnlyWhatItUses(t *testing.T) {
 	t.Parallel()
 	traces := map[string]string{
 		"Buffer": "readBigUInt64BE", "DOMParser": "normalizeLineEndings", "process": "emitWarning", "zlib": "maxOutputLength",
-		"subtle": "unwrapKey", "streams": "deflate-raw", "parseArgs": "allowPositionals",
+		"subtle": "unwrapKey", "streams": "deflate-raw", "parseArgs": "allowPositionals", "http": "socket hang up", "messaging": "lastEventId",
 		"Intl": "supportedLocalesOf", "dates": "Wednesday", "zones": "Asia/Kolkata", "zoneNames": "Eastern Standard Time", "currencies": "Swiss franc",
 	}
 	for _, c := range []struct{ script, has string }{
-		{`import * as zlib from "zlib"; export default () => [zlib, typeof DOMParser, process.env.NODE_ENV]`, ""},
+		{`import * as zlib from "zlib"; export default () => [zlib, typeof DOMParser, process.env.NODE_ENV, typeof MessageChannel === "function" && new MessageChannel()]`, ""},
 		{`export default () => [Buffer.from(process.env.A), new DOMParser()]`, "Buffer DOMParser process"},
 		{`export { gunzipSync as default } from "node:zlib"`, "Buffer zlib streams"},
 		{`import util from "node:util"; export default () => util.format(1)`, "process"},
 		{`export { parseArgs as default } from "node:util"`, "process parseArgs"},
-		{`export default () => [crypto.subtle, CompressionStream]`, "subtle streams"},
+		{`export default () => [crypto.subtle, CompressionStream, new MessageChannel()]`, "subtle streams messaging"},
 		{`export default () => new Date().toLocaleDateString()`, "Intl dates"},
 		{`export default () => new Intl.DateTimeFormat("en", {timeZone: "UTC"})`, "Intl dates zones"},
 		{`export default () => new Intl.NumberFormat("en", {style: "currency", currency: "CHF"})`, "Intl currencies"},
@@ -150,7 +150,7 @@ func TestTypeScriptSaysWhatIsMissing(t *testing.T) {
 			export default (message) => new Function("lib", "zlib", "pbkdf2Sync", message.text())(lib, zlib, pbkdf2Sync, Intl);`,
 		"node_modules/lib/index.js": `const fs = require("node:fs"); exports.read = (name) => fs.watch(name);
 			exports.table = () => fs.readFileSync(__dirname + "/table");
-			exports.agent = (options) => new (require("https").Agent)(options); exports.dial = require("./dial.mjs").dial;
+			exports.dial = require("./dial.mjs").dial;
 			const c = require("node:crypto"); const { scryptSync } = require("crypto"); exports.aes = () => c.createCipheriv();
 			exports.scrypt = () => scryptSync(); exports.draw = () => document.createElement("canvas");`,
 		"node_modules/pino/browser.js": `module.exports = ({ browser, redact }) => console.log(browser);`,
@@ -158,7 +158,7 @@ func TestTypeScriptSaysWhatIsMissing(t *testing.T) {
 	})
 	wasm, report, err := pluginbuild.CompileAndReport(t.Context(), dir)
 	for _, want := range []string{
-		"packages (lib) import Node modules that plugins do not have (https, net)", `Duplicate key "twice"`, "build of lib draws on a canvas",
+		"packages (lib) import Node modules that plugins do not have (net)", `Duplicate key "twice"`, "build of lib draws on a canvas",
 		"pino ignores the option redact", "pino prints no JSON",
 	} {
 		if err != nil || !strings.Contains(report.Warning, want) {
@@ -167,14 +167,13 @@ func TestTypeScriptSaysWhatIsMissing(t *testing.T) {
 	}
 	p := load(t, wasm, guest.Options{Limits: guest.Limits{Time: 2 * time.Second, Memory: 16 << 20}})
 	for script, want := range map[string]string{
-		`new Worker("a")`:            "Worker is not defined; a plugin has one thread",
-		`lib.read("a")`:              "fs.watch, which node_modules/lib/index.js calls, is not supported",
-		`lib.table()`:                `add node_modules/lib/table or its folder to "files" in plugin.yaml`,
-		`lib.aes()`:                  `createCipheriv of the Node module "crypto"`,
-		`lib.scrypt()`:               `scryptSync of the Node module "crypto"`,
-		`byType({a() {}}, {a() {}})`: `"a" has two handlers`,
-		`lib.dial()`:                 "net.Socket, which node_modules/lib/dial.mjs calls, is not supported",
-		`lib.agent({keepAlive: true, ca: "pem"})`: "https.Agent with the option ca",
+		`new Worker("a")`:                         "Worker is not defined; a plugin has one thread",
+		`lib.read("a")`:                           "fs.watch, which node_modules/lib/index.js calls, is not supported",
+		`lib.table()`:                             `add node_modules/lib/table or its folder to "files" in plugin.yaml`,
+		`lib.aes()`:                               `createCipheriv of the Node module "crypto"`,
+		`lib.scrypt()`:                            `scryptSync of the Node module "crypto"`,
+		`byType({a() {}}, {a() {}})`:              `"a" has two handlers`,
+		`lib.dial()`:                              "net.Socket, which node_modules/lib/dial.mjs calls, is not supported",
 		`(1).toLocaleString("fr-CA")`:             `add import "parley/intl/fr-CA"`,
 		`new Date().toLocaleString()`:             `add import "parley/intl/en-US"`,
 		`pbkdf2Sync("a", "b", 2e9, 64, "sha512")`: "stopped after its time limit",

@@ -36,6 +36,11 @@ func TestTypeScriptChoosesTheBuildForNodeWhereItRuns(t *testing.T) {
 		{"addon", field, `require("./fast.node");`, "", "browser"},
 		{"exported", field, "", "export const extra = 1;", "browser"},
 		{"mammoth", replaced, "", "", "browser"},
+		{"pdfkit", replaced, "", "", "browser"},
+		{"pdfmake", replaced, "", "", "browser"},
+		{"jimp", replaced, "", "", "browser"},
+		{"client", field, `import "dialer"; import "node:https"; process.versions.node.length;`, "", "node"},
+		{"threaded", field, `export const start = () => new (require("worker_threads").Worker)(__dirname + "/worker.js");`, "", "node"},
 		{"pinned", field, "", "", "browser"},
 		{"forced", field, `import "dialer";`, "", "node"},
 	} {
@@ -47,7 +52,8 @@ func TestTypeScriptChoosesTheBuildForNodeWhereItRuns(t *testing.T) {
 		values = append(values, c.name)
 		want = append(want, c.name+","+c.want)
 	}
-	files["handler.js"] = strings.Join(imports, "") + `import { extra } from "exported"; export const options = { arrayBuffer: extra };
+	files["handler.js"] = strings.Join(imports, "") + `import { extra } from "exported";
+		export const forBrowsers = () => [{ arrayBuffer: extra }, pdfkit.registerStdFonts, pdfmake.vfs, globalThis.Jimp];
 		export default (_, unit) => unit.send("own", Object.entries({` + strings.Join(values, ",") + `}).join(" "));`
 	wasm, err := compileScript(t, files)
 	if err != nil {

@@ -1,4 +1,4 @@
-// Lets the runtime observe the awaits of workflows and of plugins with spans.
+// Lets the runtime observe the awaits of workflows and of plugins with spans or AsyncLocalStorage.
 import { transform } from "esbuild";
 import { mayOpenSpans } from "./telemetry.mjs";
 import { mayRace, WORKFLOW_CALL } from "./workflow.mjs";
@@ -17,6 +17,12 @@ function withNamedGenerators(code, helper) {
 }
 
 /**
+ * Code finds the prototypes of async functions through an empty one, which must therefore stay async.
+ * @param {string} code
+ */
+const withNativeSamples = (code) => code.replace(/(?<=\()(async function\*? ?\(\)) \{(\s*)\}(?=\))/g, '(0, eval)("($1 {})"$2)');
+
+/**
  * Turns async functions into generators for runAsync of runtime/promises.ts. esbuild cannot do that beside a top-level await, so the bundle
  * becomes the body of a function.
  * @param {string} bundle
@@ -24,7 +30,7 @@ function withNamedGenerators(code, helper) {
  * @param {string} runAsync an expression
  */
 async function withObservableAwaits(bundle, bundleMap, runAsync) {
-  const source = `__parleyStarted = (async () => { ${bundle}})();\n//# sourceMappingURL=data:application/json;base64,${Buffer.from(bundleMap).toString("base64")}`;
+  const source = `__parleyStarted = (async () => { ${withNativeSamples(bundle)}})();\n//# sourceMappingURL=data:application/json;base64,${Buffer.from(bundleMap).toString("base64")}`;
   const { code, map } = await transform(source, { supported: { "async-await": false }, sourcemap: "external", sourcesContent: false, logLevel: "silent" });
   // esbuild numbers its helper if the bundle has the name already.
   const helper = /^var (__async\d*) = /m;
@@ -41,11 +47,11 @@ async function withObservableAwaits(bundle, bundleMap, runAsync) {
  */
 export async function prepareAwaits(bundle, bundleMap, bridge) {
   const isWorkflow = WORKFLOW_CALL.test(bundle);
-  const hasSpans = mayOpenSpans(bundle);
+  const hasScopes = mayOpenSpans(bundle) || bundle.includes("parley/web/node/async_hooks.ts");
   const tracks = isWorkflow && mayRace(bundle);
-  const calls = Object.entries({ makeGlobalsReplayable: isWorkflow, carryScopes: hasSpans, trackPromises: tracks });
+  const calls = Object.entries({ makeGlobalsReplayable: isWorkflow, carryScopes: hasScopes, trackPromises: tracks });
   const prelude = calls.map(([name, isNeeded]) => (isNeeded ? `${bridge}.${name}(); ` : "")).join("");
-  const runAsync = `${bridge}.${hasSpans ? "runAsyncInScope" : "runAsync"}`;
-  const { code, map } = hasSpans || tracks ? await withObservableAwaits(bundle, bundleMap, runAsync) : { code: bundle, map: bundleMap };
+  const runAsync = `${bridge}.${hasScopes ? "runAsyncInScope" : "runAsync"}`;
+  const { code, map } = hasScopes || tracks ? await withObservableAwaits(bundle, bundleMap, runAsync) : { code: bundle, map: bundleMap };
   return { code: prelude + code, map };
 }

@@ -5,7 +5,7 @@ import { linkAssets } from "./assets.mjs";
 import { BRIDGE, BuildError, bundlePlugin, bundleSdk } from "./bundle.mjs";
 import { cached } from "./cache.mjs";
 import { buildEngine, nativeNames, toBytecode } from "./engine.mjs";
-import { timerPrelude } from "./globals.mjs";
+import { needsMessaging, timerPrelude } from "./globals.mjs";
 import { listInputs } from "./inputs.mjs";
 import { localeData, needsIntl } from "./intl/index.mjs";
 import { namesParseArgs, usedMembers } from "./modules.mjs";
@@ -75,6 +75,7 @@ try {
     else polyfills.push(optional?.remedy ? await compileAbsent(name, optional.remedy) : Buffer.alloc(0));
     if (optional && wanted) prelude += `${BRIDGE}.defineLazily(${JSON.stringify(optional.globals)}, "${name}");`;
   }
+  if (needsMessaging(bundle)) prelude += `Object.assign(globalThis, ${(await bundleSdk("web/messaging.ts")).replaceAll("\n", "")});`;
   const ofSdk = [...polyfills, ...(await localeData(unlinked))];
   const { code, parts: assets } = linkAssets(unlinked, FIRST_POLYFILL + ofSdk.length, BRIDGE);
   const bytecode = await toBytecode(prelude + code, "<bundle>", "module").catch((error) => {

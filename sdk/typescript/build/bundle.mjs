@@ -3,15 +3,14 @@ import { resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { decode } from "@jridgewell/sourcemap-codec";
 import { build } from "esbuild";
+import { adaptedClients } from "./adapters.mjs";
 import { assets } from "./assets.mjs";
 import { prepareAwaits } from "./awaits.mjs";
-import { exactTransport, hostChecksums, largeBodies, requireAsImport } from "./aws.mjs";
 import { rewriteFiles } from "./chunks.mjs";
 import { ENVIRONMENT, environmentPrelude, PRODUCTION, productionPackages } from "./environment.mjs";
-import { withNodeVersion } from "./globals.mjs";
+import { globalWarnings, withSignsOfNode } from "./globals.mjs";
 import { manifestOf } from "./graph.mjs";
 import { lacksHandler } from "./handlerexport.mjs";
-import { httpClients } from "./httpclients.mjs";
 import { recordInputs } from "./inputs.mjs";
 import { checkLocale, LOCALE_MARK } from "./intl/index.mjs";
 import { LOCATION_MARKS, withLocation, withRootAsTarget } from "./locations.mjs";
@@ -19,7 +18,7 @@ import { nodeModules } from "./modules.mjs";
 import { createdRequires, withNodeErrors } from "./requires.mjs";
 import { absentMember, browserWarnings, isOfNode, missingInPackages, stubsFor, USE_A_WORKER, warningsAbout } from "./stubs.mjs";
 import { openTelemetry } from "./telemetry.mjs";
-import { nodeVariants, surveyVariants } from "./variants.mjs";
+import { chooseBuilds, nodeVariants, surveyVariants } from "./variants.mjs";
 
 /** @satisfies {import("esbuild").BuildOptions} */
 const common = {
@@ -128,6 +127,7 @@ export async function bundlePlugin(dir, entry) {
   const inProduction = new Set();
   /** @type {import("./stubs.mjs").Missing[]} */
   const missing = [];
+  let choice = chooseBuilds(surveys, missing, dir);
   /** @returns {Promise<import("esbuild").BuildResult<{write: false, metafile: true}>>} */
   const attempt = () =>
     build({
@@ -138,24 +138,27 @@ export async function bundlePlugin(dir, entry) {
       metafile: true,
       define: { ...LOCATION_MARKS, "process.env.NODE_ENV": `${ENVIRONMENT}.env.NODE_ENV` },
       plugins: [
-        ...[recordInputs, assets, sdkModule, openTelemetry, stubsFor(missing, dir, surveys.ownCode), requireAsImport, nodeVariants(surveys, missing, dir), nodeModules],
-        ...[hostChecksums, exactTransport, largeBodies, httpClients(surveys.ownCode), productionPackages(inProduction), createdRequires],
+        ...[recordInputs, assets, sdkModule, openTelemetry, stubsFor(missing, dir), adaptedClients(surveys), nodeVariants(surveys, choice, dir), nodeModules],
+        ...[productionPackages(inProduction), createdRequires],
       ],
     }).catch((/** @type {import("esbuild").BuildFailure} */ failure) => {
       if (!failure.errors) throw failure;
       const found = missingInPackages(failure.errors).filter((each) => !missing.some(({ module, importer }) => module === each.module && importer === each.importer));
       if (found.length === 0) throw new BuildError(failure.errors.map(explain).join("\n"));
       missing.push(...found);
+      choice = chooseBuilds(surveys, missing, dir);
       return attempt();
     });
   const { outputFiles, warnings, metafile } = await attempt();
   if (await lacksHandler(dir, entry)) throw new BuildError(`${entry} exports no handler: export a default function, or a function named batch`);
   const [bundleMap, marked] = [".map", ".js"].map((suffix) => outputFiles.find((file) => file.path.endsWith(suffix))?.text ?? "");
-  const bundle = rewriteFiles(withRootAsTarget(withNodeErrors(withNodeVersion(marked))), metafile.inputs, withLocation);
+  const isOfClient = (/** @type {string} */ file) => choice.ofClients.has(resolve(dir, file));
+  const bundle = rewriteFiles(withRootAsTarget(withNodeErrors(marked)), metafile.inputs, (code, file) => withLocation(withSignsOfNode(code, isOfClient(file)), file));
   const environment = environmentPrelude({ inProduction, readsNodeEnv: bundle.includes(ENVIRONMENT) }, BRIDGE);
   const forNode = Object.keys(metafile.inputs).map((name) => resolve(dir, name)).filter((file) => surveys.node.has(file) && !surveys.browser.has(file));
   // The bundler warns only of the plugin's own code, as for a key that an object has twice.
-  const warning = [...warnings.slice(0, MAX_WARNINGS).map(explain), ...warningsAbout(missing, bundle), ...browserWarnings(bundle, forNode)].join("; ");
+  const lacking = warningsAbout(missing.filter(({ importer }) => !isOfClient(importer)), bundle);
+  const warning = [...warnings.slice(0, MAX_WARNINGS).map(explain), ...lacking, ...globalWarnings(bundle), ...browserWarnings(bundle, forNode)].join("; ");
   const { code, map } = await prepareAwaits(bundle, bundleMap, BRIDGE);
   const { sources: files, mappings } = JSON.parse(map);
   return { code, bundle, environment, warning, files: Buffer.from(JSON.stringify(files)), lines: lineTable(mappings) };

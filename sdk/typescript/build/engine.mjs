@@ -137,5 +137,7 @@ let compiler;
  */
 export async function toBytecode(code, name, kind) {
   compiler ??= QuickJS.create({ wasm: library });
-  return Buffer.from((await compiler).compile(code, name, kind === "module" ? EvalFlags.TYPE_MODULE : 0, CompileFlags.STRIP_SOURCE));
+  // Only the plugin's positions lead to a source. Those of the SDK's scripts would be columns of minified code.
+  const [flags, stripped] = kind === "module" ? [EvalFlags.TYPE_MODULE, 0] : [0, CompileFlags.STRIP_DEBUG];
+  return Buffer.from((await compiler).compile(code, name, flags, CompileFlags.STRIP_SOURCE | stripped));
 }

@@ -77,7 +77,7 @@ export async function survey(options) {
       });
     },
   };
-  const forNode = options.platform === "node" && { mainFields: ["module", "main"], plugins: [assets, skipped, requireMain] };
+  const forNode = options.platform === "node" && { mainFields: ["module", "main"], conditions: ["worker", "module"], plugins: [assets, skipped, requireMain] };
   for (let known = -1; known < external.size + broken.size; ) {
     known = external.size + broken.size;
     try {

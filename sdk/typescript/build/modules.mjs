@@ -6,8 +6,9 @@ import { isOfPackage } from "./chunks.mjs";
 
 const NAMESPACE = "parley-node";
 export const ROOT = fileURLToPath(new URL("..", import.meta.url));
-const NAMES = `assert buffer constants crypto events module os path path/posix perf_hooks process punycode querystring readline stream
-  stream/consumers stream/promises stream/web string_decoder timers timers/promises tty url util util/types zlib`.split(/\s+/);
+const NAMES = `assert assert/strict async_hooks buffer console constants crypto diagnostics_channel events http https module os path path/posix
+  path/win32 perf_hooks process punycode querystring readline stream stream/consumers stream/promises stream/web string_decoder timers
+  timers/promises tty url util util/types worker_threads zlib`.split(/\s+/);
 const MODULE = new RegExp(`^(?:node:)?(${NAMES.join("|")})$`);
 export const FS_MODULE = /^(?:node:)?fs(?:\/promises)?$/;
 
@@ -32,6 +33,12 @@ export function resolveModule(name, kind) {
 
 /** @param {string} specifier */
 export const isSupplied = (specifier) => MODULE.test(specifier) || FS_MODULE.test(specifier);
+
+/**
+ * AsyncLocalStorage slows every await of a plugin. A package that loads it with import() can do without, so it does not get it.
+ * @param {import("esbuild").OnResolveArgs} args
+ */
+export const isWithheld = ({ path, kind, importer }) => path.endsWith("async_hooks") && kind === "dynamic-import" && isOfPackage(importer);
 
 const HASH_STREAMS = /^(?=.*\bcreate(?:Hash|Hmac)\b)(?=.*\bpipe(?:line)?\()/s;
 const FILE_STREAMS = /(?:Read|Write)Stream\b|export \* from ["'](?:node:)?fs/;
@@ -63,7 +70,7 @@ export const nodeModules = {
 
     bundler.onResolve({ filter: MODULE, namespace: "file" }, async (args) => {
       // A package of that name, or the importer's own replacement for browsers, comes first.
-      if (args.pluginData === NAMESPACE || (await resolveAsUsual(args)).errors.length === 0) return undefined;
+      if (args.pluginData === NAMESPACE || isWithheld(args) || (await resolveAsUsual(args)).errors.length === 0) return undefined;
       return resolveModule(variantFor(args), args.kind);
     });
     // A package gets these from stubs.mjs.
@@ -89,6 +96,8 @@ export const nodeModules = {
   },
 };
 
+const PARTIAL = "assert async_hooks console crypto fs http https module os perf_hooks process readline timers tty url util worker_threads zlib".split(" ");
+
 /**
  * Returns, for each Node module in a bundle, the members that it calls or reads from without ever testing for them. web/node/absent.ts makes
  * the absent ones throw, which would mislead a package that tests for one.
@@ -97,10 +106,10 @@ export const nodeModules = {
 export function usedMembers(bundle) {
   /** @type {Record<string, string[]>} */
   const used = {};
-  for (const module of ["assert", "crypto", "fs", "os", "process", "readline", "timers", "url", "util", "zlib"]) {
+  for (const module of PARTIAL) {
     if (!bundle.includes(`parley/web/node/${module}`)) continue;
     // esbuild names an import after its module, as in zlib_default and import_node_zlib2.default.
-    const usesOf = (/** @type {string} */ name, /** @type {string} */ code) => [...code.matchAll(new RegExp(`\\b${name}\\.(\\w+)([(.]?)`, "gi"))];
+    const usesOf = (/** @type {string} */ name, /** @type {string} */ code) => [...code.matchAll(new RegExp(`(extends |instanceof )?\\b${name}\\.(\\w+)([(.]?)`, "gi"))];
     const uses = usesOf(`(?:import_(?:node_)?)?${module}(?:_promises)?(?:_streams)?\\d*(?:_default\\d*|\\.default)?(?:\\.promises)?`, bundle);
     // CommonJS chooses its own name for the module, or destructures it.
     const required = new RegExp(`(?:\\b(\\w+)|\\{([^{}]*)\\}) = (?:__import\\w+\\()?require_${module}(?:_streams)?\\d*\\(\\)`, "g");
@@ -113,8 +122,8 @@ export function usedMembers(bundle) {
         }
       }
     }
-    const tested = new Set(uses.flatMap(([, name, next]) => (next ? [] : [name])));
-    used[module] = [...new Set(uses.flatMap(([, name]) => (tested.has(name) ? [] : [name])))];
+    const tested = new Set(uses.flatMap(([, before, name, next]) => (before || next ? [] : [name])));
+    used[module] = [...new Set(uses.flatMap(([, , name]) => (tested.has(name) ? [] : [name])))];
   }
   return used;
 }

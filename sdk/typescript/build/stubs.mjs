@@ -7,8 +7,7 @@ import { isBuiltin } from "node:module";
 import { relative } from "node:path";
 import { isOfPackage, packageOf } from "./chunks.mjs";
 import { manifestFor } from "./graph.mjs";
-import { nodeFetch } from "./httpclients.mjs";
-import { isSupplied, resolveModule, variantFor } from "./modules.mjs";
+import { isSupplied, isWithheld, resolveModule, variantFor } from "./modules.mjs";
 import { throwNotFound } from "./requires.mjs";
 
 /** @typedef {{module: string, importer: string}} Missing */
@@ -22,12 +21,9 @@ export const NEEDS = {
   "a socket": /\bnew WebSocket\(|ws does not work in the browser/,
 };
 
-const SOCKET_MODULE = /^(?:dgram|dns|dns\/promises|http|http2|https|net|tls)$/;
+const SOCKET_MODULE = /^(?:dgram|dns|dns\/promises|http2|net|tls)$/;
 
 const NAMESPACE = "parley-stub";
-
-/** @type {(ownCode: string) => string} Version 3 of the package has no build for browsers. */
-const nodeFetchModule = (ownCode) => `export default ${nodeFetch(ownCode)}; export const { Blob, File, FormData, Headers, Request, Response } = globalThis;`;
 
 /** @param {string} module */
 export const isOfNode = (module) => isBuiltin(module) || module.startsWith("node:");
@@ -117,7 +113,7 @@ const nameOf = (file, dir) => relative(dir, file).replaceAll("\\", "/");
 export function resolveStub(args, dir) {
   const [module, file] = [args.path.replace("node:", ""), nameOf(args.importer, dir)];
   const stub = `require("stub").stubOf(...${JSON.stringify([module, file])})`;
-  const value = isSupplied(module) ? `require("stub").withFallback(require("${variantFor(args)}").default, ${stub})` : stub;
+  const value = isSupplied(module) && !isWithheld(args) ? `require("stub").withFallback(require("${variantFor(args)}").default, ${stub})` : stub;
   return { namespace: NAMESPACE, path: `${file}/${module}`, pluginData: `module.exports = ${value};` };
 }
 
@@ -133,17 +129,12 @@ function isOptional({ path, kind, importer }) {
 /**
  * @param {Missing[]} missing
  * @param {string} dir
- * @param {string} ownCode
  * @returns {import("esbuild").Plugin}
  */
-export function stubsFor(missing, dir, ownCode) {
+export function stubsFor(missing, dir) {
   return {
     name: "stubs",
     setup(bundler) {
-      if (missing.some(({ importer }) => packageOf(importer) === "node-fetch")) {
-        bundler.onResolve({ filter: /^node-fetch$/ }, ({ path }) => ({ namespace: `${NAMESPACE}-fetch`, path }));
-        bundler.onLoad({ filter: /^/, namespace: `${NAMESPACE}-fetch` }, () => ({ contents: nodeFetchModule(ownCode) }));
-      }
       if (missing.length > 0) {
         bundler.onResolve({ filter: /^/, namespace: "file" }, (args) => {
           const candidates = missing.filter(({ module }) => module === args.path || `node:${module}` === args.path);

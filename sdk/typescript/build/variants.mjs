@@ -2,15 +2,16 @@
 // without an error: Joi's accepts any top-level domain. So a package gets it only if its build for Node cannot run in a plugin.
 import { existsSync, readFileSync } from "node:fs";
 import { isBuiltin } from "node:module";
-import { resolve } from "node:path";
+import { basename, resolve } from "node:path";
+import { ADAPTED } from "./adapters.mjs";
 import { memoized } from "./cache.mjs";
 import { isOfPackage, packageOf, rootOf } from "./chunks.mjs";
 import { manifestFor, manifestOf, reachable, survey } from "./graph.mjs";
-import { FS_MODULE, isSupplied, resolveModule, variantFor } from "./modules.mjs";
+import { FS_MODULE, isSupplied, isWithheld, resolveModule, variantFor } from "./modules.mjs";
 import { isOfNode, NEEDS, resolveStub } from "./stubs.mjs";
 
-/** A package's data files are not packed. Its build for browsers has them built in. */
-const READS_OWN_FILES = /(?<!typeof )\b__dirname\s*[+,};]|\breadFile(?:Sync)?\(.*(?:import\.meta|require\.resolve)|fileURLToPath\(.*import\.meta/;
+/** A package's data files are not packed. Its build for browsers has them built in. The path of a script is for a thread or a process. */
+const READS_OWN_FILES = /(?<!typeof )\b__dirname\s*[+,};](?![^()\n]*\.js["'`]\))|\breadFile(?:Sync)?\(.*(?:import\.meta|require\.resolve)|fileURLToPath\(.*import\.meta/;
 
 /** @type {Record<string, RegExp | undefined>} What plugins lack of the modules that they have. */
 const ABSENT_MEMBERS = {
@@ -23,11 +24,14 @@ const BROWSER_APIS = {
   jimp: /\b(?:globalThis|self|window)\b.*\.Jimp\b|import ["']jimp\b/,
   mammoth: /[{,]\s*["']?arrayBuffer["']?\s*[:,}]/,
   pdfkit: /\bregisterStdFonts\b/,
+  pino: /^(?!.*\bredact\b).*\bbrowser["']?\s*:|\btransport["']?\s*:/s,
   pdfmake: /\bvfs(?:_fonts)?\b|\baddVirtualFileSystem\b|\baddFontContainer\b/,
 };
 
 /** Before version 1, jimp's build for browsers only sets a global. */
 const JIMP_SCRIPT = "browser/lib/jimp.js";
+
+const HTTP_MODULE = /^(?:node:)?https?$/;
 
 const COMMENT_LINE = /^[ \t]*(?:\/\/|\* ).*/gm;
 
@@ -71,59 +75,82 @@ export async function surveyVariants(options, chosen) {
 /**
  * @param {string} file
  * @param {Surveys} surveys
+ * @param {boolean} isOfClient an HTTP client never gets a Brotli body: see acceptedEncoding in web/http/headers.ts
  */
-function cannotRun(file, { node, broken }) {
+function cannotRun(file, { node, broken }, isOfClient) {
   const source = sourceOf(file);
   if ([READS_OWN_FILES, ...Object.values(NEEDS)].some((pattern) => pattern.test(source))) return true;
   // A minified copy is made from the same sources, and is no more likely to have such a feature.
   const isCopied = String(manifestFor(file).browser).endsWith(".min.js");
   return node.get(file)?.some((each) => {
     if (isUnresolved(each)) return each.kind === "import-statement" || broken.has(each.specifier);
-    return !isCopied && ABSENT_MEMBERS[each.specifier.replace("node:", "")]?.test(source);
+    const module = each.specifier.replace("node:", "");
+    return !isCopied && !(isOfClient && module === "zlib") && ABSENT_MEMBERS[module]?.test(source);
   });
 }
 
 /**
- * Returns the folders of the packages that get their build for browsers.
- * @param {Surveys} surveys
- * @param {string[]} failed files that import a member that plugins lack
+ * @typedef {object} Choice
+ * @property {Set<string>} forBrowsers the folders of the packages that get their build for browsers
+ * @property {Set<string>} ofClients the files that only the Node builds of HTTP clients have
  */
-function packagesForBrowsers(surveys, failed) {
+
+/**
+ * @param {Surveys} surveys
+ * @param {import("./stubs.mjs").Missing[]} missing in earlier attempts
+ * @param {string} dir
+ * @returns {Choice}
+ */
+export function chooseBuilds(surveys, missing, dir) {
   const { browser, node, broken, chosen, ownCode } = surveys;
-  const files = [...new Set([...browser.keys(), ...node.keys()])];
-  const isObstacle = memoized((file) => failed.includes(file) || cannotRun(file, surveys));
-  const lacksModule = memoized((file) => node.get(file)?.some(({ specifier }) => isOfNode(specifier) && !isSupplied(specifier)));
-  const candidates = files.filter(hasVariants);
+  const lackingMembers = missing.filter(({ module }) => isSupplied(module)).map(({ importer }) => resolve(dir, importer));
+  const imports = (/** @type {string} */ file, /** @type {(specifier: string) => boolean} */ matches) => node.get(file)?.some(({ specifier }) => matches(specifier));
+  const isObstacle = memoized((file) => lackingMembers.includes(file) || cannotRun(file, surveys, false));
+  const hasLikeTwin = (/** @type {string} */ file) => [...browser.keys()].some((twin) => rootOf(twin) === rootOf(file) && basename(twin) === basename(file) && isObstacle(twin));
+  const stopsClient = memoized((file) => cannotRun(file, surveys, true) && !hasLikeTwin(file));
+  const lacksModule = memoized((file) => imports(file, (specifier) => isOfNode(specifier) && !isSupplied(specifier)));
+  const callsHttp = memoized((file) => imports(file, (specifier) => HTTP_MODULE.test(specifier)));
+  const candidates = [...new Set([...browser.keys(), ...node.keys()])].filter((file) => hasVariants(file) || ADAPTED.test(packageOf(file)));
+  /** @type {Set<string>} */
+  const clients = new Set();
+  /** @type {Set<string>} */
+  const ofClients = new Set();
   const unfit = [...new Set(candidates.map(rootOf))].flatMap((root) => {
     const name = packageOf(root);
     const own = candidates.filter((file) => file.startsWith(root) && rootOf(file) === root);
-    if (chosen[name]) return chosen[name] === "browser" ? own : [];
-    if (broken.has(name) || BROWSER_APIS[name]?.test(ownCode)) return own;
+    if (chosen[name] ? chosen[name] === "browser" : broken.has(name) || BROWSER_APIS[name]?.test(ownCode)) return own;
     if (manifestOf(root).browser === JIMP_SCRIPT) return [];
-    // A dependency with two builds falls back by itself. But one that does without sockets has another API, as in the AWS SDK.
-    const onlyForNode = reachable(node, own, (file) => !browser.has(file));
+    // A dependency with two builds falls back by itself. But one that does without sockets has another API.
+    const onlyForNode = reachable(node, own, (file) => !browser.has(file) || !hasVariantsIn(root));
     const withoutFallback = reachable(node, own, (file) => !browser.has(file) && (!hasVariants(file) || rootOf(file) === root));
-    return onlyForNode.some(lacksModule) || withoutFallback.some(isObstacle) ? own : [];
+    // An HTTP client needs sockets and processes only for proxies, HTTP/2 and sources of credentials.
+    const isFitAsClient = () => !own.some((file) => browser.has(file)) || !withoutFallback.some(stopsClient);
+    if (ADAPTED.test(name) || (onlyForNode.some(callsHttp) && isFitAsClient())) {
+      clients.add(root);
+      for (const file of onlyForNode) ofClients.add(file);
+      return [];
+    }
+    return !chosen[name] && (onlyForNode.some(lacksModule) || withoutFallback.some(isObstacle)) ? own : [];
   });
   // A build for browsers expects the same of its dependencies.
-  return new Set(reachable(browser, unfit).filter((file) => hasVariants(file) && chosen[packageOf(file)] !== "node").map(rootOf));
+  const followers = reachable(browser, unfit, (file) => !clients.has(rootOf(file)));
+  return { ofClients, forBrowsers: new Set(followers.filter((file) => hasVariants(file) && chosen[packageOf(file)] !== "node").map(rootOf)) };
 }
 
 /**
  * Returns a plugin for a build for browsers, which redirects imports to the files that Node would load.
  * @param {Surveys} surveys
- * @param {import("./stubs.mjs").Missing[]} missing in earlier attempts
+ * @param {Choice} choice
  * @param {string} dir
  * @returns {import("esbuild").Plugin}
  */
-export function nodeVariants(surveys, missing, dir) {
+export function nodeVariants(surveys, { forBrowsers }, dir) {
   const { browser, node, chosen, ownCode } = surveys;
-  const forBrowsers = packagesForBrowsers(surveys, missing.filter(({ module }) => isSupplied(module)).map(({ importer }) => resolve(dir, importer)));
 
   /** @param {import("esbuild").OnResolveArgs} args */
   function redirect(args) {
     const { path, kind, importer } = args;
-    if (args.pluginData) return undefined;
+    if (args.pluginData || isWithheld(args)) return undefined;
     const replacements = manifestFor(importer).browser;
     // With its own copy of the streams, a package would not recognize those of the plugin.
     const copiesStreams = replacements?.[path] === "stream-browserify" && !ownCode.includes("stream-browserify");

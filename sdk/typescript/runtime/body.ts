@@ -24,8 +24,9 @@ export function extractBody(body: unknown): Extracted {
   if (tag === "URLSearchParams") return { content: String(body), type: "application/x-www-form-urlencoded;charset=UTF-8" };
   if (tag === "Blob" || tag === "File") return { content: new Blobs([body as Blob]), type: (body as Blob).type };
   if (tag === "FormData") {
-    const boundary = Object(body).getBoundary?.() ?? newBoundary(); // a form of the package form-data has told it already
-    return { content: encodeMultipart(body as FormData, boundary), type: `multipart/form-data; boundary=${boundary}` };
+    const own = Object(body).getBoundary?.(); // a form of the package form-data encodes itself
+    const boundary = own ?? newBoundary();
+    return { content: own ? chunksOf(body as AsyncIterable<unknown>) : encodeMultipart(body as FormData, boundary), type: `multipart/form-data; boundary=${boundary}` };
   }
   if (isPending(body)) return { content: body };
   if (Symbol.asyncIterator in Object(body)) return { content: chunksOf(body as AsyncIterable<unknown>) };

@@ -5,6 +5,7 @@ import * as api from "./api";
 import { currentAttempt, endAttempt } from "./attempt";
 import { replaceBuiltins, replacePerformance } from "./builtins";
 import { carryScopes, currentScope, runAsyncInScope, within } from "./context";
+import { exchange } from "./exchange";
 import { collectGarbage } from "./garbage";
 import { defineLazily, installGlobals } from "./globals";
 import { host, PART_PLUGIN } from "./host";
@@ -17,10 +18,11 @@ import { trackRejection, unhandled } from "./rejections";
 import { makeGlobalsReplayable } from "./replayable";
 import { type Ending, settle } from "./settle";
 import { closeSpan, openSpan } from "./spans";
-import { framesOf } from "./stack";
+import { framesOf, placeInPackage, placeOf } from "./stack";
 import { tellStack } from "./stopped";
 import { discardIfUnfit, endWork, hasTimerThatMayResume, reportUnfinished } from "./unfinished";
 import { storeResult, Unit } from "./unit";
+import { startReading } from "./upload";
 
 interface Plugin {
   default?: declared.Handler;
@@ -29,13 +31,13 @@ interface Plugin {
 
 let plugin: Plugin = {};
 
-const { addressOf, compute_read, compute_run, packList, readPart, transcode, wasi } = host;
+const { addressOf, compute_read, compute_run, memoryPages, packList, readPart, transcode, wasi } = host;
 
 const { metric_record, span_attribute, span_event, span_get, span_link, span_set } = host;
 
 const bridge = {
   api: api satisfies Omit<typeof declared, "HostError" | "SqlError">,
-  host: { addressOf, compute_read, compute_run, packList, readPart, transcode, wasi },
+  host: { addressOf, compute_read, compute_run, memoryPages, packList, readPart, transcode, wasi },
   defineLazily,
   isStray,
   makeGlobalsReplayable,
@@ -43,6 +45,9 @@ const bridge = {
   runAsync,
   carryScopes,
   runAsyncInScope,
+  /** For web/http. */
+  exchange,
+  startReading,
   /** For web/opentelemetry. */
   telemetry: {
     host: { metric_record, packList, span_attribute, span_event, span_get, span_link, span_set },
@@ -80,10 +85,16 @@ function prepare(): void {
   Reflect.set(globalThis, Symbol.for("parley"), bridge);
 }
 
+/** The summary of an error prefers the plugin's own line, which at the start may be a mere import. */
+function packagePrefix(thrown: unknown): string {
+  const place = thrown instanceof Error && placeInPackage(thrown);
+  return place && place !== placeOf(thrown) ? `${place}: ` : "";
+}
+
 function start(): void {
   replacePerformance();
   const ending = settle((async () => host.evaluatePart(PART_PLUGIN))());
-  if (ending.state === "rejected") crash("", ending.reason);
+  if (ending.state === "rejected") crash(packagePrefix(ending.reason), ending.reason);
   if (ending.state === "stuck") refuseToStart("a top-level await never settles");
   if ((typeof plugin.default === "function") === (typeof plugin.batch === "function")) {
     refuseToStart("the plugin must export either a default function or a function named batch; for several handlers, export default byType({ ... })");

@@ -41,12 +41,16 @@ export function framesOf(error: Error): string[] {
     .split("\n")
     .filter((frame) => frame.includes(BUNDLE))
     .map(mapPositions)
-    .filter((frame) => !frame.includes("parley/web/opentelemetry/"));
+    .filter((frame) => !/parley(?:\/web\/opentelemetry\/|:entry|-adapted:)/.test(frame));
 }
+
+const placeIn = (frame: string | undefined) => frame?.replace(/^\s*at (?:.*? \((.*)\)|(.*))$/, "$1$2");
+
+/** The innermost place of an error that is in a package. The toolchain's own modules have a prefix such as parley-node. */
+export const placeInPackage = (error: Error) => placeIn(framesOf(error).find((frame) => /[ (/]node_modules\//.test(frame) && !/parley-\w+:/.test(frame)));
 
 /** Where an error was made, preferring the plugin's own code to that of a package. */
 export function placeOf(error: Error): string | undefined {
   const frames = framesOf(error);
-  const frame = frames.find((text) => !text.includes("node_modules/")) ?? frames[0];
-  return frame?.replace(/^\s*at (?:.*? \((.*)\)|(.*))$/, "$1$2");
+  return placeIn(frames.find((text) => !text.includes("node_modules/"))) ?? placeInPackage(error) ?? placeIn(frames[0]);
 }

@@ -1,6 +1,6 @@
 // The host does not pass on a server's reason phrase, so a response gets the standard one.
 
-const PHRASES = `
+export const PHRASES = `
 200 OK
 201 Created
 202 Accepted

@@ -8,7 +8,9 @@ export function withAbsent<Members extends object>(module: string, members: Memb
     const reject = () => {
       throw unsupported(`${name} of the Node module "${module}"`, `use ${alternative}, or run that work in a Node worker`);
     };
-    Object.defineProperty(members, name, { value: new Proxy(class {}, { apply: reject, construct: reject, get: reject }), writable: true, configurable: true });
+    // Declaring a subclass or testing with instanceof is no use yet.
+    const get = (target: object, key: string | symbol) => (key === "prototype" || typeof key === "symbol" ? Reflect.get(target, key) : reject());
+    Object.defineProperty(members, name, { value: new Proxy(class {}, { apply: reject, construct: reject, get }), writable: true, configurable: true });
   }
   return members;
 }

@@ -5,4 +5,5 @@ import fs from "./fs";
 export * from "../fs/streams";
 export * from "./fs";
 
-export default Object.assign(fs, streams);
+// They replace the stand-ins of withAbsent, which are not enumerable.
+export default Object.defineProperties(fs, Object.getOwnPropertyDescriptors({ ...streams }));

@@ -15,5 +15,14 @@ export const platform = () => "wasi";
 export const release = () => "";
 export const tmpdir = () => "/tmp";
 export const type = () => "WASI";
+export const uptime = () => performance.now() / 1000;
+export const loadavg = () => [0, 0, 0];
 
-export default withAbsent("os", { EOL, arch, availableParallelism, constants, cpus, endianness, homedir, hostname, networkInterfaces, platform, release, tmpdir, type });
+/** A plugin is not told its memory limit, and 0 is what Node gives if it cannot find out. */
+export const totalmem = () => 0;
+export const freemem = totalmem;
+
+export default withAbsent("os", {
+  ...{ EOL, arch, availableParallelism, constants, cpus, endianness, freemem, homedir, hostname, loadavg, networkInterfaces },
+  ...{ platform, release, tmpdir, totalmem, type, uptime },
+});

@@ -1,3 +1,5 @@
+import { withAbsent } from "./absent";
+
 export const { performance } = globalThis;
 
-export default { performance };
+export default withAbsent("perf_hooks", { performance });

@@ -1,7 +1,19 @@
 import { unsupported } from "../../runtime/unsupported";
 
-/** The options of an HTTP agent that only tune its pool of connections. The host has its own. */
-const POOL_OPTION = /^(?:keepAlive|keepAliveMsecs|max\w*Sockets|scheduling|timeout)$/;
+const IPV4 = /^(?:(?:25[0-5]|2[0-4]\d|1\d\d|[1-9]?\d)(?:\.(?!$)|$)){4}$/;
+
+const isIPv4 = (text: string) => IPV4.test(text);
+const isIPv6 = (text: string) => /^[\da-f.]*:[\da-f:.]+(?:%[\w.:-]+)?$/i.test(text) && URL.canParse(`http://[${text.split("%")[0]}]`);
+
+/** The members that HTTP clients use without opening a socket. */
+const PURE_MEMBERS: Record<string, unknown> = {
+  "net.isIP": (text: string) => (isIPv4(text) ? 4 : isIPv6(text) ? 6 : 0),
+  "net.isIPv4": isIPv4,
+  "net.isIPv6": isIPv6,
+};
+
+/** The key under which a stub has its name. */
+export const STUB_OF = Symbol();
 
 /** What a package gets for a missing Node module: every member is a function or class that throws when it is called. */
 export function stubOf(module: string, importer: string): object {
@@ -14,20 +26,17 @@ export function stubOf(module: string, importer: string): object {
     const target = class {};
     const member = (_: object, name: string | symbol) => {
       if (name === "prototype") return target.prototype;
+      if (name === STUB_OF) return path;
       if (name === "default") return self;
       if (name === "__esModule") return true; // or TypeScript's helper for `import *` would copy the members, and find none
-      return typeof name === "symbol" || name === "then" ? undefined : stub(`${path}.${name}`);
+      return typeof name === "symbol" || name === "then" ? undefined : (PURE_MEMBERS[`${path}.${name}`] ?? stub(`${path}.${name}`));
     };
     const self: object = new Proxy(target, {
       get: member,
       getPrototypeOf: () => new Proxy({}, { get: member }), // esbuild's object for named imports inherits from this
       apply: () => reject(path),
-      construct(_, [options], subclass) {
-        // Clients make an agent even if they then call fetch. A subclass is a proxy or tunnel, which must not be bypassed silently.
-        if (!/^https?\.Agent$/.test(path) || subclass !== self) return reject(path);
-        for (const name in options) if (options[name] !== undefined && !POOL_OPTION.test(name)) reject(`${path} with the option ${name}`);
-        return { options, destroy() {} };
-      },
+      // A TLSSocket only wraps another stream, and HTTP/2 clients make one when they load.
+      construct: () => (path === "tls.TLSSocket" ? stub(path) : reject(path)),
     });
     return self;
   }

@@ -1,3 +1,5 @@
+import { withAbsent } from "./absent";
+
 export const isatty = () => false;
 
-export default { isatty };
+export default withAbsent("tty", { isatty });

@@ -1,5 +1,6 @@
 import { bridge } from "../bridge";
 import { withAbsent } from "./absent";
+import { isDeepEqual } from "./equality";
 import { format, formatWithOptions, inspect, stripVTControlCharacters } from "./inspect";
 import types from "./util-types";
 
@@ -33,6 +34,10 @@ export function inherits(child: Callable, parent: Callable): void {
   Object.setPrototypeOf(child.prototype, parent.prototype);
 }
 
+export const isDeepStrictEqual = (a: unknown, b: unknown) => isDeepEqual(a, b, true);
+
+export const toUSVString = (text: unknown) => `${text}`.toWellFormed();
+
 export const parseArgs = (config?: object) => bridge.helper("args").parseArgs(config);
 
 /** As with node --no-deprecation. */
@@ -41,4 +46,7 @@ export const deprecate = (original: Callable) => original;
 /** As without NODE_DEBUG. */
 export const debuglog = () => Object.assign(() => {}, { enabled: false });
 
-export default withAbsent("util", { callbackify, debuglog, deprecate, format, formatWithOptions, inherits, inspect, parseArgs, promisify, stripVTControlCharacters, TextDecoder, TextEncoder, types });
+export default withAbsent("util", {
+  ...{ callbackify, debuglog, deprecate, format, formatWithOptions, inherits, inspect, isDeepStrictEqual, parseArgs, promisify },
+  ...{ stripVTControlCharacters, TextDecoder, TextEncoder, toUSVString, types },
+});

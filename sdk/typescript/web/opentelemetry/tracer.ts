@@ -34,7 +34,7 @@ export function contextManagerFor(api: Api): Pick<otel.ContextManager, "active" 
   const run = <Result>(context: otel.Context, work: () => Result) => {
     const span = api.trace.getSpan(context);
     const isForeign = span && !(span instanceof Span);
-    return within({ context, span: isForeign ? currentScope()?.span : span?.handle }, work);
+    return within({ context, span: isForeign ? currentScope()?.span : span?.handle, outer: currentScope() }, work);
   };
   return {
     active: () => contextOf(api, currentScope()),

@@ -9,6 +9,7 @@ import url from "node:url";
 import util from "node:util";
 import zlib from "node:zlib";
 import * as files from "./files.js";
+import * as requests from "./http.js";
 import required from "./required.cjs";
 
 /** Errors are compared by name, because their messages are not standardized. */
@@ -32,6 +33,7 @@ function show(value, parents = []) {
 const helpers = {
   ...{ buffer, nodeCrypto, events, path, querystring, stream, url, util, zlib, required },
   ...files,
+  ...requests,
   utf8: (text) => new TextEncoder().encode(text),
   hex: (text) => new Uint8Array(Buffer.from(text, "hex")),
   sorted: (object) => Object.entries(object).sort(),

@@ -28,5 +28,11 @@ const scope = scopeOf(process.argv[2]);
 const file = new URL("scripts.js", import.meta.url);
 writeFileSync(file, `export default ({ ${Object.keys(scope)} }) => [\n${cases.map(({ source }) => `async () => ${source},\n`).join("")}];`);
 const scripts = (await import(file)).default(scope);
-for (const each of cases) each.want ??= await evaluate(scripts[each.index]);
+for (const each of cases) {
+  const watchdog = setTimeout(() => {
+    throw new Error(`this case never settles on Node: ${each.source}`);
+  }, 60000);
+  each.want ??= await evaluate(scripts[each.index]);
+  clearTimeout(watchdog);
+}
 console.log(JSON.stringify(groups));

@@ -1,6 +1,7 @@
 // Loads Node's modules as older packages do.
 module.exports = {
   assert: require("node:assert"),
+  channels: require("node:diagnostics_channel"),
   consumers: require("node:stream/consumers"),
   createGzip: require("node:zlib").createGzip, // or the build would leave streams out
   decoder: require("node:string_decoder"),

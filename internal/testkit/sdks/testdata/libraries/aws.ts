@@ -21,8 +21,8 @@ export async function s3(api: string) {
 export async function s3Exact(api: string) {
   const client = new S3Client({ ...options(api), forcePathStyle: true });
   const stored = await client.send(new GetObjectCommand({ Bucket: "shop", Key: "stored.gz" }));
-  const dots = await client.send(new PutObjectCommand({ Bucket: "shop", Key: "a/../b", Body: "x" })).catch((error) => error.name);
-  return [stored.ContentEncoding, (await stored.Body?.transformToByteArray())?.[0], dots];
+  const dots = await client.send(new PutObjectCommand({ Bucket: "shop", Key: "a/../b", Body: "x" }));
+  return [stored.ContentEncoding, (await stored.Body?.transformToByteArray())?.[0], dots.ETag];
 }
 
 const UPLOAD = new Uint8Array(500_000).fill(7);

@@ -1,0 +1,103 @@
+//go:build sdks && long
+
+package sdks
+
+import (
+	"bytes"
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"parley/host/guest"
+)
+
+// serviceMock answers as the services of testdata/vendors/services do.
+func serviceMock() http.Handler {
+	mux := http.NewServeMux()
+	mux.Handle("/form", webMock())
+	mux.Handle("/download/", uploadMock())
+	mux.HandleFunc("PUT /large/", func(w http.ResponseWriter, r *http.Request) {
+		size, _ := io.Copy(io.Discard, r.Body)
+		w.Header().Set("ETag", fmt.Sprint(size>>20))
+	})
+	mux.HandleFunc("/echo", func(w http.ResponseWriter, r *http.Request) {
+		body, _ := io.ReadAll(r.Body)
+		_, _ = w.Write(body)
+	})
+	mux.HandleFunc("POST /api/1/envelope/", func(http.ResponseWriter, *http.Request) {})
+	mux.HandleFunc("POST /upload/storage/", func(w http.ResponseWriter, r *http.Request) {
+		body, _ := io.ReadAll(r.Body)
+		_, _ = fmt.Fprintf(w, `{"name": "%s %t"}`, r.URL.Query().Get("name"), bytes.Contains(body, []byte("Grüße")))
+	})
+	mux.HandleFunc("PUT /azure/", func(w http.ResponseWriter, r *http.Request) {
+		body, _ := io.ReadAll(r.Body)
+		scheme, _, _ := strings.Cut(r.Header.Get("Authorization"), ":")
+		w.Header().Set("ETag", fmt.Sprintf("%x %s %s", body, scheme, r.URL.RawQuery))
+		w.WriteHeader(http.StatusCreated)
+	})
+	mux.HandleFunc("PUT /shop/", func(w http.ResponseWriter, r *http.Request) {
+		var size int
+		var content string
+		_, _ = fmt.Fscanf(r.Body, "%x\n%s", &size, &content) // the first chunk of the encoding aws-chunked
+		w.Header().Set("ETag", content+" "+r.Header.Get("X-Amz-Decoded-Content-Length"))
+	})
+	mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set("ETag", "1")
+		if strings.HasSuffix(r.URL.Path, "/missing") {
+			w.WriteHeader(http.StatusNotFound)
+			return
+		}
+		_, _ = io.WriteString(w, "Grüße")
+	})
+	return mux
+}
+
+// TestTypeScriptServices: clients that are written for node:http give Node's results. Each gets a plugin of its own.
+func TestTypeScriptServices(t *testing.T) {
+	offline := map[string]string{"METADATA_SERVER_DETECTION": "none", "NO_PROXY": "*"}
+	for name, value := range offline {
+		t.Setenv(name, value)
+	}
+	dir, api := withPackages(t, "testdata/vendors/services"), httptest.NewServer(serviceMock())
+	t.Cleanup(api.Close)
+	cases, err := os.ReadDir(filepath.Join(dir, "cases"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, file := range cases {
+		name := strings.TrimSuffix(file.Name(), ".js")
+		t.Run(name, func(t *testing.T) {
+			lines := strings.Split(string(runNode(t, dir, "expected.js", name, api.URL)), "\n")
+			t.Log(lines)
+			putFile(t, dir, "handler.js", fmt.Appendf(nil, `import run from "./cases/%s.js";
+				export default async (message, unit) => unit.send("own", JSON.stringify(await run(message.text())));`, name))
+			r := run(t, loadCallerOf(t, dir, api.URL, guest.Options{Env: offline}), plain("", api.URL))
+			wantSent(t, r, lines[len(lines)-1])
+			if name == "pino" {
+				wantLogged(t, r, lines[0])
+			}
+		})
+	}
+	t.Run("web bodies", func(t *testing.T) {
+		putFile(t, dir, "handler.js", []byte(`export { default } from "./web.js";`))
+		wantSent(t, run(t, loadCallerOf(t, dir, api.URL, guest.Options{}), plain("", api.URL)), "form,stream,logged")
+	})
+}
+
+// TestTypeScriptWebBodies: programs that were written for the clients' builds for browsers work with their builds for Node.
+func TestTypeScriptWebBodies(t *testing.T) {
+	dir := withPackages(t, "testdata/vendors/objects")
+	putFile(t, dir, "handler.ts", []byte(`export { default } from "./web.js";`))
+	p, api := loadCaller(t, dir, serviceMock(), guest.Options{Limits: guest.Limits{Memory: 64 << 20, Time: 2 * time.Minute}})
+	for verb, want := range map[string]string{
+		"s3": "blob 4,stream 6,Grüße,Grüße,Grüße", "moreThanMemory": "80,80", "axios": "258,stream,blob", "forms": "a,b,b,c,d",
+	} {
+		t.Run(verb, func(t *testing.T) { wantSent(t, run(t, p, plain(verb, api)), want) })
+	}
+}

@@ -1,0 +1,45 @@
+// Programs that are written for the clients' builds for browsers, which take and return the web's bodies. The mock echoes what it gets.
+import { Readable } from "node:stream";
+import { GetObjectCommand, PutObjectCommand, S3Client } from "@aws-sdk/client-s3";
+import axios from "axios";
+import NodeFormData from "form-data";
+
+const clientOf = (endpoint) => new S3Client({ endpoint, region: "eu-west-1", forcePathStyle: true, credentials: { accessKeyId: "mock", secretAccessKey: "mock" } });
+const streamOf = (text) => new Blob([text]).stream();
+const firstChunk = async (stream) => (await stream.pipeThrough(new TextDecoderStream()).getReader().read()).value;
+
+const verbs = {
+  async s3(api) {
+    const s3 = clientOf(api);
+    const put = async (Body, ContentLength) => (await s3.send(new PutObjectCommand({ Bucket: "shop", Key: "a", Body, ContentLength }))).ETag;
+    const get = async () => (await s3.send(new GetObjectCommand({ Bucket: "shop", Key: "a" }))).Body;
+    const stored = [await put(new Blob(["blob"])), await put(streamOf("stream"), 6)];
+    return [...stored, await firstChunk(await get()), await new Response(await get()).text(), await Readable.fromWeb(await get()).toArray()];
+  },
+  async moreThanMemory(api) {
+    const download = async () => (await fetch(`${api}/download/80`)).body;
+    const { ETag } = await clientOf(api).send(new PutObjectCommand({ Bucket: "large", Key: "a", Body: await download(), ContentLength: 80 << 20 }));
+    return [ETag, (await axios.put(`${api}/large/b`, await download())).headers.etag];
+  },
+  async axios(api) {
+    const echo = async (data, responseType) => (await axios.post(`${api}/echo`, data, { responseType })).data;
+    const number = new DataView(await echo(Uint8Array.of(1, 2), "arraybuffer")).getUint16(0);
+    return [number, await firstChunk(await echo(streamOf("stream"), "stream")), await (await echo(new Blob(["blob"]), "blob")).text()];
+  },
+  async forms(api) {
+    const formOf = (Form, ...file) => {
+      const form = new Form();
+      form.append("file", ...file);
+      return form;
+    };
+    return [
+      (await axios.postForm(`${api}/form`, { file: new Blob(["a"]) })).data,
+      (await axios.post(`${api}/form`, formOf(FormData, new Blob(["b"])))).data,
+      (await axios.post(`${api}/form`, formOf(FormData, Readable.from([Buffer.from("b")]), "b.txt"))).data,
+      (await axios.post(`${api}/form`, formOf(NodeFormData, new Blob(["c"]), "c.txt"))).data,
+      await (await fetch(`${api}/form`, { method: "POST", body: formOf(NodeFormData, Buffer.from("d"), "d.txt") })).text(),
+    ];
+  },
+};
+
+export default async (message, unit) => unit.send("own", String(await verbs[message.type](message.text())));

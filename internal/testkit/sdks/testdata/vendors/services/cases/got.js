@@ -1,0 +1,6 @@
+import got from "got";
+
+export default async (api) => [
+  await got.post(`${api}/echo`, { json: { name: "Grüße" }, timeout: { request: 30000 } }).text(),
+  await got(`${api}/missing`).catch((error) => error.response.statusCode),
+];

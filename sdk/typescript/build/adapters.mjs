@@ -1,0 +1,53 @@
+// Puts the HTTP clients of web/adapters behind modules that extend them through their public APIs. A plugin may be written for their builds
+// for browsers, which take and return the web's streams, Blobs and forms.
+import { join, relative } from "node:path";
+import { packageOf } from "./chunks.mjs";
+import { manifestFor } from "./graph.mjs";
+import { locate, ROOT } from "./modules.mjs";
+
+const NAMESPACE = "parley-adapted";
+
+export const ADAPTED = /^(?:axios|form-data|node-fetch|@aws-sdk\/client-[\w-]+)$/;
+
+/** Code that was written for the ArrayBuffer of axios's build for browsers. All other uses of one work with a Buffer too. */
+const USES_ARRAY_BUFFER = /\b(?:ArrayBuffer|DataView)\b|(?:16|32|64)Array\b/;
+
+/**
+ * Returns the code of a module that imports "package" and "adapter".
+ * @param {string} adapter
+ * @param {boolean} isRequired
+ * @param {string} ownCode
+ */
+function wrapperOf(adapter, isRequired, ownCode) {
+  const wantsArrayBuffer = /["']arraybuffer["']/.test(ownCode) && USES_ARRAY_BUFFER.test(ownCode);
+  if (isRequired) {
+    const adaptation = adapter === "node-fetch" ? "module.exports = adapt(original.default, original.Response)" : `adapt(module.exports = original, ${wantsArrayBuffer})`;
+    return `const original = require("package"), { adapt } = require("adapter"); ${adaptation};`;
+  }
+  const head = 'import { adapt } from "adapter"; export * from "package";';
+  if (adapter === "aws") return `${head} import * as original from "package"; adapt({ __Client: original.__Client });`;
+  if (adapter === "node-fetch") return `${head} import original, { Response } from "package"; export default adapt(original.default ?? original, Response);`;
+  return `${head} import original from "package"; adapt(original, ${wantsArrayBuffer}); export default original;`;
+}
+
+/**
+ * @param {import("./variants.mjs").Surveys} surveys
+ * @returns {import("esbuild").Plugin}
+ */
+export const adaptedClients = ({ node, chosen, ownCode }) => ({
+  name: "adapters",
+  setup(bundler) {
+    bundler.onResolve({ filter: ADAPTED, namespace: "file" }, ({ path, kind, importer }) => {
+      const file = node.get(importer)?.find((each) => each.specifier === path && each.kind === kind)?.file;
+      if (!file || packageOf(file) !== path || chosen[path] === "browser") return undefined;
+      const isRequired = kind === "require-call";
+      const name = relative(bundler.initialOptions.absWorkingDir ?? "", file).replaceAll("\\", "/");
+      const pluginData = { file, isRequired, adapter: path.startsWith("@aws-sdk/") ? "aws" : path };
+      return { namespace: NAMESPACE, path: `${name}${isRequired ? "/required" : ""}`, pluginData };
+    });
+    bundler.onLoad({ filter: /^/, namespace: NAMESPACE }, ({ pluginData }) => ({ contents: wrapperOf(pluginData.adapter, pluginData.isRequired, ownCode), pluginData }));
+    bundler.onResolve({ filter: /^/, namespace: NAMESPACE }, ({ path, pluginData: { file, adapter } }) =>
+      path === "package" ? { namespace: "file", path: file, sideEffects: manifestFor(file).sideEffects !== false } : locate(join(ROOT, "web", "adapters", `${adapter}.ts`)),
+    );
+  },
+});

@@ -1,0 +1,53 @@
+// Lets axios take and return the web's bodies, which only its fetch adapter knows.
+import { LENGTH } from "../../runtime/pieces";
+import { toBuffer } from "../node/bytes";
+import { addWebMethods, isBlob, isWebForm, isWebStream, toNodeStream } from "./streams";
+
+// biome-ignore lint/suspicious/noExplicitAny: the toolchain does not have the package, or its types
+type Untyped = any;
+
+const hasBlob = (value: unknown): boolean => isBlob(value) || ((Array.isArray(value) || Object(value).constructor === Object) && Object.values(value ?? {}).some(hasBlob));
+
+/** Reports whether maxBodyLength needs no check. The fetch adapter would copy a form for that, and rejects a stream. */
+const isWithinLimit = ({ data, maxBodyLength }: Untyped) => !(maxBodyLength > -1) || maxBodyLength === Number.POSITIVE_INFINITY || data?.[LENGTH] <= maxBodyLength;
+
+function needsFetch(config: Untyped): boolean {
+  const { data, responseType, fetchOptions, env, httpAgent, httpsAgent, proxy, maxRedirects, transport, socketPath } = config;
+  if (fetchOptions || env?.fetch || responseType === "blob" || responseType === "formdata") return true;
+  // To follow a redirect, the http adapter keeps all of an upload in memory. But fetch would ignore its options.
+  const isStream = typeof data?.pipe === "function" || isWebStream(data);
+  const isUpload = (isStream && isWithinLimit(config)) || isBlob(data) || isWebForm(data);
+  return isUpload && maxRedirects !== 0 && !(httpAgent || httpsAgent || proxy || transport || socketPath);
+}
+
+/** `wantsArrayBuffer` is set if the plugin's code cannot do with the Buffer that Node gives for the response type arraybuffer. */
+export function adapt(axios: Untyped, wantsArrayBuffer: boolean): void {
+  const { defaults } = axios;
+  if (!Array.isArray(defaults?.adapter) || !defaults.adapter.includes("fetch")) return;
+  const viaHttp = axios.getAdapter("http");
+
+  // The package form-data, which axios would make the form with, rejects a Blob.
+  defaults.transformRequest.unshift(function (this: Untyped, data: unknown, headers: Untyped) {
+    const isFormWithBlob = `${headers.getContentType()}`.includes("multipart/form-data") && !isBlob(data) && hasBlob(data);
+    return isFormWithBlob ? axios.toFormData(data, new FormData(), this.formSerializer) : data;
+  });
+
+  defaults.adapter = (config: Untyped) => {
+    const { data, responseType } = config;
+    const viaFetch = () => axios.getAdapter("fetch", config)(isWithinLimit(config) ? { ...config, maxBodyLength: -1 } : config);
+    const answer = needsFetch(config) ? viaFetch() : viaHttp(isWebStream(data) ? { ...config, data: toNodeStream(data) } : config);
+    if (responseType !== "stream" && responseType !== "arraybuffer") return answer;
+    const convert = (response: Untyped) => {
+      const body = response?.data;
+      if (isWebStream(body)) response.data = toNodeStream(body);
+      else if (body instanceof ArrayBuffer && !wantsArrayBuffer) response.data = toBuffer(new Uint8Array(body));
+      else if (body instanceof Uint8Array && wantsArrayBuffer) response.data = new Uint8Array(body).buffer;
+      addWebMethods(response?.data);
+      return response;
+    };
+    return answer.then(convert, (error: Untyped) => {
+      convert(error?.response);
+      throw error;
+    });
+  };
+}

@@ -1,0 +1,32 @@
+// Lets node-fetch take the global Request and the web's bodies, and gives its responses what those of the global fetch have.
+import { addWebMethods, isBlob, isWebForm, isWebStream, toNodeStream } from "./streams";
+
+// biome-ignore lint/suspicious/noExplicitAny: the toolchain does not have the package, or its types
+type Untyped = any;
+
+const WEB_METHODS = {
+  async bytes(this: Response) {
+    return new Uint8Array(await this.arrayBuffer());
+  },
+  async formData(this: Response) {
+    return new Response(await this.arrayBuffer(), { headers: [...this.headers] }).formData();
+  },
+};
+
+export function adapt(nodeFetch: Untyped, NodeResponse: Untyped): Untyped {
+  async function viaGlobalFetch(input: Request, init?: RequestInit) {
+    const { body, status, statusText, headers, url, redirected } = await fetch(input, init);
+    return new NodeResponse(body && toNodeStream(body), { status, statusText, headers: [...headers], url, counter: Number(redirected) });
+  }
+
+  async function adapted(input: Untyped, init?: RequestInit) {
+    const body = init?.body;
+    const isOfWeb = input instanceof Request || isWebStream(body) || isWebForm(body) || isBlob(body);
+    const response = await (isOfWeb ? viaGlobalFetch : nodeFetch)(input, init);
+    addWebMethods(response.body);
+    return response;
+  }
+
+  Object.assign(NodeResponse.prototype, WEB_METHODS);
+  return Object.assign(adapted, nodeFetch, { default: adapted });
+}

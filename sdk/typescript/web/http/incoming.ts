@@ -1,0 +1,103 @@
+// A response. Its body is read from the host as the stream asks for it.
+import type { Chunks } from "../../runtime/chunks";
+import type { Received } from "../../runtime/exchange";
+import { PHRASES } from "../../runtime/status";
+import { toBuffer } from "../node/bytes";
+import { Readable } from "../node/stream";
+import { fromFailure } from "./errors";
+import { joinHeaders, unpackHeaders } from "./headers";
+import type { ClientRequest } from "./request";
+import type { Socket } from "./socket";
+
+const RARE_PHRASES = `100 Continue,101 Switching Protocols,102 Processing,103 Early Hints,208 Already Reported,226 IM Used,305 Use Proxy,418 I'm a Teapot,\
+506 Variant Also Negotiates,508 Loop Detected,509 Bandwidth Limit Exceeded,510 Not Extended`;
+
+export const STATUS_CODES: Record<string, string | undefined> = Object.fromEntries(`${RARE_PHRASES}${PHRASES}`.split(/[,\n]/).map((line) => [line.slice(0, 3), line.slice(4)]));
+
+export class IncomingMessage extends Readable {
+  httpVersion = "1.1";
+  httpVersionMajor = 1;
+  httpVersionMinor = 1;
+  complete = false;
+  aborted = false;
+  url = "";
+  method = null;
+  trailers = {};
+  rawTrailers = [];
+  statusCode: number;
+  statusMessage: string;
+  rawHeaders: string[];
+  headers: Record<string, string | string[]>;
+  readonly #body: Received["body"];
+
+  constructor(
+    readonly socket: Socket,
+    readonly req: ClientRequest,
+    { status, headerList, body }: Received,
+  ) {
+    super();
+    this.statusCode = status;
+    this.statusMessage = STATUS_CODES[status] ?? "";
+    this.rawHeaders = unpackHeaders(headerList);
+    this.headers = joinHeaders(this.rawHeaders);
+    this.#body = body;
+  }
+
+  get connection() {
+    return this.socket;
+  }
+
+  get headersDistinct() {
+    const headers: Record<string, string[]> = Object.create(null);
+    for (let i = 0; i < this.rawHeaders.length; i += 2) {
+      const name = this.rawHeaders[i].toLowerCase();
+      headers[name] = [...(headers[name] ?? []), this.rawHeaders[i + 1]];
+    }
+    return headers;
+  }
+
+  setTimeout(ms: number, listener?: () => void): this {
+    if (listener) this.on("timeout", listener);
+    this.socket.setTimeout(ms);
+    return this;
+  }
+
+  /** Called after the event response. As on Node, a short body is complete whether or not it is read. */
+  pushIfWhole(): void {
+    if (!(this.#body instanceof Uint8Array) || this.req.destroyed) return;
+    if (this.#body.length > 0) this.push(toBuffer(this.#body));
+    this.#end();
+  }
+
+  #end(): void {
+    if (this.req.destroyed) return;
+    this.complete = true;
+    this.socket.release();
+    this.push(null);
+  }
+
+  #arrived(bytes: Uint8Array | undefined): void {
+    if (this.req.destroyed) return;
+    this.socket.restartTimer();
+    if (bytes) this.push(toBuffer(bytes));
+    else this.#end();
+  }
+
+  _read(): void {
+    if (this.#body instanceof Uint8Array) return;
+    // Listeners run outside the promise, so that their exceptions are uncaught as on Node.
+    (this.#body as Chunks).read().then(
+      (bytes) => queueMicrotask(() => this.#arrived(bytes)),
+      (reason) => queueMicrotask(() => this.req.destroyed || this.req.close(undefined, fromFailure(reason))),
+    );
+  }
+
+  _destroy(error: unknown, done: (error?: unknown) => void): void {
+    if (!this.readableEnded || !this.complete) {
+      this.aborted = true;
+      this.emit("aborted");
+    }
+    done(this.listenerCount("error") > 0 ? error : null);
+    if (this.aborted) this.req.close(this.complete ? undefined : error);
+  }
+}

@@ -79,7 +79,7 @@ func wantNeeded(t *testing.T, called map[string]string) {
 
 // commandOf are the commands of those methods of the client that are not called like them.
 var commandOf = map[string][]string{
-	"clusterinfo": {"cluster|info"}, "configget": {"config|get"}, "hscannovalues": {"hscan"}, "scriptload": {"script|load"}, "txpipelined": {"multi", "exec"},
+	"clusterinfo": {"cluster|info"}, "configget": {"config|get"}, "hscannovalues": {"hscan"}, "lpopcount": {"lpop"}, "scriptload": {"script|load"}, "txpipelined": {"multi", "exec"},
 	"xinfogroups": {"xinfo|groups"}, "xpendingext": {"xpending"}, "xrangen": {"xrange"}, "xrevrangen": {"xrevrange"}, "zrangewithscores": {"zrange"},
 	"psubscribe": {"subscribe"}, "evalsharo": {"evalsha"}, "xinfostream": {"xinfo|stream"}, "zrangeargs": {"zrange"}, "zrangebyscorewithscores": {"zrangebyscore"},
 	"pipelined": nil, "pipeline": nil, "process": nil, "do": nil, "close": nil, "addhook": nil, "watch": {"watch"}, "poolstats": nil,

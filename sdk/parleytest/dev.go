@@ -142,7 +142,7 @@ func (d *Dev) Advance(by time.Duration) {
 type reply struct {
 	API, Token, Outcome, Text string
 	DatabaseURLs              map[string]string `json:"database_urls"`
-	Messages                  []Message
+	Messages                  []Message         `json:"peeked"`
 }
 
 func (d *Dev) request(line string) (r reply) {

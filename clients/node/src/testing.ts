@@ -41,7 +41,7 @@ interface Reply {
   api: string;
   token: string;
   database_urls?: Record<string, string>;
-  messages?: Message[];
+  peeked?: Message[];
   outcome: string;
   text: string;
 }
@@ -138,7 +138,7 @@ export async function startDev<Queues extends object = Record<string, unknown>>(
     },
     async peek(queue: string) {
       await advance(0);
-      return (await dev.request(`peek ${queue}`)).messages ?? [];
+      return (await dev.request(`peek ${queue}`)).peeked ?? [];
     },
     async close() {
       await Promise.all([...workers.keys()].map((worker) => worker.close()));

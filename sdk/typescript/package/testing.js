@@ -109,7 +109,7 @@ export async function startDev(options = {}) {
   /** @type {Dev["peek"]} */
   async function peek(queue) {
     await advance(0);
-    return (await request(`peek ${queue}`)).messages ?? [];
+    return (await request(`peek ${queue}`)).peeked ?? [];
   }
 
   return { url, token, databaseUrl, startJob, deliverWebhook, peek, advance: async (milliseconds) => void (await advance(milliseconds)), close };

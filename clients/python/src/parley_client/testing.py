@@ -98,7 +98,7 @@ class Dev(Client):
     def peek(self, queue: str) -> list[dict[str, Any]]:
         """The messages of a queue, or of a path such as orders/$DeadLetterQueue, once nothing more happens without a jump of the clock."""
         self.advance(0)
-        messages: list[dict[str, Any]] = self._request(f"peek {queue}").get("messages", [])
+        messages: list[dict[str, Any]] = self._request(f"peek {queue}").get("peeked", [])
         return messages
 
     def close(self) -> None:

@@ -37,7 +37,7 @@ type DevJSON struct {
 	Type     string   `json:"message_type,omitempty"` // of an attempt, unless it is the default
 
 	DatabaseURLs map[string]string `json:"database_urls,omitempty"` // of advanced, by name
-	Messages     []api.Message     `json:"messages,omitempty"`      // of advanced, after a fixture's peek
+	Messages     []api.Message     `json:"peeked,omitempty"`        // of advanced, after a fixture's peek
 }
 
 // devPrinter prints what happens in dev, and observes its attempts.

@@ -30,6 +30,7 @@ func serviceMock() http.Handler {
 		body, _ := io.ReadAll(r.Body)
 		_, _ = w.Write(body)
 	})
+	mux.HandleFunc("POST /{$}", func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, `{"ShardId": "shard"}`) })
 	mux.HandleFunc("POST /api/1/envelope/", func(http.ResponseWriter, *http.Request) {})
 	mux.HandleFunc("POST /upload/storage/", func(w http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)
@@ -96,7 +97,7 @@ func TestTypeScriptWebBodies(t *testing.T) {
 	putFile(t, dir, "handler.ts", []byte(`export { default } from "./web.js";`))
 	p, api := loadCaller(t, dir, serviceMock(), guest.Options{Limits: guest.Limits{Memory: 64 << 20, Time: 2 * time.Minute}})
 	for verb, want := range map[string]string{
-		"s3": "blob 4,stream 6,Grüße,Grüße,Grüße", "moreThanMemory": "80,80", "axios": "258,stream,blob", "forms": "a,b,b,c,d",
+		"s3": "blob 4,stream 6,Grüße,Grüße,Grüße", "kinesis": "shard", "moreThanMemory": "80,80", "axios": "258,stream,blob", "forms": "a,b,b,c,d",
 	} {
 		t.Run(verb, func(t *testing.T) { wantSent(t, run(t, p, plain(verb, api)), want) })
 	}

@@ -1,6 +1,6 @@
 // Puts the HTTP clients of web/adapters behind modules that extend them through their public APIs. A plugin may be written for their builds
 // for browsers, which take and return the web's streams, Blobs and forms.
-import { join, relative } from "node:path";
+import { dirname, join, relative } from "node:path";
 import { packageOf } from "./chunks.mjs";
 import { manifestFor } from "./graph.mjs";
 import { locate, ROOT } from "./modules.mjs";
@@ -13,7 +13,7 @@ export const ADAPTED = /^(?:axios|form-data|node-fetch|@aws-sdk\/client-[\w-]+)$
 const USES_ARRAY_BUFFER = /\b(?:ArrayBuffer|DataView)\b|(?:16|32|64)Array\b/;
 
 /**
- * Returns the code of a module that imports "package" and "adapter".
+ * Returns the code of a module that imports "package" and "adapter". A client of AWS also has its "transport".
  * @param {string} adapter
  * @param {boolean} isRequired
  * @param {string} ownCode
@@ -21,11 +21,13 @@ const USES_ARRAY_BUFFER = /\b(?:ArrayBuffer|DataView)\b|(?:16|32|64)Array\b/;
 function wrapperOf(adapter, isRequired, ownCode) {
   const wantsArrayBuffer = /["']arraybuffer["']/.test(ownCode) && USES_ARRAY_BUFFER.test(ownCode);
   if (isRequired) {
-    const adaptation = adapter === "node-fetch" ? "module.exports = adapt(original.default, original.Response)" : `adapt(module.exports = original, ${wantsArrayBuffer})`;
-    return `const original = require("package"), { adapt } = require("adapter"); ${adaptation};`;
+    const head = 'const original = (module.exports = require("package")), { adapt } = require("adapter");';
+    if (adapter === "aws") return `${head} adapt(original.__Client, require("transport").NodeHttpHandler);`;
+    if (adapter === "node-fetch") return `${head} module.exports = adapt(original.default, original.Response);`;
+    return `${head} adapt(original, ${wantsArrayBuffer});`;
   }
   const head = 'import { adapt } from "adapter"; export * from "package";';
-  if (adapter === "aws") return `${head} import * as original from "package"; adapt({ __Client: original.__Client });`;
+  if (adapter === "aws") return `${head} import * as original from "package"; import { NodeHttpHandler } from "transport"; adapt(original.__Client, NodeHttpHandler);`;
   if (adapter === "node-fetch") return `${head} import original, { Response } from "package"; export default adapt(original.default ?? original, Response);`;
   return `${head} import original from "package"; adapt(original, ${wantsArrayBuffer}); export default original;`;
 }
@@ -46,8 +48,11 @@ export const adaptedClients = ({ node, chosen, ownCode }) => ({
       return { namespace: NAMESPACE, path: `${name}${isRequired ? "/required" : ""}`, pluginData };
     });
     bundler.onLoad({ filter: /^/, namespace: NAMESPACE }, ({ pluginData }) => ({ contents: wrapperOf(pluginData.adapter, pluginData.isRequired, ownCode), pluginData }));
-    bundler.onResolve({ filter: /^/, namespace: NAMESPACE }, ({ path, pluginData: { file, adapter } }) =>
-      path === "package" ? { namespace: "file", path: file, sideEffects: manifestFor(file).sideEffects !== false } : locate(join(ROOT, "web", "adapters", `${adapter}.ts`)),
-    );
+    bundler.onResolve({ filter: /^/, namespace: NAMESPACE }, ({ path, kind, pluginData: { file, adapter } }) => {
+      if (path === "adapter") return locate(join(ROOT, "web", "adapters", `${adapter}.ts`));
+      if (path === "package") return { namespace: "file", path: file, sideEffects: manifestFor(file).sideEffects !== false };
+      const scope = manifestFor(file).dependencies?.["@aws-sdk/node-http-handler"] ? "@aws-sdk" : "@smithy"; // it moved in 2023
+      return bundler.resolve(`${scope}/node-http-handler`, { kind, resolveDir: dirname(file) });
+    });
   },
 });

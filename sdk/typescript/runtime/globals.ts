@@ -17,6 +17,11 @@ function define(name: string, value: unknown): void {
   Object.defineProperty(globalThis, name, { value, writable: true, configurable: true });
 }
 
+/** The bundler renames classes, and packages such as node-fetch recognize an object by the name of its class. */
+function named<Value>(name: string, value: Value): Value {
+  return typeof value === "function" ? Object.defineProperty(value, "name", { value: name }) : value;
+}
+
 /** Defines globals that load their polyfill on first use. */
 export function defineLazily(names: string[], polyfill: string): void {
   const load = () => {
@@ -24,7 +29,7 @@ export function defineLazily(names: string[], polyfill: string): void {
     const missing = names.filter((name) => Object.getOwnPropertyDescriptor(globalThis, name)?.get);
     for (const name of missing) Reflect.deleteProperty(globalThis, name);
     const exported: Record<string, unknown> = helper(polyfill as never);
-    for (const name of missing) define(name, exported[name]);
+    for (const name of missing) define(name, named(name, exported[name]));
     return exported;
   };
   for (const name of names) {
@@ -59,6 +64,7 @@ const crypto = {
 
 export function installGlobals(): void {
   const timers = { setTimeout, setInterval, setImmediate, clearTimeout, clearInterval: clearTimeout, clearImmediate: clearTimeout };
-  Object.assign(globalThis, timers, { self: globalThis, global: globalThis, navigator: { userAgent: "Parley" }, console, crypto, fetch, Request, Response, TextEncoder, TextDecoder });
+  Object.assign(globalThis, timers, { self: globalThis, global: globalThis, navigator: { userAgent: "Parley" }, console, crypto, fetch, TextEncoder, TextDecoder });
+  Object.assign(globalThis, { Request: named("Request", Request), Response: named("Response", Response) });
   for (const [polyfill, names] of Object.entries(polyfills)) defineLazily(names, polyfill);
 }

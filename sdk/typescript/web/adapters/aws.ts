@@ -1,11 +1,17 @@
-// Lets the AWS SDK take a Blob or a web stream as a body, and gives downloads the methods of a web stream.
+// Lets the AWS SDK take a Blob or a web stream as a body, gives downloads the methods of a web stream, and keeps it off node:http2.
 import { LENGTH } from "../../runtime/pieces";
 import { bridge } from "../bridge";
 import { addWebMethods, isBlob, isWebStream, toNodeStream } from "./streams";
 
 type Members = Record<string, unknown>;
 type Handler = (args: { input: Members }) => Promise<{ output?: Members }>;
-type Client = { middlewareStack: { add(middleware: unknown, options: object): void }; send(...args: unknown[]): unknown };
+type Transport = { metadata?: { handlerProtocol?: string }; configProvider?: unknown };
+
+interface Client {
+  config: { requestHandler?: Transport };
+  middlewareStack: { add(middleware: unknown, options: object): void };
+  send(...args: unknown[]): unknown;
+}
 
 const middleware = (next: Handler): Handler => (args) => {
   let { input } = args;
@@ -26,13 +32,16 @@ bridge.helper("environment").env.AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLE
 
 const adapted = new WeakSet<object>();
 
-export function adapt({ __Client }: { __Client?: { prototype: Client } }): void {
+export function adapt(__Client: { prototype: Client } | undefined, NodeHttpHandler: new (options: unknown) => Transport): void {
   if (!__Client || adapted.has(__Client)) return;
   adapted.add(__Client);
   const { send } = __Client.prototype;
   __Client.prototype.send = function (...args) {
     if (!adapted.has(this)) this.middlewareStack.add(middleware, { step: "initialize", priority: "high" });
     adapted.add(this);
+    // Clients such as those of Kinesis and Bedrock default to HTTP/2. Which protocol is spoken is up to the host.
+    const transport = this.config.requestHandler;
+    if (transport?.metadata?.handlerProtocol === "h2") this.config.requestHandler = new NodeHttpHandler(async () => transport.configProvider);
     return send.apply(this, args);
   };
 }

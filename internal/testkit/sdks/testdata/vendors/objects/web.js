@@ -1,10 +1,11 @@
 // Programs that are written for the clients' builds for browsers, which take and return the web's bodies. The mock echoes what it gets.
 import { Readable } from "node:stream";
+import { KinesisClient, PutRecordCommand } from "@aws-sdk/client-kinesis";
 import { GetObjectCommand, PutObjectCommand, S3Client } from "@aws-sdk/client-s3";
 import axios from "axios";
 import NodeFormData from "form-data";
 
-const clientOf = (endpoint) => new S3Client({ endpoint, region: "eu-west-1", forcePathStyle: true, credentials: { accessKeyId: "mock", secretAccessKey: "mock" } });
+const clientOf = (endpoint, Client = S3Client) => new Client({ endpoint, region: "eu-west-1", forcePathStyle: true, credentials: { accessKeyId: "mock", secretAccessKey: "mock" } });
 const streamOf = (text) => new Blob([text]).stream();
 const firstChunk = async (stream) => (await stream.pipeThrough(new TextDecoderStream()).getReader().read()).value;
 
@@ -16,6 +17,8 @@ const verbs = {
     const stored = [await put(new Blob(["blob"])), await put(streamOf("stream"), 6)];
     return [...stored, await firstChunk(await get()), await new Response(await get()).text(), await Readable.fromWeb(await get()).toArray()];
   },
+  /** On Node it would use HTTP/2. */
+  kinesis: async (api) => (await clientOf(api, KinesisClient).send(new PutRecordCommand({ StreamName: "a", PartitionKey: "b", Data: Uint8Array.of(1) }))).ShardId,
   async moreThanMemory(api) {
     const download = async () => (await fetch(`${api}/download/80`)).body;
     const { ETag } = await clientOf(api).send(new PutObjectCommand({ Bucket: "large", Key: "a", Body: await download(), ContentLength: 80 << 20 }));

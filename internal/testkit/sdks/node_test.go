@@ -76,21 +76,23 @@ func TestTypeScriptNodeHTTPCallsThroughTheHost(t *testing.T) {
 
 func TestTypeScriptKeepsAsyncLocalStorageAcrossAwaits(t *testing.T) {
 	t.Parallel()
-	wasm, err := compileScript(t, map[string]string{"handler.js": `
-		import { AsyncLocalStorage, AsyncResource } from "node:async_hooks"; import { format } from "node:util";
-		const storage = new AsyncLocalStorage();
-		export default async (_, unit) => {
-			async function read(delay) {
-				await new Promise((resolve) => setTimeout(resolve, delay));
-				return [await unit.span("inner", async () => storage.getStore()), storage.exit(() => storage.getStore())];
-			}
-			const bound = storage.run("c", () => AsyncResource.bind(() => storage.getStore()));
-			unit.send("own", format("%j", [await Promise.all([storage.run("a", read, 9), storage.run("b", read, 1)]), bound(), storage.getStore()]));
-		};`})
-	if err != nil {
-		t.Fatal(err)
+	for _, read := range []string{`storage.getStore()`, `await unit.span("inner", async () => storage.getStore())`} {
+		wasm, err := compileScript(t, map[string]string{"handler.js": `
+			import { AsyncLocalStorage, AsyncResource } from "node:async_hooks"; import { format } from "node:util";
+			const storage = new AsyncLocalStorage();
+			export default async (_, unit) => {
+				async function read(delay) {
+					await new Promise((resolve) => setTimeout(resolve, delay));
+					return [` + read + `, storage.exit(() => storage.getStore())];
+				}
+				const bound = storage.run("c", () => AsyncResource.bind(() => storage.getStore()));
+				unit.send("own", format("%j", [await Promise.all([storage.run("a", read, 9), storage.run("b", read, 1)]), bound(), storage.getStore()]));
+			};`})
+		if err != nil {
+			t.Fatal(err)
+		}
+		wantSent(t, run(t, load(t, wasm, guest.Options{}), plain("", "")), `[[["a",null],["b",null]],"c",null]`)
 	}
-	wantSent(t, run(t, load(t, wasm, guest.Options{}), plain("", "")), `[[["a",null],["b",null]],"c",null]`)
 }
 
 func TestTypeScriptNamesThePackageThatFailsAtTheStart(t *testing.T) {

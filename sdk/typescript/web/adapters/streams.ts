@@ -3,14 +3,14 @@ import { Readable } from "../node/stream";
 
 type NodeStream = InstanceType<typeof Readable>;
 
-/** It goes by tags, because instanceof would load each polyfill. */
+/** The tag comes first, because instanceof loads a polyfill. A package's own Blob or FormData has the tag too, and is left to its client. */
 const tagOf = (value: unknown) => (typeof value === "object" && value !== null ? Reflect.get(value, Symbol.toStringTag) : undefined);
 
-export const isBlob = (value: unknown): value is Blob => tagOf(value) === "Blob" || tagOf(value) === "File";
+export const isBlob = (value: unknown): value is Blob => (tagOf(value) === "Blob" || tagOf(value) === "File") && value instanceof Blob;
 
 export const isWebStream = (value: unknown): value is ReadableStream => tagOf(value) === "ReadableStream";
 
-export const isWebForm = (value: unknown) => tagOf(value) === "FormData" && Symbol.iterator in Object(value);
+export const isWebForm = (value: unknown) => tagOf(value) === "FormData" && value instanceof FormData;
 
 export const toNodeStream = (body: Blob | ReadableStream): NodeStream => Readable.fromWeb(isBlob(body) ? body.stream() : body);
 

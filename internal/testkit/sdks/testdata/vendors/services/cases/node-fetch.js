@@ -1,6 +1,8 @@
-import fetch from "node-fetch";
+import fetch, { File, FormData } from "node-fetch";
 
-export default async (api) => [
-  await (await fetch(`${api}/echo`, { method: "POST", body: "Grüße" })).text(),
-  await (await fetch(`${api}/echo`, { method: "POST", body: "too long", size: 3 })).text().catch((error) => error.type),
-];
+export default async (api) => {
+  const post = async (path, body, size) => (await fetch(api + path, { method: "POST", body, size })).text();
+  const form = new FormData();
+  form.append("file", new File(["content"], "a.txt"));
+  return [await post("/echo", "Grüße"), await post("/form", form), await post("/echo", "too long", 3).catch((error) => error.type)];
+};

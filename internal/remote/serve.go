@@ -117,25 +117,39 @@ func (r *Request) IsDryRun() bool {
 
 // Subject returns the queue that the request is about, or "", and a path that also names its job, plugin, conversation or bulk action.
 func (r *Request) Subject() (queue, path string) {
-	path = r.Path()
+	var names []string
+	switch first := r.arguments[0].Interface().(type) {
+	case api.JobRef:
+		queue, names = first.Queue, []string{first.Queue, first.ID}
+	case api.UpgradeRequest:
+		queue, names = first.Queue, []string{first.Queue, first.ID}
+	case api.BulkRequest:
+		queue, names = first.Queue, []string{first.Queue, first.ID}
+	case api.EndDialogRequest:
+		names = []string{first.Handle}
+	case api.MoveDialogRequest:
+		names = []string{first.Handle}
+	case api.PromoteRequest:
+		names = []string{first.Plugin}
+	case api.RollbackRequest:
+		names = []string{first.Plugin}
+	case broker.Deployment:
+		names = []string{first.Plugin}
+	}
 	for _, argument := range r.arguments {
-		if argument.Kind() != reflect.String {
+		name, isName := argument.Interface().(string)
+		if !isName {
 			break
 		}
-		path += "/" + url.PathEscape(argument.String())
+		names = append(names, name)
 	}
-	first := r.arguments[0]
-	if first.Kind() != reflect.Struct {
-		return "", path
-	}
-	for _, name := range []string{"Queue", "ID", "Plugin", "Handle"} {
-		if field := first.FieldByName(name); field.IsValid() && field.String() != "" {
-			if path += "/" + url.PathEscape(field.String()); name == "Queue" {
-				queue = broker.ParsePath(field.String()).Entity
-			}
+	path = r.Path()
+	for _, name := range names {
+		if name != "" {
+			path += "/" + url.PathEscape(name)
 		}
 	}
-	return queue, path
+	return broker.ParsePath(queue).Entity, path
 }
 
 // failedResults are zero, except for the error at their end.

@@ -89,3 +89,24 @@ func TestEveryUseCaseIsBoundOnce(t *testing.T) {
 		t.Errorf("the table has %d rows for %d use cases", rows, fields.NumField())
 	}
 }
+
+func TestARecordedChangeNamesItsSubject(t *testing.T) {
+	for _, h := range new(UseCases).Handlers() {
+		if !h.Recorded || h.function.Type().In(1).Kind() != reflect.Struct {
+			continue
+		}
+		first, wantPath, wantQueue := reflect.New(h.function.Type().In(1)).Elem(), h.Path(), ""
+		for _, name := range []string{"Queue", "ID", "Plugin", "Handle"} {
+			if field := first.FieldByName(name); field.IsValid() {
+				field.SetString(name)
+				if wantPath += "/" + name; name == "Queue" {
+					wantQueue = name
+				}
+			}
+		}
+		r := Request{Handler: h, arguments: []reflect.Value{first}}
+		if queue, path := r.Subject(); queue != wantQueue || path != wantPath {
+			t.Errorf("got the queue %q and %s, want %q and %s", queue, path, wantQueue, wantPath)
+		}
+	}
+}

@@ -13,10 +13,12 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
 
+	"parley/broker/redisbroker"
 	"parley/internal/testkit/redistest"
 )
 
@@ -231,9 +233,40 @@ func TestWhatIsSentThroughAHostStaysInTheCallersTrace(t *testing.T) {
 			t.Errorf("%s stored the properties %v", command, properties)
 		}
 	}
+	job := h.must("job", "start", "reports", "--body", "x").object(t)
+	if r := h.remotely("job", "signal", "reports", job["id"].(string), "go"); r.code != 0 {
+		t.Fatalf("job signal: %+v", r)
+	}
+	number, _, _ := strings.Cut(job["uid"].(string), "-")
+	record := redistest.Shared(t).Client(t).HGetAll(t.Context(), "{"+h.ns+"/reports}:job:"+number).Val()
+	if !slices.ContainsFunc(slices.Collect(maps.Keys(record)), func(field string) bool {
+		return strings.HasPrefix(field, "sender:") && strings.Contains(record[field], traceID)
+	}) {
+		t.Errorf("job signal stored %v", record)
+	}
 	if r := h.with("TRACEPARENT", "a\nb").remotely("queue", "list"); r.code != 0 {
 		t.Errorf("a malformed variable fails a command: %+v", r)
 	}
+}
+
+func TestATokenLiftsAFence(t *testing.T) {
+	t.Parallel()
+	h := newRemoteHost(t)
+	b, err := redisbroker.Open(t.Context(), redisbroker.Options{URL: h.redis, Namespace: h.ns})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer b.Close()
+	if _, err := b.Recovery(t.Context(), "removed"); err != nil { // registers the database with every queue
+		t.Fatal(err)
+	}
+	if r := h.remotely("database", "lift-fence", "removed", "-o", "json"); r.code != 0 || fmt.Sprint(r.object(t)["queues"]) != "4" {
+		t.Errorf("got %+v, want four queues", r)
+	}
+	if events := h.must("events", "--type", "fence_lifted").out; !strings.Contains(events, "token:ci") {
+		t.Errorf("no event names the token: %s", events)
+	}
+	h.fails(4, "database lift-fence removed", "no queue waits")
 }
 
 func TestADeployTokenGetsTheHintsOfItsErrors(t *testing.T) {

@@ -31,7 +31,7 @@ type attempts struct {
 	streak         *runStreak
 	running        *atomic.Int64
 	onInstanceLost func()
-	unloadableAt   atomic.Int64 // when a pinned version last failed to load, in Unix seconds
+	unloadable     unloadableVersions
 }
 
 // attemptLimits is a broker.Reader that knows the limits of its queue.

@@ -98,7 +98,7 @@ func (m *monitor) info() MonitorInfo {
 	}
 	m.activation.describe(&i)
 	i.waitsFor = waitsFor(m.database, p, i.Running, i.MaxReaders)
-	if i.waitsFor == "" && time.Since(time.Unix(m.attempts.unloadableAt.Load(), 0)) < unloadableFor {
+	if i.waitsFor == "" && m.attempts.unloadable.any() {
 		i.waitsFor = bottleneck.PinnedVersion
 	}
 	i.Fault, i.RetryAt = m.breaker.lastFault()

@@ -1,13 +1,6 @@
 package host
 
-import (
-	"time"
-
-	"parley/internal/bottleneck"
-)
-
-// unloadableFor outlasts the backoff of a job whose pinned version cannot be loaded.
-const unloadableFor = 6 * time.Minute
+import "parley/internal/bottleneck"
 
 // memoryWaiter is a Runner whose attempts may wait for memory.
 type memoryWaiter interface{ WaitingForMemory() bool }

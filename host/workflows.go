@@ -3,8 +3,6 @@ package host
 import (
 	"context"
 	"fmt"
-	"sync/atomic"
-	"time"
 
 	"parley/broker"
 	"parley/internal/workflow"
@@ -22,12 +20,10 @@ type PinnedVersions interface {
 
 // jobCode runs the handler for one delivery of a job. It implements workflow.Code.
 type jobCode struct {
-	pinned PinnedVersions // nil: all jobs get the current code
-	plugin *plugin
-	inv    *Invocation
-	ran    Result // of the last run
-
-	unloadableAt *atomic.Int64 // of attempts
+	attempts *attempts // without its pinned versions, all jobs get the current code
+	plugin   *plugin
+	inv      *Invocation
+	ran      Result // of the last run
 }
 
 // runJob makes the attempt at a job, which may turn out to be a workflow.
@@ -35,7 +31,7 @@ func (a *attempts) runJob(ctx context.Context, p *plugin, inv *Invocation) Resul
 	if a.workflows.Store == nil {
 		return p.runner.Run(ctx, inv)
 	}
-	code := &jobCode{pinned: a.pinned, plugin: p, inv: inv, unloadableAt: &a.unloadableAt}
+	code := &jobCode{attempts: a, plugin: p, inv: inv}
 	settlement, report, err := a.workflows.Deliver(ctx, workflow.Delivery{
 		Namespace: inv.Namespace, Queue: inv.Queue, Unit: inv.Unit, Code: code, Now: inv.Now, Trial: p.trial,
 		Check: func(ctx context.Context, e *broker.Effect) error { return inv.Effects.CheckEffect(ctx, inv.Unit, e) },
@@ -56,14 +52,14 @@ func (c *jobCode) Run(ctx context.Context, digest string, call *workflow.Call) (
 	runner, inv := c.plugin.runner, c.inv
 	switch {
 	case digest == "":
-	case c.pinned == nil:
+	case c.attempts.pinned == nil:
 		inv.Digest = c.plugin.digest
 	case c.plugin.runs(digest):
 		inv.Digest = digest
 	default:
 		var err error
-		if runner, err = c.pinned.Load(ctx, digest); err != nil {
-			c.ran = Result{Settlement: c.unloadable(ctx, inv.Unit, digest, err)}
+		if runner, err = c.attempts.pinned.Load(ctx, digest); err != nil {
+			c.ran = Result{Settlement: c.unloadable(ctx, inv.Unit, digest, err, false)}
 			return c.ran.Settlement, digest
 		}
 		inv.Digest = digest
@@ -72,7 +68,7 @@ func (c *jobCode) Run(ctx context.Context, digest string, call *workflow.Call) (
 	c.ran = runner.Run(ctx, inv)
 	inv.Workflow = nil
 	if c.ran.Fault != nil && runner != c.plugin.runner { // an old version must not open the breaker of the current one
-		c.ran = Result{Settlement: c.unloadable(ctx, inv.Unit, digest, c.ran.Fault), Logs: c.ran.Logs}
+		c.ran = Result{Settlement: c.unloadable(ctx, inv.Unit, digest, c.ran.Fault, true), Logs: c.ran.Logs}
 	}
 	return c.ran.Settlement, inv.Digest
 }
@@ -99,27 +95,28 @@ func (a *attempts) preloadPinned(ctx context.Context, p *plugin, digest string) 
 	}
 }
 
-func (c *jobCode) unloadable(ctx context.Context, unit *broker.Unit, digest string, err error) broker.Settlement {
+func (c *jobCode) unloadable(ctx context.Context, unit *broker.Unit, digest string, err error, hasLoaded bool) broker.Settlement {
 	if ctx.Err() != nil {
 		return broker.Settlement{Unit: unit, Verdict: broker.VerdictRelease}
 	}
-	c.unloadableAt.Store(time.Now().Unix())
+	a := c.attempts
+	a.unloadable.add(digest, func(ctx context.Context) bool { return a.isRepaired(ctx, digest, hasLoaded) })
 	text := fmt.Sprintf("the workflow is pinned to version %s, which this host cannot run: %v; fix that, or upgrade the job", broker.ShortDigest(digest), err)
 	return broker.Settlement{Unit: unit, Verdict: broker.VerdictPostpone, FailReason: broker.ReasonRemoteUnavailable, FailText: text}
 }
 
 // Current implements workflow.Code.
 func (c *jobCode) Current(pinned string) (digest string, withdrawn bool) {
-	if c.pinned == nil {
+	if c.attempts.pinned == nil {
 		return pinned, false
 	}
-	return c.plugin.digest, pinned != c.plugin.digest && c.pinned.Withdrawn(pinned)
+	return c.plugin.digest, pinned != c.plugin.digest && c.attempts.pinned.Withdrawn(pinned)
 }
 
 // Hold implements workflow.Code.
 func (c *jobCode) Hold(ctx context.Context, digest string) error {
-	if c.pinned == nil {
+	if c.attempts.pinned == nil {
 		return nil
 	}
-	return c.pinned.Hold(ctx, digest)
+	return c.attempts.pinned.Hold(ctx, digest)
 }

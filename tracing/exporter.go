@@ -30,6 +30,7 @@ func (t *Telemetry) exportSpans(batch []finishedSpan, bytes int) {
 	}
 	t.pipe.requests.start(bytes, func() {
 		t.pipe.sendSplitting(batch, t.uploadSpans, func(spans int, err error) { done(spans, err, t.pipe.requests.to) })
+		t.pipe.requests.probeWhileFailing(func(ctx context.Context) error { return t.uploadSpans(ctx, nil) })
 	})
 }
 

@@ -41,15 +41,19 @@ type exportRequests struct {
 	timeout  time.Duration // of one try
 	retryFor time.Duration
 
-	slots    chan struct{}
-	running  sync.WaitGroup
-	retrying atomic.Int32
-	failing  atomic.Bool // the latest try has failed
-	lines    trouble
+	slots      chan struct{}
+	running    sync.WaitGroup
+	retrying   atomic.Int32
+	failing    atomic.Bool // the latest try has failed
+	probing    atomic.Bool
+	probeAfter time.Duration
+	lines      trouble
 }
 
 func (t *Telemetry) newRequests(what string, to *endpoint, most int, timeout time.Duration) *exportRequests {
-	return &exportRequests{t: t, what: what, to: to, timeout: timeout, retryFor: maxRetryTime, slots: make(chan struct{}, most), lines: trouble{log: t.opt.Log}}
+	return &exportRequests{
+		t: t, what: what, to: to, timeout: timeout, retryFor: maxRetryTime, probeAfter: probeInterval, slots: make(chan struct{}, most), lines: trouble{log: t.opt.Log},
+	}
 }
 
 // start waits for room, and then calls send in the background. Only one goroutine may call start and wait.
@@ -131,6 +135,26 @@ func (r *exportRequests) try(send func(context.Context) error) error {
 	err := send(ctx)
 	r.failing.Store(err != nil && !partial.MatchString(err.Error()) && !isTooLarge(err))
 	return err
+}
+
+const probeInterval = 15 * time.Second
+
+// probeWhileFailing repeats an empty request in the background after a rejection, so that a quiet host learns of the repair.
+func (r *exportRequests) probeWhileFailing(sendEmpty func(context.Context) error) {
+	if !r.failing.Load() || r.probing.Swap(true) {
+		return
+	}
+	go func() {
+		defer r.probing.Store(false)
+		for r.failing.Load() {
+			select {
+			case <-time.After(r.probeAfter):
+				_ = r.try(sendEmpty) // it sets failing
+			case <-r.t.stop:
+				return
+			}
+		}
+	}()
 }
 
 // retryAfter reports whether OTLP says to retry after err, and how long the collector has asked to wait.

@@ -8,12 +8,14 @@ import (
 	"net/http/httptest"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
 	"go.opentelemetry.io/otel/attribute"
 
 	"parley/host"
+	"parley/internal/testkit/redistest"
 )
 
 func TestARequestThatIsTooLargeIsSplit(t *testing.T) {
@@ -78,4 +80,18 @@ func TestFailedExportsAreCountedAndNameTheEndpoint(t *testing.T) {
 	if b.log.count("endpoint="+s.URL) == 0 || b.log.count("secret") > 0 {
 		t.Errorf("logged %s", b.log)
 	}
+}
+
+func TestAQuietHostLearnsThatItsCollectorIsRepaired(t *testing.T) {
+	var status atomic.Int32
+	status.Store(http.StatusUnauthorized)
+	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(int(status.Load())) }))
+	defer s.Close()
+	b := setup(t, func(o *Options) { o.OTLP, o.Exporter, o.Interval = s.URL, nil, time.Hour })
+	b.pipe.requests.probeAfter = time.Millisecond
+	ending{}.run(b.Telemetry, "orders", 1)
+	_ = b.Flush(t.Context()) // the collector rejects it
+	redistest.Eventually(t, "the rejection", b.ExportFails)
+	status.Store(http.StatusOK)
+	redistest.Eventually(t, "the repair", func() bool { return !b.ExportFails() })
 }

@@ -22,16 +22,17 @@ type evidence struct {
 	monitors   []broker.MonitorReport
 	withdrawn  []broker.HeldVersion
 	unanswered stranded.Requests
-	jobs       jobSample
+	jobs       failingJobs
 	plugin     api.PluginDetail // its statistics of the last inflowSpan
 	lastError  string           // of its plugin, in that time
 	deadReason string           // the most frequent one
 	err        error            // why some of it is missing
 
-	isFailureUnsampled bool // a workflow has just failed, and there are no jobs to tell whether that is usual
+	isIncomplete bool // examineTime was over
 }
 
-// examineTime bounds the reading of evidence, since an outage may make thousands of queues suspicious at once. The rest are judged by their counts.
+// examineTime bounds the reading of evidence, since an outage may make thousands of queues suspicious at once. The rest are judged by their counts,
+// and are unknown rather than healthy.
 const examineTime = 1500 * time.Millisecond
 
 // examiner reads evidence, but only where the counts of a queue give a reason to.
@@ -67,13 +68,13 @@ func (x *examiner) examine(ctx context.Context, q *api.Queue, monitors []broker.
 	hasFailedWorkflow := !q.Info.WorkflowFailedAt.IsZero() && q.Info.At.Sub(q.Info.WorkflowFailedAt) < inflowSpan
 	lacksReaders := q.HeldBack != nil && q.HeldBack.Setting == "max_queue_readers"
 	needsStatistics := len(monitors) > 0 && (lacksReaders || q.Counts.Retrying+q.RecentDead > 0)
+	e.isIncomplete = e.unanswered.IsPartial && len(e.unanswered.Initiators) == 0
 	if time.Now().After(x.deadline) {
-		e.isFailureUnsampled = hasFailedWorkflow
+		e.isIncomplete = e.isIncomplete || hasFailedWorkflow || needsStatistics
 		return e
 	}
 	if hasFailedWorkflow {
-		e.jobs, err = x.admin.sampleJobs(ctx, q.Name)
-		e.isFailureUnsampled = e.jobs.all == 0 && q.Info.Jobs.Retention < inflowSpan
+		e.jobs, err = x.admin.findFailingJobs(ctx, q.Info)
 		note(err)
 	}
 	if q.RecentDead > 0 {
@@ -125,45 +126,4 @@ func slowestDestination(plugin *api.PluginDetail) (slowest *api.PluginDestinatio
 		}
 	}
 	return slowest
-}
-
-// jobSample is the newest failed job of a queue, and the jobs that were started before it and have run. Comparing it with the jobs that ended at the same
-// time would mislead where failures come at once and successes after a week.
-type jobSample struct {
-	all, failed int
-	inARow      int // failures at its start
-	newest      broker.Job
-}
-
-const sampledJobs = 40
-
-func (a *Admin) sampleJobs(ctx context.Context, queue string) (s jobSample, err error) {
-	failed, err := a.broker.ListJobs(ctx, queue, broker.JobFailed, "", 1)
-	if err != nil || len(failed.Jobs) == 0 || failed.Jobs[0].RerunAs != "" {
-		return s, err
-	}
-	s = jobSample{all: 1, failed: 1, inARow: 1, newest: failed.Jobs[0]}
-	if isOnlyFailure := failed.Next == ""; isOnlyFailure {
-		s.all += int(failed.Counts[broker.JobCompleted] + failed.Counts[broker.JobWaiting] + failed.Counts[broker.JobRunning])
-		return s, nil
-	}
-	before, err := a.broker.ListJobs(ctx, queue, "", failed.Next, sampledJobs-1)
-	for i := range before.Jobs {
-		job := &before.Jobs[i]
-		if job.StartedAt.IsZero() || job.Status == broker.JobCancelled {
-			continue
-		}
-		if s.all++; job.Status == broker.JobFailed && job.RerunAs == "" {
-			if s.failed++; s.failed == s.all {
-				s.inARow++
-			}
-		}
-	}
-	return s, err
-}
-
-// isAbnormal is hardly ever true of workflows that decline one order in twenty.
-func (s *jobSample) isAbnormal() bool {
-	const streak, several = 4, 6
-	return s.failed > 0 && s.failed == s.all || s.inARow >= streak || s.failed >= several && 4*s.failed >= s.all
 }

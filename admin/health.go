@@ -40,6 +40,12 @@ func (a *Admin) describeQueues(ctx context.Context, infos, all []broker.QueueInf
 		}
 	}
 	queues, inbound := make([]api.Queue, len(infos)), transmissionsByTarget(all)
+	ofTopic := map[string]incidentList{}
+	for i := range all {
+		if topic, _, isSubscription := broker.SplitSubscription(all[i].Name); isSubscription {
+			ofTopic[topic] = append(ofTopic[topic], fullness(&all[i])...)
+		}
+	}
 	var mayHaveFailed []string
 	for i := range infos {
 		q := &queues[i]
@@ -66,6 +72,7 @@ func (a *Admin) describeQueues(ctx context.Context, infos, all []broker.QueueInf
 		for _, t := range recent.Queues[q.Name] {
 			q.RecentDead += t.DeadLettered
 		}
+		q.Incidents = ofTopic[q.Name]
 		setHealth(q, examiner.examine(ctx, q, monitors[q.Name]))
 		addMemoryHealth(q, memoryOf(q.Name))
 	}
@@ -90,9 +97,9 @@ func transmissionsByTarget(senders []broker.QueueInfo) map[string]int64 {
 	return waiting
 }
 
-// setHealth gives q its incidents, and the health of the worst.
+// setHealth adds to the incidents of q, and gives it the health of the worst.
 func setHealth(q *api.Queue, found *evidence) {
-	q.Incidents = slices.Concat(stoppages(q, found), delays(q), failures(q, found))
+	q.Incidents = slices.Concat(stoppages(q, found), q.Incidents, delays(q), failures(q, found))
 	api.SortIncidents(q.Incidents)
 	if q.Health, q.HealthDetail = api.HealthOK, ""; len(q.Incidents) > 0 {
 		q.Health, q.HealthDetail = q.Incidents[0].Health, q.Incidents[0].Cause
@@ -104,7 +111,7 @@ func addMemoryHealth(q *api.Queue, memory broker.ServerMemory) {
 	switch warning := memoryWarning(memory); {
 	case isFull(memory) && q.Health != api.HealthOff && q.Health != api.HealthBlocked:
 		q.Health, q.HealthDetail = api.HealthBlocked, warning+"; "+memoryAdvice
-	case warning != "" && q.Health == api.HealthOK:
+	case warning != "" && (q.Health == api.HealthOK || q.Health == api.HealthUnknown):
 		q.Health, q.HealthDetail = api.HealthLowMemory, warning+"; "+memoryAdvice
 	}
 }

@@ -36,6 +36,8 @@ const (
 	runbookDatabase     = "A database is in trouble"
 	runbookFenced       = "A queue is fenced"
 	runbookRedisDown    = "Redis is down"
+	runbookUnknown      = "The diagnosis is incomplete"
+	runbookFull         = "A queue is full"
 	runbookRedisFull    = "Redis is full"
 )
 
@@ -82,6 +84,7 @@ func stoppages(q *api.Queue, found *evidence) (list incidentList) {
 		list.add(api.HealthBlocked, runbookNotConsumed, q.Name+" is not consumed", "Plugin "+m.Plugin+" cannot run: "+m.Recess,
 			"fix its config, or run parley plugin rollback "+english.ShellWord(m.Plugin))
 	}
+	list = append(list, fullness(q.Info)...)
 	if q.ParkedGroups > 0 {
 		list.add(api.HealthBlocked, runbookDeadLetters, q.Name+" is blocked", english.Plural(q.ParkedGroups, "group")+" parked behind dead letters",
 			"resubmit or purge those of parley deadletter list "+word)
@@ -91,6 +94,20 @@ func stoppages(q *api.Queue, found *evidence) (list incidentList) {
 		list.add(api.HealthBlocked, runbookTransmission, q.Name+" cannot transmit", english.Plural(t.Waiting, "message")+" for "+targetName(t.Target)+" must wait: "+t.Status,
 			"enable the target, make room in it, or define its service")
 	}
+	return list
+}
+
+// fullness returns the incident of a queue that rejects sends. That of a subscription is its topic's too.
+func fullness(q *broker.QueueInfo) (list incidentList) {
+	if !bottleneck.IsFull(q) {
+		return nil
+	}
+	title, cause := q.Name+" is full", fmt.Sprintf("It holds %s of its max_size of %s, dead letters included, so sends are rejected",
+		english.Bytes(q.QuotaBytes), english.Bytes(int64(q.MaxSize)))
+	if topic, name, isSubscription := broker.SplitSubscription(q.Name); isSubscription {
+		title = "Subscription " + name + " blocks topic " + topic
+	}
+	list.add(api.HealthBlocked, runbookFull, title, cause, "have it consumed, raise max_size, or run parley queue purge "+english.ShellWord(q.Name))
 	return list
 }
 
@@ -162,28 +179,30 @@ func failures(q *api.Queue, found *evidence) (list incidentList) {
 			list.add(api.HealthFailing, runbookDeadLetters, "Messages of "+q.Name+" are dead-lettered", cause+lastError, "fix the cause, and resubmit those of parley deadletter groups "+word)
 		}
 	}
-	if s := &found.jobs; s.isAbnormal() {
-		cause := fmt.Sprintf("%d of %s failed", s.failed, english.Plural(s.all, "recent job"))
-		if s.newest.Version != "" {
-			cause += ", the latest on version " + broker.ShortDigest(s.newest.Version)
+	if s := &found.jobs; s.failed > 0 {
+		cause := fmt.Sprintf("%d of the last %s failed", s.failed, english.Plural(s.all, "finished job"))
+		if s.latest.Version != "" {
+			cause += ", the latest on version " + broker.ShortDigest(s.latest.Version)
 		}
-		list.add(api.HealthFailing, runbookJobsFail, "Workflows of "+q.Name+" fail", cause+": "+english.Truncate(s.newest.Error, maxErrorText),
+		list.add(api.HealthFailing, runbookJobsFail, "Workflows of "+q.Name+" fail", cause+": "+english.Truncate(s.latest.Error, maxErrorText),
 			"fix the cause or roll the plugin back, and rerun those of parley job list "+word+" --status failed")
 	}
-	if found.isFailureUnsampled {
+	if found.jobs.isUnknown {
 		list.add(api.HealthFailing, runbookJobsFail, "Workflows of "+q.Name+" fail", "A workflow failed in the last "+english.Duration(inflowSpan), "read its error in the console's traces")
 	}
 	if isCircuitOpen := q.HeldBack != nil && q.HeldBack.Limit == bottleneck.Circuit; q.Counts.Retrying > 0 && !isCircuitOpen {
 		list = append(list, failingAttempts(q, found, lastError)...)
 	}
-	if r := found.unanswered; r.Count > 0 {
-		count := english.Plural(r.Count, "request")
-		if r.HasMore {
-			count = "at least " + count
+	if waiting := found.unanswered.Initiators; len(waiting) > 0 {
+		oldest := &waiting[0]
+		cause := fmt.Sprintf("A message that service %s has consumed has had no reply for %s", oldest.FarService, english.Duration(q.Info.At.Sub(oldest.UnansweredSince)))
+		if more := int64(len(waiting) - 1); more > 0 && found.unanswered.IsPartial {
+			cause += fmt.Sprintf("; at least %d more have had none", more)
+		} else if more > 0 {
+			cause += "; " + english.Plural(more, "more conversation") + " had none"
 		}
-		list.add(api.HealthFailing, runbookUnanswered, "Conversations of "+q.Name+" get no reply",
-			fmt.Sprintf("Service %s has consumed %s without a reply, the oldest %s ago", r.Service, count, english.Duration(q.Info.At.Sub(r.Since))),
-			"fix its handler, and tell the caller with parley dialog end "+r.FarHandle+" --error 127 --description TEXT")
+		list.add(api.HealthFailing, runbookUnanswered, "Conversations of "+q.Name+" have had no reply", cause,
+			"if one is due, fix the service, and tell the caller with parley dialog end "+oldest.FarHandle+" --error 127 --description TEXT")
 	}
 	if at := slices.IndexFunc(found.monitors, func(m broker.MonitorReport) bool { return m.Refused != "" }); at >= 0 {
 		m := &found.monitors[at]
@@ -192,6 +211,9 @@ func failures(q *api.Queue, found *evidence) (list incidentList) {
 	}
 	if found.err != nil {
 		list.add(api.HealthFailing, runbookRedisDown, q.Name+" could not be examined", sharedText(found.err), "run parley doctor on a host")
+	} else if found.isIncomplete { // the same for all queues, so that a list of incidents has it once
+		list.add(api.HealthUnknown, runbookUnknown, "The diagnosis is incomplete", "It ran out of time before it had examined the conversations, jobs or attempts of every queue",
+			"run parley queue show for those that parley queue list --unhealthy lists as unknown")
 	}
 	return list
 }

@@ -4,9 +4,13 @@ import (
 	"context"
 	"strings"
 	"testing"
+	"time"
 
 	"parley/api"
 	"parley/broker"
+	"parley/host/config"
+	"parley/internal/hostsettings"
+	"parley/internal/stranded"
 	"parley/internal/testkit/redistest"
 )
 
@@ -55,12 +59,90 @@ func TestOnlyCallsThatTakeMostOfTheTimeAreTheCause(t *testing.T) {
 
 func TestOccasionalFailuresOfWorkflowsAreNormal(t *testing.T) {
 	t.Parallel()
+	now := time.Now()
 	for _, c := range []struct {
-		all, failed, inARow int
-		isAbnormal          bool
-	}{{0, 0, 0, false}, {1, 1, 1, true}, {40, 2, 1, false}, {8, 2, 2, false}, {40, 4, 4, true}, {40, 10, 1, true}} {
-		if s := (jobSample{all: c.all, failed: c.failed, inARow: c.inARow}); s.isAbnormal() != c.isAbnormal {
+		outcomes   string // the latest first
+		interval   time.Duration
+		isAbnormal bool
+	}{
+		{"F", time.Second, false},
+		{"FFF", time.Second, false},
+		{"FFFF", time.Hour, true},
+		{"FFFF" + strings.Repeat(".", 400), time.Second, true},
+		{strings.Repeat("F"+strings.Repeat(".", 19), 25), time.Second, false},
+		{strings.Repeat("F.........", 50), time.Second, false},
+		{strings.Repeat("F........", 50), time.Second, true},
+		{strings.Repeat("F.....", 20), 15 * time.Second, true},
+		{"F" + strings.Repeat(".", 59) + strings.Repeat("F", 60), 10 * time.Second, false},
+	} {
+		var ended []broker.Job
+		for i, outcome := range c.outcomes {
+			status := map[rune]broker.JobStatus{'F': broker.JobFailed, '.': broker.JobCompleted}[outcome]
+			ended = append(ended, broker.Job{Status: status, FinishedAt: now.Add(-time.Duration(i+1) * c.interval)})
+		}
+		if (abnormalOutcomes(ended, now) != nil) != c.isAbnormal {
 			t.Errorf("%+v: got the opposite", c)
+		}
+	}
+}
+
+func TestAQueueThatThereWasNoTimeToExamineIsNotHealthy(t *testing.T) {
+	t.Parallel()
+	now := time.Now()
+	for want, infos := range map[string][]broker.QueueInfo{
+		api.HealthOK:      {{}},
+		api.HealthUnknown: {{Open: 1}, {WorkflowFailedAt: now}},
+	} {
+		for _, info := range infos {
+			info.Status, info.At = broker.QueueActive, now
+			q, late := api.Queue{Info: &info, QueueState: new(api.QueueState)}, examiner{admin: &Admin{requests: new(stranded.RequestFinder)}}
+			if setHealth(&q, late.examine(t.Context(), &q, nil)); q.Health != want {
+				t.Errorf("%+v is %s, want %s", info, q.Health, want)
+			}
+		}
+	}
+}
+
+func TestAFullSubscriptionBlocksItsTopic(t *testing.T) {
+	t.Parallel()
+	a, ctx := connect(t, redistest.Shared(t).URL(), redistest.Namespace(t)), t.Context()
+	f, err := config.Parse("f.yaml", []byte("topics: [{name: news, subscriptions: [{name: audit, max_size: 256KiB}, {name: web}]}]"))
+	must(t, err)
+	definitions, err := f.Definitions(func(string) bool { return false })
+	must(t, err)
+	_, err = a.broker.Apply(ctx, definitions, false)
+	must(t, err)
+	const audit = "news/Subscriptions/audit"
+	for seq, isRejected := int64(1), false; !isRejected; seq++ {
+		all, err := a.Queues(ctx)
+		must(t, err)
+		topic, err := a.Queue(ctx, "news")
+		must(t, err)
+		_, err = a.broker.Send(ctx, "news", broker.Outgoing{Body: make([]byte, 20<<10)})
+		isRejected = err != nil
+		for _, q := range []api.Queue{topic, all[0], all[1]} {
+			if isBlocked := len(q.Incidents) > 0 && q.Incidents[0].Title == "Subscription audit blocks topic news"; isBlocked != isRejected {
+				t.Fatalf("send %d returned %v, and %s had %+v", seq, err, q.Name, q.Incidents)
+			}
+		}
+		if seq <= 4 { // dead letters count too
+			_, err = a.DeadLetterMessage(ctx, api.DeadLetterMessageRequest{Path: audit, SequenceNumber: seq, Reason: "Bad"})
+			must(t, err)
+		}
+	}
+}
+
+func TestOnlyAHostThatStartsAfterALossReplacesTheLostOne(t *testing.T) {
+	t.Parallel()
+	now := time.Now()
+	losses := []broker.Event{{Time: now, Fields: map[string]any{"host": "lost"}}}
+	for name, live := range map[string]hostsettings.Report{
+		"replacement": {Started: now.Add(-20 * time.Second), Peers: []string{"other"}},
+		"young peer":  {Started: now.Add(-20 * time.Second), Peers: []string{"lost"}},
+		"old peer":    {Started: now.Add(-time.Hour)},
+	} {
+		if isHidden := len(lossIncidents(losses, []hostsettings.Report{live})) == 0; isHidden != (name == "replacement") {
+			t.Errorf("%s: got the opposite", name)
 		}
 	}
 }

@@ -125,7 +125,9 @@ func lossIncidents(losses []broker.Event, live []hostsettings.Report) (list inci
 		return nil
 	}
 	last := losses[len(losses)-1]
-	isReplaced := slices.ContainsFunc(live, func(h hostsettings.Report) bool { return h.Started.After(last.Time.Add(-lossNoticeTime)) })
+	isReplaced := slices.ContainsFunc(live, func(h hostsettings.Report) bool {
+		return h.Started.After(last.Time.Add(-lossNoticeTime)) && !slices.Contains(h.Peers, lostHost(last))
+	})
 	cause := lostHost(last) + " died or stalled in the last " + english.Duration(lossSpan)
 	switch {
 	case len(losses) > 1:

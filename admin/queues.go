@@ -63,12 +63,14 @@ func (a *Admin) Queue(ctx context.Context, name string) (api.Queue, error) {
 	if err != nil {
 		return api.Queue{}, err
 	}
-	var senders []broker.QueueInfo
+	var related []broker.QueueInfo
 	mayBeFull := info.MaxSize > 0 && info.QuotaBytes+int64(info.MaxMessageSize) > int64(info.MaxSize)
 	if info.Status != broker.QueueActive || mayBeFull {
-		senders, _ = a.queueInfos(ctx) // one that cannot be read must not hide this queue
+		related, _ = a.queueInfos(ctx) // one that cannot be read must not hide this queue
+	} else if info.Topic != nil {
+		related = a.boundedSubscriptions(ctx, info.Name)
 	}
-	described, err := a.describeQueues(ctx, []broker.QueueInfo{info}, senders)
+	described, err := a.describeQueues(ctx, []broker.QueueInfo{info}, related)
 	if err != nil {
 		return api.Queue{}, err
 	}
@@ -157,4 +159,18 @@ func (a *Admin) checkUnused(ctx context.Context, q *broker.QueueInfo, override s
 		return broker.ErrQueueInUse.With("receivers hold %s of queue %q; wait for them", english.Plural(q.Counts.Locked, "message"), q.Name).WithHint(", or %s", override)
 	}
 	return nil
+}
+
+// boundedSubscriptions returns those of a topic that could block it, as far as they can be read.
+func (a *Admin) boundedSubscriptions(ctx context.Context, topic string) (infos []broker.QueueInfo) {
+	defined, _ := a.broker.Defined(ctx)
+	for i := range defined.Queues {
+		q := &defined.Queues[i]
+		if of, _, isSubscription := broker.SplitSubscription(q.Name); isSubscription && of == topic && q.MaxSize > 0 && principal(ctx).InScope(q.Name) {
+			if info, err := a.broker.Queue(ctx, q.Name); err == nil {
+				infos = append(infos, info)
+			}
+		}
+	}
+	return infos
 }

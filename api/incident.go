@@ -16,7 +16,7 @@ func (i Incident) StopsWork() bool { return i.Health == HealthOff || i.Health ==
 
 // SortIncidents puts the worst first, and otherwise keeps their order.
 func SortIncidents(incidents []Incident) {
-	worstFirst := []string{HealthOff, HealthBlocked, HealthDisabled, HealthNoHost, HealthLagging, HealthFailing, HealthLowMemory}
+	worstFirst := []string{HealthOff, HealthBlocked, HealthDisabled, HealthNoHost, HealthLagging, HealthFailing, HealthLowMemory, HealthUnknown}
 	slices.SortStableFunc(incidents, func(a, b Incident) int {
 		return slices.Index(worstFirst, a.Health) - slices.Index(worstFirst, b.Health)
 	})

@@ -232,12 +232,13 @@ type HeldBack struct {
 // The values of QueueState.Health, worst first.
 const (
 	HealthOff       = "off"        // a poison message stopped it
-	HealthBlocked   = "blocked"    // maintenance or transmission cannot proceed, Redis is full, its plugin cannot run, or dead letters park a group
+	HealthBlocked   = "blocked"    // maintenance or transmission cannot proceed, it or Redis is full, its plugin cannot run, or dead letters park a group
 	HealthDisabled  = "disabled"   // an operator stopped it, or its sends or receives
 	HealthNoHost    = "no_host"    // messages are ready, and nobody receives them
 	HealthLagging   = "lagging"    // a message has waited for a worker for a minute or more
 	HealthFailing   = "failing"    // work has recently failed, or is stranded
 	HealthLowMemory = "low_memory" // its Redis server is nearly full
+	HealthUnknown   = "unknown"    // its counts show no trouble, but the diagnosis ran out of time
 	HealthOK        = "healthy"
 )
 

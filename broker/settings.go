@@ -275,7 +275,7 @@ type QueueInfo struct {
 	Services    []string
 	Readers     int // slots of live readers, all hosts
 	Bytes       int64
-	QuotaBytes  int64 // bytes counted towards MaxSize: Bytes, both kinds of dead letters, scheduled messages and unread signals; only Queue fills it in, if MaxSize is set
+	QuotaBytes  int64 // bytes counted towards MaxSize: Bytes, both kinds of dead letters, scheduled messages and unread signals; 0 unless MaxSize is set
 	Open, Ended int64 // conversation endpoints: not ended on this side, and ended ones that are still known
 	Transmit    []TransmitInfo
 	Blocked     []BlockedTask // maintenance that cannot make progress, by task name

@@ -36,7 +36,7 @@ func (s *Server) measure(ctx context.Context) (broker.Measures, error) {
 		if requestsErr == nil {
 			var found stranded.Requests
 			found, requestsErr = s.requests.Find(ctx, s.broker, &q.QueueInfo, deadline)
-			q.UnansweredRequests = int64(found.Count)
+			q.UnansweredRequests = int64(len(found.Initiators))
 		}
 	}
 	return m, errors.Join(err, jobsErr, settingsErr, requestsErr)

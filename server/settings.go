@@ -5,6 +5,8 @@ import (
 	"context"
 	"encoding/json"
 	"log/slog"
+	"maps"
+	"slices"
 	"sync"
 	"time"
 
@@ -13,7 +15,7 @@ import (
 )
 
 const (
-	settingsInterval = 15 * time.Second // Redis may have lost them
+	settingsInterval = 15 * time.Second // Redis may have lost them; no less than the TTL of a heartbeat, for notePeers
 	settingsTTL      = time.Hour        // outlasts a drain; they count only while the host is live
 )
 
@@ -44,7 +46,7 @@ func (s *Server) publishSettings(ctx context.Context, f *config.File) {
 	// That of the start, so that hosts which reload a file with new environments can be restarted into one of them, one by one.
 	report.Environment = hostsettings.EnvironmentOf(s.opt.Config)
 	s.settings.mu.Lock()
-	report.Started = cmp.Or(s.settings.report.Started, time.Now())
+	report.Started, report.Peers = cmp.Or(s.settings.report.Started, time.Now()), s.settings.report.Peers
 	s.settings.report = report
 	s.settings.mu.Unlock()
 	s.sendSettings(ctx)
@@ -74,12 +76,24 @@ func (s *Server) sendSettings(ctx context.Context) {
 func (s *Server) renewSettings(ctx context.Context) {
 	tick := time.NewTicker(settingsInterval)
 	defer tick.Stop()
-	for {
+	for isFirst := true; ; isFirst = false {
 		select {
 		case <-tick.C:
+			if isFirst {
+				s.notePeers(ctx)
+			}
 			s.sendSettings(ctx)
 		case <-ctx.Done():
 			return
 		}
 	}
+}
+
+// notePeers runs when the hosts that had died before this one started are no longer listed.
+func (s *Server) notePeers(ctx context.Context) {
+	live, _ := s.broker.HostSettings(ctx) // without them, this host passes for a replacement
+	delete(live, s.opt.Name)
+	s.settings.mu.Lock()
+	defer s.settings.mu.Unlock()
+	s.settings.report.Peers = slices.Sorted(maps.Keys(live))
 }

@@ -16,7 +16,7 @@ import (
 type queueGauges struct {
 	messages, conversations, off, queueReaders, transmission, blocked, fenced, timers, dead, jobs metric.Int64ObservableGauge
 	arrivals, deadAdded, deadReasons, jobsEvicted                                                 metric.Int64ObservableCounter
-	heldBack, withdrawn, unanswered                                                               metric.Int64ObservableGauge
+	heldBack, withdrawn, unanswered, full                                                         metric.Int64ObservableGauge
 	age, deadAge, rateLimit                                                                       metric.Float64ObservableGauge
 }
 
@@ -33,7 +33,8 @@ func makeQueueGauges(k *maker) queueGauges {
 		fenced:        k.gauge(metricNames.QueueFenced, "1 while the queue waits for a database after Redis has restarted or failed over"),
 		heldBack:      k.gauge(metricNames.QueueHeldBack, "1 while messages wait for a limit, with the setting that lifts it"),
 		withdrawn:     k.gauge(metricNames.WithdrawnJobs, "Unfinished workflows on a version that was aborted or rolled back"),
-		unanswered:    k.gauge(metricNames.Unanswered, "Requests that their service has consumed without a reply, of a sample of at most 20"),
+		unanswered:    k.gauge(metricNames.Unanswered, "Requests that their service has consumed, and that have had no reply for a minute; at most 20"),
+		full:          k.gauge(metricNames.QueueFull, "1 while max_size leaves no room for an average message; absent without one"),
 		timers:        k.gauge(metricNames.QueueTimers, "Timers, schedules and scheduled messages that wait for their time, and those that are late"),
 		jobs:          k.gauge(metricNames.QueueJobs, "Jobs by status; finished ones while they are kept"),
 		jobsEvicted:   k.counter(metricNames.JobsEvicted, "Finished jobs that were deleted before their retention, by the setting that caused it"),
@@ -103,6 +104,9 @@ func (g *queueGauges) readQueue(q *broker.QueueMeasures, limit *reasonLimit, o m
 		o.ObserveInt64(g.withdrawn, q.WithdrawnJobs, set)
 	}
 	o.ObserveInt64(g.unanswered, q.UnansweredRequests, set)
+	if q.MaxSize > 0 {
+		o.ObserveInt64(g.full, oneIf(bottleneck.IsFull(&q.QueueInfo)), set)
+	}
 	if rate := q.RateLimit.Rate; rate.Per > 0 {
 		o.ObserveFloat64(g.rateLimit, float64(rate.Count)/rate.Per.Seconds(), set)
 	}

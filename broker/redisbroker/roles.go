@@ -137,6 +137,13 @@ func (b *Broker) Endpoints(ctx context.Context, queue, state string, yield func(
 	return b.dialogs.Endpoints(ctx, queue, state, yield)
 }
 
+// UnansweredRequests is one step of a scan over the conversations of a queue, which starts and ends with the cursor 0. It also examines the
+// known handles. It returns the initiators that have awaited a reply since before that time, although their target has consumed all messages,
+// and has neither a timer nor a request of its own. Initiators with a timer, and those that only send, are left out.
+func (b *Broker) UnansweredRequests(ctx context.Context, queue string, before time.Time, cursor uint64, known []string) (found []broker.Endpoint, next uint64, err error) {
+	return b.dialogs.UnansweredRequests(ctx, queue, before, cursor, known)
+}
+
 // OpenReader implements broker.Readers.
 func (b *Broker) OpenReader(ctx context.Context, queue string, opt broker.ReaderOptions) (broker.Reader, error) {
 	return b.readers.OpenReader(ctx, queue, opt)

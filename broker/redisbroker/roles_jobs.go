@@ -23,6 +23,17 @@ func (b *Broker) ListJobs(ctx context.Context, queue string, status broker.JobSt
 	return b.jobs.ListJobs(ctx, queue, status, cursor, limit)
 }
 
+// LatestOutcomes returns the completed and the failed among the last limit jobs that have ended, the latest first. They have only Status,
+// FinishedAt and the SequenceNumber of their start, by which ListJobs orders them.
+func (b *Broker) LatestOutcomes(ctx context.Context, queue string, limit int) ([]broker.Job, error) {
+	return b.jobs.LatestOutcomes(ctx, queue, limit)
+}
+
+// WaitingJob returns the waiting workflow that has so many newer ones. It is zero if fewer wait.
+func (b *Broker) WaitingJob(ctx context.Context, queue string, newer int) (broker.Job, error) {
+	return b.jobs.WaitingJob(ctx, queue, newer)
+}
+
 // WatchJob implements broker.Jobs.
 func (b *Broker) WatchJob(ctx context.Context, queue, id, uid string, yield func(broker.Job) bool) error {
 	return b.jobs.WatchJob(ctx, queue, id, uid, yield)

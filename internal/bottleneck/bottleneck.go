@@ -142,3 +142,9 @@ func busyHosts(monitors []broker.MonitorReport) *Bottleneck {
 	}
 	return &Bottleneck{Readers, "max_queue_readers", fmt.Sprintf("plugin %s may run %s at once; raise its max_queue_readers", monitors[0].Plugin, english.Plural(allowed, "attempt"))}
 }
+
+// IsFull reports whether q is nearly at its max_size, and has no room for a message of the average size of its own.
+func IsFull(q *broker.QueueInfo) bool {
+	room := int64(q.MaxSize) - q.QuotaBytes
+	return q.MaxSize > 0 && room < int64(q.MaxSize)/5 && room < q.QuotaBytes/max(q.Counts.Total, 1)
+}

@@ -6,59 +6,144 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/broker/redisbroker"
+	"parley/internal/testkit/redistest"
 )
 
-// conversation is a Store with one conversation between the queues front and stock.
-type conversation struct {
-	Store
-	initiator, target broker.Endpoint
-	ofTarget          []broker.Endpoint // the service's own requests
-	replier           broker.Direction
+// shop has conversations from the queue front to the queue stock.
+type shop struct {
+	*testing.T
+	*redisbroker.Broker
+	steps int // of scans
 }
 
-func (c *conversation) Endpoint(context.Context, string) (broker.Endpoint, error) {
-	return c.target, nil
+func (s *shop) UnansweredRequests(ctx context.Context, queue string, before time.Time, cursor uint64, known []string) ([]broker.Endpoint, uint64, error) {
+	s.steps++
+	return s.Broker.UnansweredRequests(ctx, queue, before, cursor, known)
 }
 
-func (c *conversation) Endpoints(_ context.Context, queue, _ string, yield func(broker.Endpoint) bool) error {
-	for _, e := range append(c.ofTarget, c.initiator, c.target) {
-		if e.Queue == queue {
-			yield(e)
-		}
+func (s *shop) ok(err error) {
+	if s.Helper(); err != nil {
+		s.Fatal(err)
 	}
-	return nil
 }
 
-func (c *conversation) Defined(context.Context) (broker.Definitions, error) {
-	return broker.Definitions{Contracts: []broker.Contract{{Name: "Stock", Messages: map[string]broker.Direction{"ask": broker.ByInitiator, "tell": c.replier}}}}, nil
+func newShop(t *testing.T) *shop {
+	b, err := redisbroker.Open(t.Context(), redisbroker.Options{URL: redistest.Shared(t).URL(), Namespace: redistest.Namespace(t)})
+	s := &shop{T: t, Broker: b}
+	s.ok(err)
+	t.Cleanup(func() { _ = b.Close() })
+	_, err = b.Apply(t.Context(), broker.Definitions{
+		Queues:    []broker.QueueSettings{broker.DefaultQueue("front", true), broker.DefaultQueue("stock", true)},
+		Contracts: []broker.Contract{{Name: "Notes", Messages: map[string]broker.Direction{broker.TypeDefault: broker.ByInitiator}}},
+		Services: []broker.Service{
+			{Name: "Front", Queue: "front", Contracts: []string{broker.ContractDefault}}, {Name: "Stock", Queue: "stock", Contracts: []string{broker.ContractDefault, "Notes"}},
+		},
+	}, false)
+	s.ok(err)
+	return s
+}
+
+var toStock = broker.Dialog{From: "Front", To: "Stock"}
+
+func (s *shop) send(handle string) {
+	_, err := s.SendOn(s.Context(), handle, broker.Outgoing{})
+	s.ok(err)
+}
+
+// ask sends a request, and returns its initiator.
+func (s *shop) ask(d broker.Dialog) broker.Endpoint {
+	e, err := s.Begin(s.Context(), d)
+	s.ok(err)
+	s.send(e.Handle)
+	e, err = s.Endpoint(s.Context(), e.Handle)
+	s.ok(err)
+	return e
+}
+
+func (s *shop) consume() {
+	for {
+		got, err := s.Receive(s.Context(), "stock", broker.ReceiveOptions{Max: 1})
+		if s.ok(err); len(got) == 0 {
+			return
+		}
+		_, err = s.Settle(s.Context(), "stock", got[0].Token, broker.Settlement{Verdict: broker.VerdictCommit})
+		s.ok(err)
+	}
+}
+
+// after returns the queue front as if it were read so much later.
+func after(d time.Duration) *broker.QueueInfo {
+	return &broker.QueueInfo{QueueSettings: broker.QueueSettings{Name: "front"}, Open: 1, At: time.Now().Add(d)}
 }
 
 func TestOnlyARequestThatNothingWillAnswerIsStranded(t *testing.T) {
 	t.Parallel()
-	now := time.Now()
-	const stranded = "the service did nothing"
-	for name, change := range map[string]func(*conversation){
-		stranded:                  func(*conversation) {},
-		"it is recent":            func(c *conversation) { c.initiator.UnansweredSince = now.Add(-time.Second) },
-		"it was acknowledged":     func(c *conversation) { c.initiator.NextReceive = 1 },
-		"it is part of a stream":  func(c *conversation) { c.initiator.NextSend = 4 },
-		"it is in transmission":   func(c *conversation) { c.initiator.InTransmission = 1 },
-		"the caller has a timer":  func(c *conversation) { c.initiator.TimerDue = now },
-		"the contract is one-way": func(c *conversation) { c.replier = broker.ByInitiator },
-		"it waits in a backlog":   func(c *conversation) { c.target.Waiting = 1 },
-		"the service has a timer": func(c *conversation) { c.target.TimerDue = now },
-		"the service has asked another": func(c *conversation) {
-			c.ofTarget = []broker.Endpoint{{Handle: "own", Queue: "stock", Group: "g", UnansweredSince: now}}
-		},
+	delegate := func(s *shop, e broker.Endpoint) broker.Endpoint {
+		target, err := s.Endpoint(s.Context(), e.FarHandle)
+		s.ok(err)
+		return s.ask(broker.Dialog{From: "Stock", To: "Front", Group: target.Group})
+	}
+	for _, c := range []struct {
+		name       string
+		isStranded bool
+		change     func(*shop, broker.Endpoint)
+	}{
+		{"the service did nothing", true, func(*shop, broker.Endpoint) {}},
+		{"it was answered", false, func(s *shop, e broker.Endpoint) { s.send(e.FarHandle) }},
+		{"only the first was answered", true, func(s *shop, e broker.Endpoint) { s.send(e.FarHandle); s.send(e.Handle); s.consume() }},
+		{"it is part of a stream", false, func(s *shop, e broker.Endpoint) { s.send(e.Handle); s.send(e.Handle); s.send(e.Handle); s.consume() }},
+		{"it waits in a backlog", false, func(s *shop, e broker.Endpoint) { s.send(e.Handle) }},
+		{"it is in transmission", false, func(s *shop, e broker.Endpoint) {
+			s.ok(s.SetStatus(s.Context(), "stock", broker.QueueDisabled))
+			s.send(e.Handle)
+		}},
+		{"the caller has a timer", false, func(s *shop, e broker.Endpoint) { s.ok(s.Timer(s.Context(), e.Handle, time.Hour, "", "", 0)) }},
+		{"the service has a timer", false, func(s *shop, e broker.Endpoint) { s.ok(s.Timer(s.Context(), e.FarHandle, time.Hour, "", "", 0)) }},
+		{"the service has asked another", false, func(s *shop, e broker.Endpoint) { delegate(s, e) }},
+		{"the other has answered", true, func(s *shop, e broker.Endpoint) { s.send(delegate(s, e).FarHandle); s.consume() }},
 	} {
-		c := conversation{
-			initiator: broker.Endpoint{Handle: "i", FarHandle: "t", Queue: "front", Contract: "Stock", NextSend: 1, UnansweredSince: now.Add(-time.Hour)},
-			target:    broker.Endpoint{Handle: "t", Queue: "stock", Group: "g", State: broker.StateConversing}, replier: broker.ByTarget,
+		s := newShop(t)
+		e := s.ask(toStock)
+		s.ask(broker.Dialog{From: "Front", To: "Stock", Contract: "Notes"})
+		s.consume()
+		c.change(s, e)
+		for age, isStranded := range map[time.Duration]bool{0: false, time.Hour: c.isStranded} {
+			found, err := new(RequestFinder).Find(t.Context(), s, after(age), time.Now().Add(time.Hour))
+			if err != nil || found.IsPartial || (len(found.Initiators) > 0) != isStranded {
+				t.Errorf("%s, after %v: %+v, %v", c.name, age, found, err)
+			}
 		}
-		change(&c)
-		found, err := new(RequestFinder).Find(t.Context(), &c, &broker.QueueInfo{QueueSettings: broker.QueueSettings{Name: "front"}, Open: 1, At: now}, now.Add(time.Hour))
-		if err != nil || (found.Count == 1) != (name == stranded) {
-			t.Errorf("%s: %+v, %v", name, found, err)
+	}
+}
+
+func TestAResumedScanFindsOneUnansweredRequestAmongMany(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	e := s.ask(toStock)
+	s.consume()
+	for range 3000 {
+		_, err := s.Begin(t.Context(), toStock)
+		s.ok(err)
+	}
+	var last scan
+	step := func() { // out of time at once
+		before := s.steps
+		if s.ok(last.resume(t.Context(), s, after(time.Hour), time.Time{})); s.steps != before+1 || s.steps > 100 {
+			t.Fatalf("a scan without time went from step %d to %d", before, s.steps)
 		}
+	}
+	for !last.hasReadAll {
+		step()
+	}
+	if step(); s.steps < 5 || len(last.found) != 1 || last.found[0].Handle != e.Handle {
+		t.Fatalf("found %+v in %d steps", last.found, s.steps)
+	}
+	s.send(e.FarHandle)
+	if step(); len(last.found) > 0 {
+		t.Error("it is still found after its reply")
+	}
+	if found, err := new(RequestFinder).Find(t.Context(), s, after(time.Hour), time.Time{}); err != nil || !found.IsPartial {
+		t.Errorf("a scan that never began returned %+v, %v", found, err)
 	}
 }

@@ -85,9 +85,11 @@ func (v *visit) incidents(s *snapshot) (rows []incidentRow, err error) {
 	for _, incident := range shared {
 		rows = append(rows, incidentRow{Incident: incident})
 	}
+	seen := map[api.Incident]bool{} // queues can share one
 	for _, q := range s.queues {
 		for _, incident := range q.Incidents {
-			if v.Sees(q.Name) {
+			if v.Sees(q.Name) && !seen[incident] {
+				seen[incident] = true
 				rows = append(rows, incidentRow{incident, q})
 			}
 		}

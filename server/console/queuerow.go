@@ -10,7 +10,7 @@ import (
 )
 
 // healthOrder goes from the best to the worst.
-var healthOrder = []string{api.HealthOK, api.HealthLowMemory, api.HealthFailing, api.HealthLagging, api.HealthNoHost, api.HealthDisabled, api.HealthBlocked, api.HealthOff}
+var healthOrder = []string{api.HealthOK, api.HealthUnknown, api.HealthLowMemory, api.HealthFailing, api.HealthLagging, api.HealthNoHost, api.HealthDisabled, api.HealthBlocked, api.HealthOff}
 
 func severityOf(health string) int { return slices.Index(healthOrder, health) }
 

@@ -94,7 +94,10 @@ func TestAnIncidentHasItsCauseAndThenItsSteps(t *testing.T) {
 	s.ok(err)
 	_, err = s.admin.Client().Send(s.ctx, "vault", api.Outgoing{})
 	s.ok(err)
+	_, err = s.admin.SetQueueStatus(s.ctx, "news", broker.QueueDisabled)
+	s.ok(err)
 	b := s.login(api.RoleRead)
+	b.get("topic?name=news").want(200, "news is disabled", "Repairrun parley queue enable news")
 	for _, page := range []string{"queue?name=shop", "queue?name=shop&tab=messages"} {
 		b.get(page).want(200, "shop is disabled", "InspectVersions and errors of worker", "Repairrun parley queue enable shop")
 	}

@@ -46,10 +46,12 @@ func showTopics(v *visit) error {
 
 type topicPage struct {
 	api.Topic
-	Rows    []subscriptionRow
-	Pager   pager
-	Tested  bool
-	Problem *problem // with the test message
+	Name      string
+	Incidents []api.Incident
+	Rows      []subscriptionRow
+	Pager     pager
+	Tested    bool
+	Problem   *problem // with the test message
 }
 
 type subscriptionRow struct {
@@ -69,7 +71,10 @@ func showTopic(v *visit) error {
 	if err != nil {
 		return err
 	}
-	p := topicPage{Topic: topic}
+	p := topicPage{Topic: topic, Name: topic.Topic}
+	if own := s.byName[topic.Topic]; own != nil {
+		p.Incidents = own.Incidents
+	}
 	for _, short := range topic.Subscriptions {
 		if q := s.byName[broker.FormatSubscriptionPath(topic.Topic, short)]; q != nil && v.Sees(q.Name) {
 			p.Rows = append(p.Rows, subscriptionRow{queueRow: q, Short: short})

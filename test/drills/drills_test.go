@@ -101,7 +101,7 @@ plugins:
 var drills = []drill{{
 	name: "a service never replies", section: "A conversation gets no reply", config: services,
 	cause:  func(s *site) { s.ask(toStock, broker.Outgoing{}) },
-	says:   `Stock has consumed 1 request without a reply`,
+	says:   `service Stock has consumed has had no reply for 1 min`,
 	alerts: []string{"ParleyRequestsUnanswered"},
 	repair: func(s *site) {
 		handle := s.find(`"far_conversation_handle":"([^"]+)"`, s.follow("dialog list --unanswered -o json"))
@@ -174,8 +174,8 @@ plugins: [{name: shop, queue: images, SHOP, capabilities: ["http:API_URL"], max_
 		s.apiStatus.Store(0)
 		s.send("mail", 1, broker.Outgoing{})
 		s.serve(s.config)
-		s.await(noticeTimeout, scrapeEvery, func() bool { // or the survivor would pass for the replacement
-			return s.scrape()[`process_uptime_seconds{job="parley",instance="host1",service_namespace="default"}`] > 30
+		s.await(noticeTimeout, scrapeEvery, func() bool { // until the other host has sent a heartbeat
+			return s.scrape()[`process_uptime_seconds{job="parley",instance="host1",service_namespace="default"}`] > 6
 		})
 		s.send("mail", 8, broker.Outgoing{})
 		s.awaitCalls(4)
@@ -271,6 +271,13 @@ plugins: [{name: web, queue: news/Subscriptions/web, PUSH}]`,
 		s.follow("queue purge news/Subscriptions/audit --yes")
 	},
 }, {
+	name: "a full subscription rejects sends", section: "A queue is full",
+	config: "topics: [{name: news, subscriptions: [{name: audit, max_size: 256KiB}]}]",
+	cause:  func(s *site) { s.send("news", 2, broker.Outgoing{Body: make([]byte, 120<<10)}) },
+	says:   `Subscription audit blocks topic news. .*sends are rejected`,
+	alerts: []string{"ParleyQueueFull"},
+	repair: func(s *site) { s.follow("queue purge news/Subscriptions/audit --yes") },
+}, {
 	name: "a queue has no plugin", section: "Messages are not consumed", config: "queues: [{name: mail}]",
 	cause:  func(s *site) { s.send("mail", 1, broker.Outgoing{}) },
 	says:   `no host has a plugin for this queue`,
@@ -329,7 +336,7 @@ plugins: [{name: web, queue: news/Subscriptions/web, PUSH}]`,
 		s.order(8, "plain")
 		s.awaitIdle("orders")
 	},
-	says:   `8 of 40 recent jobs failed, the latest on version \w+: .*no price list`,
+	says:   `8 of the last 8 finished jobs failed, the latest on version \w+: .*no price list`,
 	alerts: []string{"ParleyJobsFail"},
 	repair: func(s *site) {
 		s.follow("job list orders --status failed")
@@ -419,10 +426,7 @@ plugins: [{name: web, queue: news/Subscriptions/web, PUSH}]`,
 	},
 	says:   `collector is away or rejects`,
 	alerts: []string{"ParleyTelemetryDropped"},
-	repair: func(s *site) {
-		s.collectorStatus.Store(0)
-		s.send("mail", 1, broker.Outgoing{})
-	},
+	repair: func(s *site) { s.collectorStatus.Store(0) },
 }, {
 	name: "Redis is down", section: "Redis is down", config: mail,
 	cause:  func(s *site) { s.redis.Kill(s) },

@@ -152,8 +152,9 @@ func runbookSections(t *testing.T) map[string]string {
 func TestEveryAlertAndEverySectionOfTheRunbookHasADrill(t *testing.T) {
 	t.Parallel()
 	sections, drilled := runbookSections(t), map[string]bool{
-		"An audit fails":  true, // only the audit finds it, and the runbook's page test causes and repairs it
-		"Timers are late": true, // a symptom of "Redis rejects writes", whose drill raises its alert
+		"An audit fails":              true, // only the audit finds it, and the runbook's page test causes and repairs it
+		"The diagnosis is incomplete": true, // it takes millions of conversations, so package admin tests it
+		"Timers are late":             true, // a symptom of "Redis rejects writes", whose drill raises its alert
 	}
 	for _, d := range drills {
 		if sections[d.section] == "" || len(d.alerts) == 0 {

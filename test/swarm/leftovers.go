@@ -7,7 +7,9 @@ import (
 	"slices"
 	"time"
 
+	"parley/admin"
 	"parley/broker"
+	"parley/client"
 	"parley/internal/workflow/journal"
 )
 
@@ -48,7 +50,7 @@ func (w *world) checkLeftovers() []string {
 	w.configMu.Unlock()
 	w.insist("shorten the retention", w.apply)
 	checkArchives := func() ([]string, error) { return w.checkArchives(retained, found) }
-	return slices.Concat(w.eventually(checkArchives), w.eventually(w.leftovers), w.eventually(w.audit), w.loadSnapshots())
+	return slices.Concat(w.eventually(checkArchives), w.eventually(w.leftovers), w.eventually(w.incidents), w.eventually(w.audit), w.loadSnapshots())
 }
 
 // checkJournals reads the journal of each workflow, as job show does. A host that has one in memory would not notice that it is damaged.
@@ -85,6 +87,20 @@ func (w *world) audit() (problems []string, err error) {
 	}
 	for _, queue := range report.Unsettled {
 		problems = append(problems, fmt.Sprintf("rule 5: %q does not hold still for the audit", queue))
+	}
+	return problems, err
+}
+
+// incidents returns those of the queues, which are empty by now. Only failures of the last minutes may still be shown.
+func (w *world) incidents() (problems []string, err error) {
+	queues, err := admin.New(client.New(w.broker, client.Options{})).Queues(w.ctx)
+	recent := []string{"Messages are dead-lettered", "A workflow is parked", "Jobs or workflow steps fail"}
+	for i := range queues {
+		for _, incident := range queues[i].Incidents {
+			if !slices.Contains(recent, incident.Runbook) {
+				problems = append(problems, fmt.Sprintf("rule 5: an incident remains: %s. %s", incident.Title, incident.Cause))
+			}
+		}
 	}
 	return problems, err
 }

@@ -696,6 +696,24 @@ tests:
       - {series: 'parley_queue_messages{service_namespace="shop",messaging_destination_name="orders",parley_state="transfer_dead_letter"}', values: '0x26 1x3'}
     alert_rule_test:
       - {eval_time: 30m, alertname: ParleySendsUndelivered, exp_alerts: []}
+  - name: ParleyQueueFull fires
+    interval: 1m
+    input_series:
+      - {series: 'parley_queue_full{service_namespace="shop",messaging_destination_name="orders"}', values: '0x19 1x10'}
+    alert_rule_test:
+      - eval_time: 30m
+        alertname: ParleyQueueFull
+        exp_alerts:
+          - exp_labels: {service_namespace: shop, messaging_destination_name: orders, severity: warning}
+            exp_annotations:
+              summary: "Queue orders is at its max_size, so sends are rejected"
+              runbook: docs/operations/runbook.md#a-queue-is-full
+  - name: "ParleyQueueFull is silent: a short burst"
+    interval: 1m
+    input_series:
+      - {series: 'parley_queue_full{service_namespace="shop",messaging_destination_name="orders"}', values: '0x27 1x2'}
+    alert_rule_test:
+      - {eval_time: 30m, alertname: ParleyQueueFull, exp_alerts: []}
   - name: ParleyRequestsUnanswered fires
     interval: 1m
     input_series:
@@ -706,7 +724,7 @@ tests:
         exp_alerts:
           - exp_labels: {service_namespace: shop, messaging_destination_name: orders, severity: warning}
             exp_annotations:
-              summary: "A service has consumed requests of queue orders, and does not reply"
+              summary: "Requests of queue orders were consumed, and have had no reply"
               runbook: docs/operations/runbook.md#a-conversation-gets-no-reply
   - name: "ParleyRequestsUnanswered is silent: a reply takes a few minutes"
     interval: 1m

@@ -109,3 +109,33 @@ func TestAWorkflowThatAwaitsASecondReplyIsUnanswered(t *testing.T) {
 		x.equal("after the second", unanswered(`signal "paid"`), 0)
 	})
 }
+
+func TestOnlyAWorkflowThatAwaitsAReplyIsStranded(t *testing.T) {
+	onBothTopologies(t, func(x *rig) {
+		x.hostWithWarehouse(func(w *flow.Workflow, _ string) (string, error) {
+			dialog := stock(w)
+			_ = dialog.Send("", "silence")
+			awaitSignal(w, "go")
+			_, _ = dialog.Receive(flow.Forever)
+			awaitSignal(w, "more")
+			_, _ = dialog.Receive(flow.Forever)
+			return "", nil
+		})
+		stranded := func(waitsFor string) int {
+			x.await("o", "waiting: "+waitsFor)
+			x.eventually("the service", func() bool { sides := x.endpoints("kids"); return len(sides) == 1 && sides[0].Waiting == 0 })
+			found, _, err := x.UnansweredRequests(x.ctx, "in", time.Now().Add(time.Hour), 0, nil)
+			x.check(err)
+			return len(found)
+		}
+		x.start("o", `""`)
+		x.equal("after a plain send", stranded(`signal "go"`), 0)
+		x.signal("o", "go", `""`)
+		x.equal("while it awaits a reply", stranded("a reply"), 1)
+		_, err := x.SendOn(x.ctx, x.endpoints("kids")[0].Handle, broker.Outgoing{})
+		x.check(err)
+		x.equal("after that", stranded(`signal "more"`), 0)
+		x.signal("o", "more", `""`)
+		x.equal("while it awaits a second", stranded("a reply"), 1)
+	})
+}

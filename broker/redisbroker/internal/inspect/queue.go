@@ -46,9 +46,6 @@ func (qs *Queues) Queue(ctx context.Context, name string) (broker.QueueInfo, err
 	if i.Topic != nil || i.Subscription != nil || i.DetectDuplicates {
 		err = qs.fillSent(ctx, p, &i)
 	}
-	if err == nil && i.MaxSize > 0 {
-		err = qs.fillQuota(ctx, p, &i)
-	}
 	if err == nil && i.Jobs.On() {
 		i.FinishedJobs, err = qs.finishedJobs(ctx, name)
 	}
@@ -76,21 +73,6 @@ func (qs *Queues) fillSent(ctx context.Context, prefix string, i *broker.QueueIn
 	}
 	f := conn.ToStrings(v)
 	i.Unrouted, i.Duplicates, i.FilterErrors = record.Int(f[0]), record.Int(f[1]), record.Int(f[2])
-	return nil
-}
-
-// fillQuota adds up what counts towards max_size, as no_room of lazy/gate.lua does.
-func (qs *Queues) fillQuota(ctx context.Context, prefix string, i *broker.QueueInfo) error {
-	i.QuotaBytes = i.Bytes
-	for _, place := range [][2]string{{"meta", "schb"}, {"meta", layout.MetaEarlyBytes}, {"d:meta", "bytes"}, {"t:meta", "bytes"}, {layout.KeyQuota, layout.QuotaTotal}} {
-		key, field := place[0], place[1]
-		v, err := qs.conn.Redis().HMGet(ctx, prefix+key, field).Result()
-		if err != nil {
-			return qs.conn.Fault("look at queue "+i.Name, err)
-		}
-		bytes, _ := v[0].(string)
-		i.QuotaBytes += record.Int(bytes)
-	}
 	return nil
 }
 

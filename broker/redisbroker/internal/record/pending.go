@@ -16,6 +16,11 @@ func encodePending(p *broker.PendingWork) string {
 	return string(text)
 }
 
+// AwaitsSignal reports whether a job's field pending has that escaped name.
+func AwaitsSignal(pending, name string) bool {
+	return strings.Contains(","+pending[strings.LastIndexByte(pending, ' ')+1:], ","+name+",")
+}
+
 // decodeStep reads the step of encodePending.
 func decodeStep(text string) broker.WorkflowStep {
 	kind, name, _ := strings.Cut(text, ",")

@@ -6,7 +6,8 @@
 --   enqueued (ms, '' when none is), slots of open readers, conversations that have not ended here, those that have; 15 fields of meta
 --   and three of each sub-queue, as named below, '' for none; the blocked maintenance tasks, a line each (see lazy/tasks.lua);
 --   how many workflows wait, and when one last failed; since when a message has waited for a worker (ms, '' when none does);
---   how many suspects of a crash wait to be admitted; then for each target of transmissions: its name, its record in txs, how many wait.
+--   how many suspects of a crash wait to be admitted; the bytes that count towards max_size, 0 without one;
+--   then for each target of transmissions: its name, its record in txs, how many wait.
 local call, P = redis.call, string.sub(KEYS[1], 1, -5)
 local FIELDS = {'status', 'off', 'ready', 'locked', 'retrying', 'scheduled', 'tx', 'retained', 'bytes', 'lost', 'parked', 'nextdue', 'lanes', 'deferred', JOB_META.early_count}
 local SUB = {'ready', 'locked', 'retrying'}
@@ -62,10 +63,17 @@ for i = 1, #blocked, 2 do lines[#lines + 1] = blocked[i] .. '|' .. blocked[i + 1
 table.sort(lines)
 out[#out + 1] = table.concat(lines, '\n')
 out[#out + 1] = string.format('%d', call('ZCARD', P .. JOB_KEY.index .. JOB_INDEX.waiting))
-out[#out + 1] = call('HGET', KEYS[1], JOB_META.workflow_failed) or ''
+local rare = call('HMGET', KEYS[1], JOB_META.workflow_failed, 'maxsize', 'schb', JOB_META.early_bytes)
+out[#out + 1] = rare[1] or ''
 local since = tonumber(meta[3] or 0) > 0 and waiting_since(P, 'sys,back,' .. meta[13], tonumber(now))
 out[#out + 1] = since and string.format('%d', since) or ''
 out[#out + 1] = string.format('%d', math.min(call('ZCOUNT', P .. 'suspects', now, '+inf'), tonumber(meta[5] or 0)))
+local quota = 0
+if tonumber(rare[2] or 0) > 0 then -- as quota_used of lazy/gate.lua
+  quota = tonumber(meta[9] or 0) + tonumber(rare[3] or 0) + tonumber(rare[4] or 0) + tonumber(call('HGET', P .. JOB_KEY.quota, QUOTA.total) or 0)
+  for _, sub in ipairs({'d:', 't:'}) do quota = quota + tonumber(call('HGET', P .. sub .. 'meta', 'bytes') or 0) end
+end
+out[#out + 1] = string.format('%d', quota)
 local targets = call('HGETALL', P .. 'txs')
 for i = 1, #targets, 2 do
   out[#out + 1] = targets[i]

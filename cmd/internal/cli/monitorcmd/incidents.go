@@ -24,6 +24,11 @@ func (m *Monitor) printIncidents(ofNamespace []api.Incident, samples []api.Queue
 		all = append(all, samples[i].Incidents...)
 	}
 	api.SortIncidents(all)
+	seen := map[api.Incident]bool{} // queues can share one
+	all = slices.DeleteFunc(all, func(i api.Incident) (isRepeated bool) {
+		isRepeated, seen[i] = seen[i], true
+		return isRepeated
+	})
 	w := m.cmd.OutOrStdout()
 	for n, i := range all {
 		if m.goesOn && n == maxIncidents {

@@ -118,7 +118,7 @@ func (m *Monitor) pass(now time.Time) error {
 	if failed = cmp.Or(failed, unread); err == nil {
 		err = m.printIncidents(incidents, samples)
 	}
-	if m.goesOn && failed != nil { // the next pass may read them
+	if m.goesOn && failed != nil && ctx.Err() == nil { // the next pass may read them
 		m.out.Warn(failed.Error())
 		failed = nil
 	}

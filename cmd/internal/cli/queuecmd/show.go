@@ -32,7 +32,7 @@ READERS shows "idle" if a host has a plugin for the queue or a worker polls it (
 below the table say since when and why a queue is not active, and which queues have transfer dead letters.
 
 The JSON field health has the worst state of each, as the console shows it: off, blocked, disabled, no_host, lagging,
-failing, low_memory or healthy.`,
+failing, low_memory, unknown or healthy.`,
 		Args: cmdutil.Exactly(),
 		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, _ []string) error {
 			queues, failed := c.Admin.Queues(cmd.Context())

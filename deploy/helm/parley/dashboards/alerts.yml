@@ -273,12 +273,19 @@ groups:
         annotations:
           summary: "Sends of queue {{ $labels.messaging_destination_name }} did not arrive, and are transfer dead letters"
           runbook: docs/operations/runbook.md#a-send-did-not-arrive
+      - alert: ParleyQueueFull
+        expr: max by (service_namespace, messaging_destination_name) (parley_queue_full) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Queue {{ $labels.messaging_destination_name }} is at its max_size, so sends are rejected"
+          runbook: docs/operations/runbook.md#a-queue-is-full
       - alert: ParleyRequestsUnanswered
         expr: max by (service_namespace, messaging_destination_name) (parley_queue_requests_unanswered) > 0
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: "A service has consumed requests of queue {{ $labels.messaging_destination_name }}, and does not reply"
+          summary: "Requests of queue {{ $labels.messaging_destination_name }} were consumed, and have had no reply"
           runbook: docs/operations/runbook.md#a-conversation-gets-no-reply
       - alert: ParleyJobsOnWithdrawnVersion
         expr: max by (service_namespace, messaging_destination_name) (parley_queue_jobs_withdrawn) > 0

@@ -6,11 +6,13 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
 	"parley/api"
 	"parley/broker"
+	"parley/broker/redisbroker"
 	"parley/internal/activity"
 	"parley/internal/bottleneck"
 	"parley/internal/english"
@@ -19,14 +21,20 @@ import (
 
 // evidence is what the diagnosis of a queue needs beyond its counts.
 type evidence struct {
-	monitors   []broker.MonitorReport
-	withdrawn  []broker.HeldVersion
-	unanswered stranded.Requests
-	jobs       failingJobs
-	plugin     api.PluginDetail // its statistics of the last inflowSpan
-	lastError  string           // of its plugin, in that time
-	deadReason string           // the most frequent one
-	err        error            // why some of it is missing
+	monitors        []broker.MonitorReport
+	withdrawn       []broker.HeldVersion
+	unanswered      stranded.Requests
+	jobs            failingJobs
+	postponed       *stranded.Postponement
+	longAttempt     *stranded.Attempt
+	traffic         broker.Traffic   // of the last inflowSpan
+	lostWorker      string           // that has polled it, and is unresponsive
+	plugin          api.PluginDetail // its statistics of the last inflowSpan
+	lastError       string           // of its plugin, in that time
+	deadJobs        int64            // that keep their ids
+	hasDeadWorkflow bool             // the newest failed job is one
+	deadReason      string           // the most frequent one
+	err             error            // why some of it is missing
 
 	isIncomplete bool // examineTime was over
 }
@@ -39,19 +47,21 @@ const examineTime = 1500 * time.Millisecond
 type examiner struct {
 	admin     *Admin
 	withdrawn func() (map[string][]broker.HeldVersion, error)
+	workers   func() ([]redisbroker.WorkerReport, error)
 	deadline  time.Time
 }
 
 func (a *Admin) newExaminer(ctx context.Context) *examiner {
 	return &examiner{
 		admin: a, deadline: time.Now().Add(examineTime),
+		workers:   sync.OnceValues(func() ([]redisbroker.WorkerReport, error) { return a.broker.ListWorkers(ctx) }),
 		withdrawn: sync.OnceValues(func() (map[string][]broker.HeldVersion, error) { return stranded.Jobs(ctx, a.broker) }),
 	}
 }
 
-// examine also corrects q.HeldBack if slow calls are what keeps the readers busy.
-func (x *examiner) examine(ctx context.Context, q *api.Queue, monitors []broker.MonitorReport) *evidence {
-	e := &evidence{monitors: monitors}
+// examine also corrects q.RecentDead, and q.HeldBack if slow calls are what keeps the readers busy.
+func (x *examiner) examine(ctx context.Context, q *api.Queue, monitors []broker.MonitorReport, traffic broker.Traffic) *evidence {
+	e := &evidence{monitors: monitors, traffic: traffic}
 	note := func(err error) {
 		if broker.KindOf(err) != broker.ErrorNotFound { // else the queue was just deleted
 			e.err = cmp.Or(e.err, err)
@@ -67,21 +77,31 @@ func (x *examiner) examine(ctx context.Context, q *api.Queue, monitors []broker.
 	}
 	hasFailedWorkflow := !q.Info.WorkflowFailedAt.IsZero() && q.Info.At.Sub(q.Info.WorkflowFailedAt) < inflowSpan
 	lacksReaders := q.HeldBack != nil && q.HeldBack.Setting == "max_queue_readers"
-	needsStatistics := len(monitors) > 0 && (lacksReaders || q.Counts.Retrying+q.RecentDead > 0)
+	hasPostponed := slices.ContainsFunc(monitors, func(m broker.MonitorReport) bool { return m.Postponed > 0 })
+	needsStatistics := lacksReaders || q.RecentDead > 0 || q.Counts.Retrying > 0 && (traffic.Failed >= severalFailures || hasPostponed)
+	mayHaveDeadJobs := q.Info.Jobs.On() && q.Counts.DeadLetter > 0
 	e.isIncomplete = e.unanswered.IsPartial && len(e.unanswered.Initiators) == 0
 	if time.Now().After(x.deadline) {
-		e.isIncomplete = e.isIncomplete || hasFailedWorkflow || needsStatistics
+		e.isIncomplete = e.isIncomplete || hasFailedWorkflow || needsStatistics || mayHaveDeadJobs || stranded.MayStall(q.Info)
 		return e
 	}
 	if hasFailedWorkflow {
 		e.jobs, err = x.admin.findFailingJobs(ctx, q.Info)
 		note(err)
 	}
-	if q.RecentDead > 0 {
-		whole, err := x.admin.broker.Queue(ctx, q.Name)
-		if note(err); len(whole.DeadReasons) > 0 && whole.DeadReasons[0].Now > 0 {
-			e.deadReason = whole.DeadReasons[0].Reason
+	e.postponed, err = stranded.Postponed(ctx, x.admin.broker, q.Info)
+	note(err)
+	e.longAttempt, err = stranded.LongAttempt(ctx, x.admin.broker, q.Info)
+	note(err)
+	if q.HeldBack != nil && q.HeldBack.Limit == bottleneck.NoConsumer {
+		workers, err := x.workers()
+		note(err)
+		if at := slices.IndexFunc(workers, func(w redisbroker.WorkerReport) bool { return w.Queue == q.Name && !w.IsOnline }); at >= 0 {
+			e.lostWorker = workers[at].Name
 		}
+	}
+	if q.RecentDead > 0 || mayHaveDeadJobs {
+		note(x.admin.readDeadLetters(ctx, q, e))
 	}
 	if needsStatistics {
 		note(x.admin.readStatistics(ctx, q, e))
@@ -94,15 +114,46 @@ func (x *examiner) examine(ctx context.Context, q *api.Queue, monitors []broker.
 	return e
 }
 
-func (a *Admin) readStatistics(ctx context.Context, q *api.Queue, e *evidence) error {
-	resolution, _ := resolutionFor(inflowSpan) // it is within a day
-	history, err := activity.ReadHistory(ctx, a.broker.Activity(), e.monitors[0].Plugin, resolution, func(queue string) bool { return queue == q.Name })
-	if err != nil {
+func (a *Admin) readDeadLetters(ctx context.Context, q *api.Queue, e *evidence) error {
+	whole, err := a.broker.Queue(ctx, q.Name)
+	unrepaired, hasEdited := q.Counts.DeadLetter, false
+	for _, r := range whole.DeadReasons {
+		switch {
+		case r.Now == 0:
+		case r.Reason == broker.ReasonEdited: // the original of a repair, which was counted as new once more
+			unrepaired, hasEdited = unrepaired-r.Now, true
+		case r.Reason == broker.ReasonJobNotFound || r.Reason == broker.ReasonJobEnded: // signals
+			e.deadJobs, e.deadReason = e.deadJobs-r.Now, cmp.Or(e.deadReason, r.Reason)
+		default:
+			e.deadReason = cmp.Or(e.deadReason, r.Reason)
+		}
+	}
+	if hasEdited && q.ForwardDeadTo == "" && len(q.DeadBy) == 0 {
+		q.RecentDead = min(q.RecentDead, unrepaired+q.Counts.TransferDeadLetter)
+	}
+	if err != nil || !q.Info.Jobs.On() {
+		e.deadJobs = 0
 		return err
 	}
-	e.plugin = history.Detail(e.monitors)
+	page, err := a.broker.ListJobs(ctx, q.Name, broker.JobFailed, "", 1)
+	e.deadJobs = min(e.deadJobs+unrepaired, page.Counts[broker.JobFailed])
+	e.hasDeadWorkflow = len(page.Jobs) > 0 && page.Jobs[0].Version+page.Jobs[0].WaitsFor != ""
+	return err
+}
+
+// readStatistics takes the traffic for them on a queue that only workers serve.
+func (a *Admin) readStatistics(ctx context.Context, q *api.Queue, e *evidence) error {
+	e.plugin.Total = api.PluginStats{Attempts: e.traffic.Committed + e.traffic.Failed, Failed: e.traffic.Failed}
+	if len(e.monitors) > 0 {
+		resolution, _ := resolutionFor(inflowSpan) // it is within a day
+		history, err := activity.ReadHistory(ctx, a.broker.Activity(), e.monitors[0].Plugin, resolution, func(queue string) bool { return queue == q.Name })
+		if err != nil {
+			return err
+		}
+		e.plugin = history.Detail(e.monitors)
+	}
 	var undecodable error
-	err = a.broker.Activity().Scan(ctx, activity.FailureLog(q.Name), "", func(newest broker.ActivityEntry) bool {
+	err := a.broker.Activity().Scan(ctx, activity.FailureLog(q.Name), "", func(newest broker.ActivityEntry) bool {
 		var f api.PluginFailure
 		if undecodable = json.Unmarshal(newest.Data, &f); undecodable == nil && q.Info.At.Sub(f.Time.Time()) < inflowSpan {
 			e.lastError = cmp.Or(f.Text, f.Reason)

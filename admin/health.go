@@ -56,7 +56,7 @@ func (a *Admin) describeQueues(ctx context.Context, infos, all []broker.QueueInf
 		for _, target := range append([]string{queueTarget + q.Name}, q.Services...) {
 			q.Inbound += inbound[target]
 		}
-		if q.Counts.DeadLetter+q.Counts.TransferDeadLetter > 0 || q.ForwardDeadTo != "" || len(q.DeadBy) > 0 {
+		if mayHaveDeadLetters(q) || q.Counts.Retrying > 0 {
 			mayHaveFailed = append(mayHaveFailed, q.Name)
 		}
 	}
@@ -69,14 +69,23 @@ func (a *Admin) describeQueues(ctx context.Context, infos, all []broker.QueueInf
 	memoryOf, examiner := a.memoryByQueue(ctx), a.newExaminer(ctx)
 	for i := range queues {
 		q := &queues[i]
+		var traffic broker.Traffic
 		for _, t := range recent.Queues[q.Name] {
-			q.RecentDead += t.DeadLettered
+			traffic.Committed, traffic.Failed = traffic.Committed+t.Committed, traffic.Failed+t.Failed
+			if mayHaveDeadLetters(q) {
+				q.RecentDead += t.DeadLettered
+			}
 		}
 		q.Incidents = ofTopic[q.Name]
-		setHealth(q, examiner.examine(ctx, q, monitors[q.Name]))
+		setHealth(q, examiner.examine(ctx, q, monitors[q.Name], traffic))
 		addMemoryHealth(q, memoryOf(q.Name))
 	}
 	return queues, nil
+}
+
+// mayHaveDeadLetters is false once an operator has resubmitted or purged them all.
+func mayHaveDeadLetters(q *api.Queue) bool {
+	return q.Counts.DeadLetter+q.Counts.TransferDeadLetter > 0 || q.ForwardDeadTo != "" || len(q.DeadBy) > 0
 }
 
 // queueTarget precedes the name of a queue in the target of a transmission. Any other target is a service.
@@ -99,7 +108,7 @@ func transmissionsByTarget(senders []broker.QueueInfo) map[string]int64 {
 
 // setHealth adds to the incidents of q, and gives it the health of the worst.
 func setHealth(q *api.Queue, found *evidence) {
-	q.Incidents = slices.Concat(stoppages(q, found), q.Incidents, delays(q), failures(q, found))
+	q.Incidents = slices.Concat(stoppages(q, found), q.Incidents, delays(q, found), failures(q, found), stalls(q, found))
 	api.SortIncidents(q.Incidents)
 	if q.Health, q.HealthDetail = api.HealthOK, ""; len(q.Incidents) > 0 {
 		q.Health, q.HealthDetail = q.Incidents[0].Health, q.Incidents[0].Cause

@@ -37,11 +37,15 @@ const (
 	runbookFenced       = "A queue is fenced"
 	runbookRedisDown    = "Redis is down"
 	runbookUnknown      = "The diagnosis is incomplete"
+	runbookStalled      = "Work makes no progress"
 	runbookFull         = "A queue is full"
 	runbookRedisFull    = "Redis is full"
 )
 
-const maxErrorText = 300
+const (
+	maxErrorText    = 300
+	severalFailures = 5
+)
 
 // incidentList collects incidents.
 type incidentList []api.Incident
@@ -59,7 +63,11 @@ func stoppages(q *api.Queue, found *evidence) (list incidentList) {
 	switch {
 	case q.Info.Status == broker.QueueOff && d != nil:
 		cause := fmt.Sprintf("Message %d failed %s in a row: %s", d.SequenceNumber, english.Plural(d.Failures, "time"), english.Truncate(d.LastError, maxErrorText))
-		list.add(api.HealthOff, runbookOff, q.Name+" is OFF", cause+inbound, "fix the handler or remove the message, then run parley queue enable "+word)
+		removal := "remove the message"
+		if len(q.Services) > 0 && q.Info.Open > 0 {
+			removal = fmt.Sprintf("end its conversation with parley dialog end HANDLE --error 127 --description TEXT (parley message show %s %d has the handle)", word, d.SequenceNumber)
+		}
+		list.add(api.HealthOff, runbookOff, q.Name+" is OFF", cause+inbound, "fix the handler or "+removal+", then run parley queue enable "+word)
 	case q.Info.Status == broker.QueueOff:
 		list.add(api.HealthOff, runbookOff, q.Name+" is OFF", "A poison message stopped it"+inbound, "run parley queue enable "+word)
 	case q.Info.Status != broker.QueueActive:
@@ -112,7 +120,7 @@ func fullness(q *broker.QueueInfo) (list incidentList) {
 }
 
 // delays returns why the messages of a queue wait for longer than they should.
-func delays(q *api.Queue) (list incidentList) {
+func delays(q *api.Queue, found *evidence) (list incidentList) {
 	held, age := cmp.Or(q.HeldBack, &api.HeldBack{}), q.Info.LongestWait()
 	if held.Limit == bottleneck.Memory || held.Limit == bottleneck.Connections { // locked messages wait too
 		age = max(age, q.Info.At.Sub(cmp.Or(q.Info.Oldest, q.Info.At)))
@@ -121,6 +129,9 @@ func delays(q *api.Queue) (list incidentList) {
 	hasNoConsumer := q.Counts.Locked == 0 && len(q.Hosts)+len(q.Workers)+q.Readers == 0 && q.ForwardTo == "" && q.Info.Topic == nil
 	switch {
 	case !q.Info.Status.CanReceive() || len(q.Blocked) > 0: // that is the cause
+	case q.Counts.Ready > 0 && hasNoConsumer && found.lostWorker != "":
+		list.add(api.HealthNoHost, runbookNotConsumed, q.Name+" is not consumed", "Messages are ready, and its worker "+found.lostWorker+" is unresponsive",
+			"restart that worker; parley workers says when it was last seen")
 	case q.Counts.Ready > 0 && hasNoConsumer:
 		list.add(api.HealthNoHost, runbookNotConsumed, q.Name+" is not consumed", "Messages are ready, and no host has a plugin for this queue", "start a host or a worker for it")
 	case held.Limit == bottleneck.Circuit:
@@ -168,13 +179,21 @@ func failures(q *api.Queue, found *evidence) (list incidentList) {
 		list.add(api.HealthFailing, runbookUndelivered, "Sends of "+q.Name+" did not arrive", english.Plural(n, "transfer dead letter")+": the target was disabled, full or deleted",
 			"fix the target, and resubmit those of parley deadletter list "+english.ShellWord(broker.FormatTransferDeadLetterPath(q.Name)))
 	}
-	if onlyTransfers := q.Counts.DeadLetter == 0 && q.Counts.TransferDeadLetter >= q.RecentDead; q.RecentDead > 0 && !onlyTransfers {
+	onlyTransfers := q.Counts.DeadLetter == 0 && q.Counts.TransferDeadLetter >= q.RecentDead
+	if hasNew := q.RecentDead > 0 && !onlyTransfers; hasNew || found.deadJobs > 0 {
 		cause := english.Plural(q.RecentDead, "new dead letter") + " in " + english.Duration(inflowSpan)
+		if !hasNew {
+			cause = english.Plural(found.deadJobs, "dead-lettered job") + ", whose id cannot be started again until it is retried or cancelled"
+		}
 		if found.deadReason != "" {
 			cause += "; most frequent reason: " + english.Truncate(found.deadReason, maxErrorText)
 		}
 		if q.Info.Jobs.On() {
-			list.add(api.HealthFailing, runbookParked, "Jobs of "+q.Name+" are dead-lettered", cause+lastError, "fix the cause, and retry those of parley job list "+word+" --status failed")
+			section := runbookJobsFail
+			if found.hasDeadWorkflow {
+				section = runbookParked
+			}
+			list.add(api.HealthFailing, section, "Jobs of "+q.Name+" are dead-lettered", cause+lastError, "fix the cause, and retry or cancel those of parley job list "+word+" --status failed")
 		} else {
 			list.add(api.HealthFailing, runbookDeadLetters, "Messages of "+q.Name+" are dead-lettered", cause+lastError, "fix the cause, and resubmit those of parley deadletter groups "+word)
 		}
@@ -220,27 +239,52 @@ func failures(q *api.Queue, found *evidence) (list incidentList) {
 
 // failingAttempts explains the backoffs of a queue if they are the rule. A message that fails once and then succeeds is not enough for that.
 func failingAttempts(q *api.Queue, found *evidence, lastError string) (list incidentList) {
-	const several = 5
 	total := found.plugin.Total
 	failed := total.Failed + total.Postponed
-	if failed < several || 3*failed < 2*total.Attempts {
+	if failed < severalFailures || 3*failed < 2*total.Attempts {
 		return nil
 	}
 	for _, d := range found.plugin.Destinations {
-		if d.Failed >= several && 2*d.Failed > d.Calls {
+		if d.Failed >= severalFailures && 2*d.Failed > d.Calls {
 			list.add(api.HealthFailing, runbookCallsFail, "Calls of "+q.Name+" fail", fmt.Sprintf("%d of %s to %s failed in %s%s",
 				d.Failed, english.Plural(d.Calls, "call"), d.Destination, english.Duration(inflowSpan), lastError), "repair that service before the messages are dead-lettered")
 			return list
 		}
 	}
-	if total.Failed < several { // a handler may postpone on purpose
+	if total.Failed < severalFailures { // a handler may postpone on purpose
 		return nil
 	}
 	section := runbookRetrying
 	if q.Info.Jobs.On() {
 		section = runbookJobsFail
 	}
+	errorsAreIn := "parley peek " + english.ShellWord(q.Name) + " -o json"
+	if len(found.monitors) > 0 {
+		errorsAreIn = "parley plugin show " + english.ShellWord(found.monitors[0].Plugin)
+	} else if q.Info.Jobs.On() {
+		errorsAreIn = "parley job list " + english.ShellWord(q.Name) + " --status retrying"
+	}
 	list.add(api.HealthFailing, section, "Attempts of "+q.Name+" fail", fmt.Sprintf("%d of %s failed in %s%s", failed, english.Plural(total.Attempts, "attempt"),
-		english.Duration(inflowSpan), lastError), "fix the cause; parley plugin show "+english.ShellWord(found.monitors[0].Plugin)+" has the errors")
+		english.Duration(inflowSpan), lastError), "fix the cause; "+errorsAreIn+" has the errors")
+	return list
+}
+
+// stalls returns the work that neither ends nor fails.
+func stalls(q *api.Queue, found *evidence) (list incidentList) {
+	isExplained := q.HeldBack != nil && (q.HeldBack.Limit == bottleneck.Circuit || q.HeldBack.Limit == bottleneck.PinnedVersion)
+	if p := found.postponed; p != nil && !isExplained {
+		list.add(api.HealthFailing, runbookStalled, "Jobs of "+q.Name+" are postponed", fmt.Sprintf("Job %s has been postponed %s in %s: %s",
+			p.Job.ID, english.Plural(p.Times, "time"), english.Duration(q.Info.At.Sub(p.Since)), english.Truncate(p.Job.Error, maxErrorText)),
+			"remove that cause, such as by rolling its workers back; see parley job show "+english.ShellWord(q.Name)+" "+english.ShellWord(p.Job.ID))
+	}
+	if a := found.longAttempt; a != nil {
+		cause, remedy := fmt.Sprintf("Worker %s has held a message for %s", a.Name, english.Duration(q.Info.At.Sub(a.Since))), "find what its handler waits for, or restart it"
+		if a.Job.Cancelling {
+			cause += ", and job " + a.Job.ID + " still runs although it was cancelled"
+		} else if a.Job.ID != "" {
+			cause += ", and job " + a.Job.ID + " has reported no recent progress"
+		}
+		list.add(api.HealthFailing, runbookStalled, "An attempt of "+q.Name+" runs for long", cause, remedy)
+	}
 	return list
 }

@@ -2,13 +2,16 @@ package admin
 
 import (
 	"context"
+	"fmt"
 	"strings"
 	"testing"
 	"time"
 
 	"parley/api"
 	"parley/broker"
+	"parley/broker/redisbroker"
 	"parley/host/config"
+	"parley/internal/bottleneck"
 	"parley/internal/hostsettings"
 	"parley/internal/stranded"
 	"parley/internal/testkit/redistest"
@@ -96,7 +99,7 @@ func TestAQueueThatThereWasNoTimeToExamineIsNotHealthy(t *testing.T) {
 		for _, info := range infos {
 			info.Status, info.At = broker.QueueActive, now
 			q, late := api.Queue{Info: &info, QueueState: new(api.QueueState)}, examiner{admin: &Admin{requests: new(stranded.RequestFinder)}}
-			if setHealth(&q, late.examine(t.Context(), &q, nil)); q.Health != want {
+			if setHealth(&q, late.examine(t.Context(), &q, nil, broker.Traffic{})); q.Health != want {
 				t.Errorf("%+v is %s, want %s", info, q.Health, want)
 			}
 		}
@@ -144,6 +147,58 @@ func TestOnlyAHostThatStartsAfterALossReplacesTheLostOne(t *testing.T) {
 		if isHidden := len(lossIncidents(losses, []hostsettings.Report{live})) == 0; isHidden != (name == "replacement") {
 			t.Errorf("%s: got the opposite", name)
 		}
+	}
+}
+
+func TestAnIncidentOfDeadLettersLastsWhileTheyNeedAnOperator(t *testing.T) {
+	t.Parallel()
+	a, ctx := connect(t, redistest.Shared(t).URL(), redistest.Namespace(t)), t.Context()
+	checks := broker.DefaultQueue("checks", false)
+	checks.Jobs, checks.OnDeadLetter = broker.DefaultJobs(), "park"
+	_, err := a.broker.Apply(ctx, broker.Definitions{Queues: []broker.QueueSettings{checks}}, false)
+	must(t, err)
+	incidents := func(name string, recentDead int64) string {
+		q, err := a.Queue(ctx, name)
+		must(t, err)
+		q.Incidents, q.RecentDead, q.Counts.Ready = nil, recentDead, 0
+		setHealth(&q, a.newExaminer(ctx).examine(ctx, &q, nil, broker.Traffic{}))
+		return fmt.Sprint(q.Incidents)
+	}
+	addDeadLetters(t, a, "signups", "Invalid", 1)
+	_, err = a.EditMessage(ctx, api.EditRequest{Path: api.DeadLetterPath("signups"), SequenceNumber: 1, Body: new([]byte("fixed"))})
+	if must(t, err); incidents("signups", 2) != "[]" {
+		t.Errorf("after an edit: %s", incidents("signups", 2))
+	}
+	_, err = a.broker.Send(ctx, "checks", broker.Outgoing{MessageID: "mon-1"})
+	must(t, err)
+	_, err = a.DeadLetterMessage(ctx, api.DeadLetterMessageRequest{Path: "checks", SequenceNumber: 1, Reason: "Bad"})
+	must(t, err)
+	if got := incidents("checks", 0); !strings.Contains(got, "1 dead-lettered job, whose id cannot be started") || !strings.Contains(got, runbookJobsFail) {
+		t.Errorf("long after a job was dead-lettered: %s", got)
+	}
+	_, err = a.broker.CancelJob(ctx, "checks", "mon-1", "")
+	if must(t, err); incidents("checks", 0) != "[]" {
+		t.Errorf("after its cancel: %s", incidents("checks", 0))
+	}
+}
+
+func TestTheMostHarmfulDifferenceBetweenHostsComesFirst(t *testing.T) {
+	t.Parallel()
+	got := hostIncidents([]hostsettings.Report{hostsettings.OfGrants("a", "p", []string{"clock", "queue:ledger"}), hostsettings.OfGrants("b", "p", nil)})
+	if len(got) != 1 || !strings.HasPrefix(got[0].Cause, "plugin p: capability queue:ledger") || !strings.Contains(got[0].Cause, "clock") {
+		t.Errorf("got %+v", got)
+	}
+}
+
+func TestAnUnresponsiveWorkerIsNamed(t *testing.T) {
+	t.Parallel()
+	q := api.Queue{Info: &broker.QueueInfo{Status: broker.QueueActive}, Counts: api.Counts{Ready: 1}, QueueState: &api.QueueState{HeldBack: &api.HeldBack{Limit: bottleneck.NoConsumer}}}
+	q.Name = "mail"
+	x := examiner{admin: &Admin{requests: new(stranded.RequestFinder)}, deadline: time.Now().Add(time.Hour), workers: func() ([]redisbroker.WorkerReport, error) {
+		return []redisbroker.WorkerReport{{Queue: "other", Name: "vm:1"}, {Queue: "mail", Name: "vm:2"}}, nil
+	}}
+	if setHealth(&q, x.examine(t.Context(), &q, nil, broker.Traffic{})); !strings.Contains(q.HealthDetail, "worker vm:2 is unresponsive") {
+		t.Errorf("got %q", q.HealthDetail)
 	}
 }
 

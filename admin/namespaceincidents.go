@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"parley/api"
@@ -76,15 +77,36 @@ func databaseIncidents(d *broker.DatabaseReport) (list incidentList) {
 	return list
 }
 
+const namedDifferences = 3
+
+// harmOf ranks highest what fails attempts on some hosts: a missing grant, above all one of a queue, a service, an API or a database.
+func harmOf(d api.HostDifference) int {
+	_, grant, isGrant := strings.Cut(d.Setting, ": capability ")
+	switch {
+	case d.Setting == "environment":
+		return 3
+	case strings.Contains(grant, ":"):
+		return 2
+	case isGrant:
+		return 1
+	}
+	return 0
+}
+
 func hostIncidents(hosts []hostsettings.Report) (list incidentList) {
 	if failed := hostsettings.FailedReloads(hosts); len(failed) > 0 {
 		list.add(api.HealthFailing, runbookReload, "A reload failed", "The config file was rejected on "+someOf(failed)+", which keeps its previous config",
 			"fix the error that its log names, and reload it; a restart would fail")
 	}
 	if differences := hostsettings.Differences(hosts); len(differences) > 0 {
-		cause := describeDifference(differences[0])
-		if len(differences) > 1 {
-			cause += ", and " + english.Plural(len(differences)-1, "more difference")
+		slices.SortStableFunc(differences, func(a, b api.HostDifference) int { return harmOf(b) - harmOf(a) })
+		var described []string
+		for _, d := range differences[:min(len(differences), namedDifferences)] {
+			described = append(described, describeDifference(d))
+		}
+		cause := strings.Join(described, ". Also, ")
+		if more := len(differences) - len(described); more > 0 {
+			cause += ", and " + english.Plural(more, "more difference")
 		}
 		list.add(api.HealthFailing, runbookHostsDiffer, "Hosts have different config files", cause, "give them the same file, and reload or restart them")
 	}

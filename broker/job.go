@@ -132,6 +132,7 @@ type Job struct {
 	CreatedAt  time.Time
 	DueAt      time.Time // while it is scheduled or retrying, or waiting with a deadline
 	StartedAt  time.Time // of its first attempt
+	ProgressAt time.Time // when Progress was reported; zero if that is not known
 	FinishedAt time.Time
 }
 

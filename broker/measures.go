@@ -32,7 +32,8 @@ type QueueMeasures struct {
 
 	// A host fills these in.
 	WithdrawnJobs      int64 // unfinished workflows on a version that was aborted or rolled back
-	UnansweredRequests int64 // of its initiators, which their service has consumed without a reply; within a sample
+	UnansweredRequests int64 // of its initiators, which their service has consumed without a reply; at most 20
+	IsStalled          bool  // a job is postponed again and again, or a worker's attempt shows no progress
 }
 
 // MaxMeasuredReasons caps the dead-letter reasons that Measure reports per queue, because handlers can make up any number.

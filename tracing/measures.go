@@ -16,7 +16,7 @@ import (
 type queueGauges struct {
 	messages, conversations, off, queueReaders, transmission, blocked, fenced, timers, dead, jobs metric.Int64ObservableGauge
 	arrivals, deadAdded, deadReasons, jobsEvicted                                                 metric.Int64ObservableCounter
-	heldBack, withdrawn, unanswered, full                                                         metric.Int64ObservableGauge
+	heldBack, withdrawn, unanswered, full, stalled                                                metric.Int64ObservableGauge
 	age, deadAge, rateLimit                                                                       metric.Float64ObservableGauge
 }
 
@@ -34,6 +34,7 @@ func makeQueueGauges(k *maker) queueGauges {
 		heldBack:      k.gauge(metricNames.QueueHeldBack, "1 while messages wait for a limit, with the setting that lifts it"),
 		withdrawn:     k.gauge(metricNames.WithdrawnJobs, "Unfinished workflows on a version that was aborted or rolled back"),
 		unanswered:    k.gauge(metricNames.Unanswered, "Requests that their service has consumed, and that have had no reply for a minute; at most 20"),
+		stalled:       k.gauge(metricNames.QueueStalled, "1 while a job is postponed again and again, or an attempt of a worker shows no progress; absent on an idle queue"),
 		full:          k.gauge(metricNames.QueueFull, "1 while max_size leaves no room for an average message; absent without one"),
 		timers:        k.gauge(metricNames.QueueTimers, "Timers, schedules and scheduled messages that wait for their time, and those that are late"),
 		jobs:          k.gauge(metricNames.QueueJobs, "Jobs by status; finished ones while they are kept"),
@@ -104,6 +105,9 @@ func (g *queueGauges) readQueue(q *broker.QueueMeasures, limit *reasonLimit, o m
 		o.ObserveInt64(g.withdrawn, q.WithdrawnJobs, set)
 	}
 	o.ObserveInt64(g.unanswered, q.UnansweredRequests, set)
+	if q.Counts.Locked+q.Counts.Retrying > 0 {
+		o.ObserveInt64(g.stalled, oneIf(q.IsStalled), set)
+	}
 	if q.MaxSize > 0 {
 		o.ObserveInt64(g.full, oneIf(bottleneck.IsFull(&q.QueueInfo)), set)
 	}

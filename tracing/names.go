@@ -9,20 +9,21 @@ import (
 
 // metricNames are the metrics.
 var metricNames = struct {
-	Attempts, ProcessDuration, HandlerDuration, SettleDuration, Fuel, LeaseLosses                    string
-	QueueMessages, QueueAge, QueueArrivals, QueueConversations, QueueOff, QueueReaders               string
-	QueueFenced, QueueHeldBack                                                                       string
-	QueueTransmission, QueueBlocked, QueueTimers, DeadLetters, DeadAge, DeadAdded, DeadReasons       string
-	QueueReady, Readers, ReadersMax, ReadersStarted, ReadersLimited, Running                         string
-	Turns, Activation, Instances, Spares, CompileDuration                                            string
-	Hosts, RedisUp, RedisMasterUp, RedisMemory, RedisLimit, ScriptDuration, Dropped, Build           string
-	DatabaseUp, PendingReceipts, OutboxLag, OutboxStuck, RewoundQueues, FenceIsLate                  string
-	RequestDuration, WebhookRejections, QueueJobs, JobDuration                                       string
-	QueueRateLimit, ReloadFailed, ExportFails, HostDifferences, WithdrawnJobs, Unanswered, QueueFull string
-	CallDuration, StatementDuration, WorkflowSteps, JobsEvicted, JobsFailed                          string
-	TypeDeliveries, TypeDuration, SentMessages, ConsumedMessages, SendDuration                       string
-	ProcessMemory, ProcessCPU, ProcessUptime                                                         string
-	PoolConnections, PoolLimit, PoolWaiters                                                          string
+	Attempts, ProcessDuration, HandlerDuration, SettleDuration, Fuel, LeaseLosses              string
+	QueueMessages, QueueAge, QueueArrivals, QueueConversations, QueueOff, QueueReaders         string
+	QueueFenced, QueueHeldBack                                                                 string
+	QueueTransmission, QueueBlocked, QueueTimers, DeadLetters, DeadAge, DeadAdded, DeadReasons string
+	QueueReady, Readers, ReadersMax, ReadersStarted, ReadersLimited, Running                   string
+	Turns, Activation, Instances, Spares, CompileDuration                                      string
+	Hosts, RedisUp, RedisMasterUp, RedisMemory, RedisLimit, ScriptDuration, Dropped, Build     string
+	DatabaseUp, PendingReceipts, OutboxLag, OutboxStuck, RewoundQueues, FenceIsLate            string
+	RequestDuration, WebhookRejections, QueueJobs, JobDuration                                 string
+	QueueRateLimit, ReloadFailed, ExportFails, HostDifferences, WithdrawnJobs, Unanswered      string
+	QueueFull, QueueStalled                                                                    string
+	CallDuration, StatementDuration, WorkflowSteps, JobsEvicted, JobsFailed                    string
+	TypeDeliveries, TypeDuration, SentMessages, ConsumedMessages, SendDuration                 string
+	ProcessMemory, ProcessCPU, ProcessUptime                                                   string
+	PoolConnections, PoolLimit, PoolWaiters                                                    string
 }{
 	RequestDuration:    "http.server.request.duration",
 	CallDuration:       "http.client.request.duration",
@@ -65,6 +66,7 @@ var metricNames = struct {
 	ExportFails:        "parley.telemetry.export.failing",
 	HostDifferences:    "parley.hosts.differences",
 	WithdrawnJobs:      "parley.queue.jobs.withdrawn",
+	QueueStalled:       "parley.queue.stalled",
 	QueueFull:          "parley.queue.full",
 	Unanswered:         "parley.queue.requests.unanswered",
 	JobsEvicted:        "parley.queue.jobs.evicted",

@@ -34,7 +34,7 @@ func everything(t *testing.T) *bundle {
 		o.Measure = func(context.Context) (broker.Measures, error) {
 			q := broker.QueueInfo{Transmit: []broker.TransmitInfo{{Waiting: 1}}, DeadReasons: []broker.ReasonCount{{Reason: "NoPrice", Ever: 1}}}
 			q.RateLimit.Rate = broker.Rate{Count: 1, Per: time.Second}
-			q.MaxSize = 1 << 20
+			q.MaxSize, q.Counts.Retrying = 1<<20, 1
 			q.Status, q.Counts.Ready, q.Oldest, q.At = broker.QueueActive, 1, time.Unix(1, 0), time.Now() // held back, since nothing receives
 			q.FinishedJobs.EvictedEarly = map[string]int64{"maxmemory": 1}
 			return broker.Measures{Queues: []broker.QueueMeasures{{QueueInfo: q, JobCounts: map[broker.JobStatus]int64{broker.JobQueued: 1}}}, Servers: []broker.ServerMemory{{Addr: "redis:6379", Limit: 1}}, Masters: map[string]bool{"redis:6379": true}, Databases: []broker.DatabaseReport{{Name: "shop"}}}, nil

@@ -30,7 +30,7 @@ var layers = append([]layer{
 	{"broker/brokertest", brokerParts(), "the conformance suite must fit any broker"},
 	{"broker/redisbroker", slices.Concat(brokerParts(), redisPackages(), []string{"internal/fence", "internal/pending", "internal/workernote"}), "an implementation knows the broker, never who uses it"},
 	{"internal/bottleneck", []string{"broker", "internal/english"}, "a pure rule that use cases and metrics share"},
-	{"internal/stranded", []string{"broker"}, "use cases and metrics share what it finds"},
+	{"internal/stranded", []string{"broker", "internal/workflow/journal"}, "use cases and metrics share what it finds"},
 	{"internal/fence", nil, "Redis and PostgreSQL share the scope of a database"},
 	{"internal/jobhistory", []string{"broker"}, "Redis and PostgreSQL share the rows of the history"},
 	{"internal/dialogarchive", nil, "Redis and PostgreSQL share the rows of the archive"},

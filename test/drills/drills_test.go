@@ -70,6 +70,17 @@ func (s *site) awaitCalls(n int32) {
 	redistest.Eventually(s, "the calls of the API", func() bool { return s.apiCalls.Load() >= n })
 }
 
+// attemptAsAWorker starts the job "a", and settles five attempts alike. The last backoff outlasts the drill.
+func (s *site) attemptAsAWorker(queue string, how broker.Settlement) {
+	s.send(queue, 1, broker.Outgoing{MessageID: "a"})
+	for _, how.Pause = range []time.Duration{time.Millisecond, time.Millisecond, time.Millisecond, time.Millisecond, time.Hour} {
+		got, err := s.broker.Receive(s.Context(), queue, broker.ReceiveOptions{Max: 1, Wait: time.Minute})
+		s.ok(err)
+		_, err = s.broker.Settle(s.Context(), queue, got[0].Token, how)
+		s.ok(err)
+	}
+}
+
 // healthySystem has backoffs, waits of a week, a one-way dialog, and one declined order in twenty. The declined ones are the only ones that have ended.
 var healthySystem = drill{
 	name: "a healthy system",
@@ -106,6 +117,20 @@ var drills = []drill{{
 	repair: func(s *site) {
 		handle := s.find(`"far_conversation_handle":"([^"]+)"`, s.follow("dialog list --unanswered -o json"))
 		s.follow("dialog end " + handle + " --error 127 --description unanswered")
+	},
+}, {
+	name: "workers fail and postpone their jobs", section: "Work makes no progress",
+	config: "queues: [{name: mail, jobs: {}}, {name: orders, jobs: {}}]",
+	cause: func(s *site) {
+		s.await(3*broker.HistoryInterval, pageInterval, func() bool { return !strings.Contains(s.overview(), "No host has recorded") })
+		s.attemptAsAWorker("mail", broker.Settlement{Verdict: broker.VerdictRollback, FailReason: broker.ReasonHandlerError})
+		s.attemptAsAWorker("orders", broker.Settlement{Verdict: broker.VerdictPostpone, FailReason: broker.ReasonJournalMismatch})
+	},
+	says:   `(?s)Attempts of mail fail. 5 of 5 attempts failed.*Job a has been postponed 5 times in 1 min.*JournalMismatch`,
+	alerts: []string{"ParleyWorkStalls"},
+	repair: func(s *site) {
+		s.follow("job cancel mail a")
+		s.follow("job cancel orders a")
 	},
 }, {
 	name: "an API is slow", section: "HTTP calls are slow", config: mail,
@@ -210,7 +235,7 @@ plugins: [{name: mail, queue: mail, PUSH, max_queue_readers: 200, limits: {http_
 			s.tell(toStock, "bolt")
 		}
 	},
-	says:   `stock is OFF. Message 1 failed 5 times in a row: .*500.*; 4 messages for it in transmission`,
+	says:   `stock is OFF. Message 1 failed 5 times in a row: .*500.*; 4 messages for it in transmission\s+Next: .*parley dialog end HANDLE`,
 	alerts: []string{"ParleyQueueOff", "ParleyTransmissionStuck"},
 	repair: func(s *site) {
 		s.find(`(4 messages) in the transmission queues`, s.follow("queue show stock"))

@@ -696,6 +696,24 @@ tests:
       - {series: 'parley_queue_messages{service_namespace="shop",messaging_destination_name="orders",parley_state="transfer_dead_letter"}', values: '0x26 1x3'}
     alert_rule_test:
       - {eval_time: 30m, alertname: ParleySendsUndelivered, exp_alerts: []}
+  - name: ParleyWorkStalls fires
+    interval: 1m
+    input_series:
+      - {series: 'parley_queue_stalled{service_namespace="shop",messaging_destination_name="orders"}', values: '0x19 1x6 0 1x2'}
+    alert_rule_test:
+      - eval_time: 30m
+        alertname: ParleyWorkStalls
+        exp_alerts:
+          - exp_labels: {service_namespace: shop, messaging_destination_name: orders, severity: warning}
+            exp_annotations:
+              summary: "A job of queue orders is postponed again and again, or an attempt shows no progress"
+              runbook: docs/operations/runbook.md#work-makes-no-progress
+  - name: "ParleyWorkStalls is silent: a rolling deploy"
+    interval: 1m
+    input_series:
+      - {series: 'parley_queue_stalled{service_namespace="shop",messaging_destination_name="orders"}', values: '0x27 1x2'}
+    alert_rule_test:
+      - {eval_time: 30m, alertname: ParleyWorkStalls, exp_alerts: []}
   - name: ParleyQueueFull fires
     interval: 1m
     input_series:

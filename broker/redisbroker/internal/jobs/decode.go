@@ -59,6 +59,7 @@ func (f fields) job() broker.Job {
 		AlsoCancelled:  f[layout.FieldTook],
 		EarlyCancel:    record.DecodeEarlyCancel(f[layout.FieldEarlyCancel]),
 		CreatedAt:      f.time(layout.FieldCreated),
+		ProgressAt:     f.time(layout.FieldProgressAt),
 		StartedAt:      f.time(layout.FieldStarted),
 		FinishedAt:     f.time(layout.FieldFinished),
 		ResultIsText:   f[layout.FieldResultType] == "text",

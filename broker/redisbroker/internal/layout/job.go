@@ -57,6 +57,7 @@ const (
 	FieldDescription = "description" // of that reason
 	FieldCause       = "cause"       // of the error that a workflow threw
 	FieldProgress    = "progress"    // as its handler last reported it
+	FieldProgressAt  = "progressat"  // when
 	FieldResult      = "result"
 	FieldResultType  = "resulttype" // "text" for a string that would parse as another JSON value
 	FieldSize        = "size"       // the bytes of its result and errors

@@ -34,7 +34,7 @@ func (m *Monitor) printIncidents(ofNamespace []api.Incident, samples []api.Queue
 		if m.goesOn && n == maxIncidents {
 			return term.Printf(w, "\nand %s; --once lists all\n", english.Plural(len(all)-n, "more incident"))
 		}
-		if err := term.Printf(w, "\n%s. %s\n  Next: %s. Runbook: %s\n", i.Title, i.Cause, i.Remedy, i.Runbook); err != nil {
+		if err := term.Printf(w, "\n%s. %s\n  Next: %s. Runbook: %s, in parley docs runbook\n", i.Title, i.Cause, i.Remedy, i.Runbook); err != nil {
 			return err
 		}
 	}

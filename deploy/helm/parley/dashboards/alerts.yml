@@ -273,6 +273,13 @@ groups:
         annotations:
           summary: "Sends of queue {{ $labels.messaging_destination_name }} did not arrive, and are transfer dead letters"
           runbook: docs/operations/runbook.md#a-send-did-not-arrive
+      - alert: ParleyWorkStalls
+        expr: max by (service_namespace, messaging_destination_name) (max_over_time(parley_queue_stalled[2m])) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "A job of queue {{ $labels.messaging_destination_name }} is postponed again and again, or an attempt shows no progress"
+          runbook: docs/operations/runbook.md#work-makes-no-progress
       - alert: ParleyQueueFull
         expr: max by (service_namespace, messaging_destination_name) (parley_queue_full) > 0
         for: 5m

@@ -12,7 +12,7 @@ local function report(holder, id, progress)
   if not job then return 'LOST' end
   if progress ~= '' then
     call('HDEL', c.P .. 'meta', '_') -- also on a full Redis: progress is small, and its reader must hear of a cancellation
-    update_job(c, job, FIELD.progress, sub(progress, 2))
+    update_job(c, job, FIELD.progress, sub(progress, 2), FIELD.progress_at, the_time_text)
   end
   return job.cancel and owes_cancel(job) and 'CANCELLED' or 'OK'
 end

@@ -5,7 +5,7 @@ local SUMMARY = {
   FIELD.id, FIELD.uid, FIELD.message, FIELD.attempts, FIELD.created, FIELD.due, FIELD.started, FIELD.finished, FIELD.cancel,
   FIELD.owner, FIELD.trace, FIELD.progress, FIELD.reason, FIELD.description, FIELD.errors,
   FIELD.digest, FIELD.flow, FIELD.waits, FIELD.parent, FIELD.took, FIELD.result_type, FIELD.priority, FIELD.rerun_of, FIELD.rerun_from, FIELD.rerun,
-  FIELD.signals, FIELD.ended_by, FIELD.early_cancel,
+  FIELD.signals, FIELD.ended_by, FIELD.early_cancel, FIELD.progress_at,
 }
 
 -- job_status reads running and retrying from the session's lock, so that they cannot disagree with the queue.

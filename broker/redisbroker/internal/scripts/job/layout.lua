@@ -58,6 +58,7 @@ local FIELD = {
   description = 'description',
   cause = 'cause',
   progress = 'progress',
+  progress_at = 'progressat',
   result = 'result',
   result_type = 'resulttype',
   size = 'size',

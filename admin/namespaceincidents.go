@@ -132,7 +132,19 @@ const (
 // readLosses returns the latest event host_lost of each host that has recently died or stalled, oldest first.
 func (a *Admin) readLosses(ctx context.Context, _ []broker.Event) (losses []broker.Event, err error) {
 	const most = 100
-	err = a.broker.Events(ctx, broker.EventQuery{Types: []string{"host_lost"}, Within: lossSpan, Last: most}, func(e broker.Event) bool {
+	hosts, err := a.broker.ListHosts(ctx)
+	if err != nil {
+		return nil, err
+	}
+	queues := []string{""} // a host that has died has an event in the namespace, and one that has stalled knows on which queues
+	for _, h := range hosts {
+		for i := range h.Monitors {
+			if m := &h.Monitors[i]; m.LeaseLosses > 0 {
+				queues = append(queues, broker.ParsePath(m.Queue).Entity)
+			}
+		}
+	}
+	err = a.broker.Events(ctx, broker.EventQuery{Queues: queues, Types: []string{"host_lost"}, Within: lossSpan, Last: most}, func(e broker.Event) bool {
 		losses = append(slices.DeleteFunc(losses, func(earlier broker.Event) bool { return lostHost(earlier) == lostHost(e) }), e)
 		return true
 	})

@@ -20,7 +20,7 @@ type EventQuery struct {
 	After  string        // only events after this ID
 	Since  time.Time     // only events at or after this time
 	Within time.Duration // maximum age, by the server's clock; 0: any
-	Queues []string      // only those of these queues; none: of all
+	Queues []string      // only those of these queues, where "" is the namespace; none: of all
 	Types  []string      // only those of these types; none: all
 	Last   int           // only the newest Last stored events; 0: all
 	Follow bool          // keep streaming new events until the context ends

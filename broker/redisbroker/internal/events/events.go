@@ -98,6 +98,9 @@ func (es *Events) Events(ctx context.Context, q broker.EventQuery, yield func(br
 		after = after.orBehind(before(uint64(max(1, q.Since.UnixMilli()))))
 	}
 	for _, name := range q.Queues {
+		if name == "" {
+			continue
+		}
 		if _, err := es.dir.QueueEntry(ctx, name); err != nil && !es.wasDeleted(ctx, name) {
 			return err
 		}
@@ -153,7 +156,7 @@ func (es *Events) keptEvents(ctx context.Context, q *broker.EventQuery, after pl
 // eventStreams names the queues whose streams q needs, and "" for that of the namespace.
 func (es *Events) eventStreams(q *broker.EventQuery) []string {
 	if len(q.Queues) > 0 {
-		return append([]string{""}, q.Queues...)
+		return slices.Compact(slices.Sorted(slices.Values(append([]string{""}, q.Queues...))))
 	}
 	return append([]string{""}, es.dir.Now().QueueNames()...)
 }

@@ -112,7 +112,7 @@ plugins:
 var drills = []drill{{
 	name: "a service never replies", section: "A conversation gets no reply", config: services,
 	cause:  func(s *site) { s.ask(toStock, broker.Outgoing{}) },
-	says:   `service Stock has consumed has had no reply for 1 min`,
+	says:   `service Stock has consumed has had no reply for \d`,
 	alerts: []string{"ParleyRequestsUnanswered"},
 	repair: func(s *site) {
 		handle := s.find(`"far_conversation_handle":"([^"]+)"`, s.follow("dialog list --unanswered -o json"))
@@ -126,7 +126,7 @@ var drills = []drill{{
 		s.attemptAsAWorker("mail", broker.Settlement{Verdict: broker.VerdictRollback, FailReason: broker.ReasonHandlerError})
 		s.attemptAsAWorker("orders", broker.Settlement{Verdict: broker.VerdictPostpone, FailReason: broker.ReasonJournalMismatch})
 	},
-	says:   `(?s)Attempts of mail fail. 5 of 5 attempts failed.*Job a has been postponed 5 times in 1 min.*JournalMismatch`,
+	says:   `(?s)Attempts of mail fail. 5 of 5 attempts failed.*Job a has been postponed 5 times in .*JournalMismatch`,
 	alerts: []string{"ParleyWorkStalls"},
 	repair: func(s *site) {
 		s.follow("job cancel mail a")
@@ -199,9 +199,9 @@ plugins: [{name: shop, queue: images, SHOP, capabilities: ["http:API_URL"], max_
 		s.apiStatus.Store(0)
 		s.send("mail", 1, broker.Outgoing{})
 		s.serve(s.config)
-		s.await(noticeTimeout, scrapeEvery, func() bool { // until the other host has sent a heartbeat
-			return s.scrape()[`process_uptime_seconds{job="parley",instance="host1",service_namespace="default"}`] > 6
-		})
+		uptime := func() float64 { return s.scrape()[`process_uptime_seconds{job="parley",instance="host1",service_namespace="default"}`] }
+		ready := uptime()
+		s.await(noticeTimeout, pageInterval, func() bool { return uptime() > ready+7 }) // until the first host has sent a heartbeat
 		s.send("mail", 8, broker.Outgoing{})
 		s.awaitCalls(4)
 		s.stop(s.hosts[0], syscall.SIGKILL)

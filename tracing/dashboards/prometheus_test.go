@@ -36,7 +36,7 @@ host:
 databases: [{name: shop, url: "env:SHOP_DB"}]
 queues:
   - {name: shop, poison_message_handling: {status: off}, retry: {initial: 0s}}
-  - {name: reports, jobs: {}, max_delivery_count: 1, rate_limit: {rate: 100/s}}
+  - {name: reports, max_size: 1GiB, jobs: {}, max_delivery_count: 1, rate_limit: {rate: 100/s}}
   - {name: inventory, max_delivery_count: 1}
   - {name: outage}
   - {name: flows, jobs: {}, max_delivery_count: 1}

@@ -4,6 +4,7 @@ package sdks
 
 import (
 	"bytes"
+	"compress/gzip"
 	"fmt"
 	"io"
 	"net/http"
@@ -48,6 +49,12 @@ func serviceMock() http.Handler {
 		_, _ = fmt.Fscanf(r.Body, "%x\n%s", &size, &content) // the first chunk of the encoding aws-chunked
 		w.Header().Set("ETag", content+" "+r.Header.Get("X-Amz-Decoded-Content-Length"))
 	})
+	mux.HandleFunc("GET /shop/hang", func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() })
+	mux.HandleFunc("GET /reset", func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) })
+	mux.HandleFunc("GET /shop/packed", func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set("Content-Encoding", "gzip")
+		_ = gzip.NewWriter(w).Close()
+	})
 	mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("ETag", "1")
 		if strings.HasSuffix(r.URL.Path, "/missing") {
@@ -89,6 +96,11 @@ func TestTypeScriptServices(t *testing.T) {
 		putFile(t, dir, "handler.js", []byte(`export { default } from "./web.js";`))
 		wantSent(t, run(t, loadCallerOf(t, dir, api.URL, guest.Options{}), plain("", api.URL)), "form,stream,logged")
 	})
+	t.Run("pinned", func(t *testing.T) {
+		putFile(t, dir, "handler.js", []byte(`export { default } from "./pinned.js";`))
+		putFile(t, dir, "package.json", []byte(`{"parley": {"builds": {"node-fetch": "browser"}}}`))
+		wantSent(t, run(t, loadCallerOf(t, dir, api.URL, guest.Options{}), plain("", api.URL)), "stream,buffer,TypeError")
+	})
 }
 
 // TestTypeScriptWebBodies: programs that were written for the clients' builds for browsers work with their builds for Node.
@@ -98,6 +110,22 @@ func TestTypeScriptWebBodies(t *testing.T) {
 	p, api := loadCaller(t, dir, serviceMock(), guest.Options{Limits: guest.Limits{Memory: 64 << 20, Time: 2 * time.Minute}})
 	for verb, want := range map[string]string{
 		"s3": "blob 4,stream 6,Grüße,Grüße,Grüße", "kinesis": "shard", "moreThanMemory": "80,80", "axios": "258,stream,blob", "forms": "a,b,b,c,d",
+	} {
+		t.Run(verb, func(t *testing.T) { wantSent(t, run(t, p, plain(verb, api)), want) })
+	}
+}
+
+// TestTypeScriptPinnedClients: a program that chooses the clients' builds for browsers gives the results that it gave with 0.7.
+func TestTypeScriptPinnedClients(t *testing.T) {
+	dir := withPackages(t, "testdata/vendors/objects")
+	putFile(t, dir, "handler.ts", []byte(`export { default } from "./pinned.js";`))
+	putFile(t, dir, "package.json", []byte(`{"parley": {"builds":
+		{"axios": "browser", "form-data": "browser", "@aws-sdk/client-s3": "browser", "@smithy/core": "browser"}}}`))
+	p, api := loadCaller(t, dir, serviceMock(), guest.Options{})
+	const transferred = "stream 6,blob 4,Grüße,gzip true"
+	for verb, want := range map[string]string{
+		"s3": transferred, "fetchHandler": transferred, "dotsInKey": "NotSupportedError", "requestTimeout": "TimeoutError true",
+		"axios": "form,buffer,stream,ERR_NETWORK",
 	} {
 		t.Run(verb, func(t *testing.T) { wantSent(t, run(t, p, plain(verb, api)), want) })
 	}

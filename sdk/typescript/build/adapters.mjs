@@ -9,6 +9,9 @@ const NAMESPACE = "parley-adapted";
 
 export const ADAPTED = /^(?:axios|form-data|node-fetch|@aws-sdk\/client-[\w-]+)$/;
 
+/** Their builds for browsers lack Node's streams and Buffers. To choose one of those only makes axios and node-fetch call the global fetch. */
+export const isAlwaysForNode = (/** @type {string} */ name) => ADAPTED.test(name) || /^@(?:aws-sdk|smithy)\//.test(name);
+
 /** Code that was written for the ArrayBuffer of axios's build for browsers. All other uses of one work with a Buffer too. */
 const USES_ARRAY_BUFFER = /\b(?:ArrayBuffer|DataView)\b|(?:16|32|64)Array\b/;
 
@@ -16,20 +19,20 @@ const USES_ARRAY_BUFFER = /\b(?:ArrayBuffer|DataView)\b|(?:16|32|64)Array\b/;
  * Returns the code of a module that imports "package" and "adapter". A client of AWS also has its "transport".
  * @param {string} adapter
  * @param {boolean} isRequired
- * @param {string} ownCode
+ * @param {{usesFetch: boolean, wantsArrayBuffer: boolean}} expectations
  */
-function wrapperOf(adapter, isRequired, ownCode) {
-  const wantsArrayBuffer = /["']arraybuffer["']/.test(ownCode) && USES_ARRAY_BUFFER.test(ownCode);
+function wrapperOf(adapter, isRequired, expectations) {
+  const options = JSON.stringify(expectations);
   if (isRequired) {
     const head = 'const original = (module.exports = require("package")), { adapt } = require("adapter");';
     if (adapter === "aws") return `${head} adapt(original.__Client, require("transport").NodeHttpHandler);`;
-    if (adapter === "node-fetch") return `${head} module.exports = adapt(original.default, original.Response);`;
-    return `${head} adapt(original, ${wantsArrayBuffer});`;
+    if (adapter === "node-fetch") return `${head} module.exports = adapt(original.default, original.Response, ${options});`;
+    return `${head} adapt(original, ${options});`;
   }
   const head = 'import { adapt } from "adapter"; export * from "package";';
   if (adapter === "aws") return `${head} import * as original from "package"; import { NodeHttpHandler } from "transport"; adapt(original.__Client, NodeHttpHandler);`;
-  if (adapter === "node-fetch") return `${head} import original, { Response } from "package"; export default adapt(original.default ?? original, Response);`;
-  return `${head} import original from "package"; adapt(original, ${wantsArrayBuffer}); export default original;`;
+  if (adapter === "node-fetch") return `${head} import original, { Response } from "package"; export default adapt(original.default ?? original, Response, ${options});`;
+  return `${head} import original from "package"; adapt(original, ${options}); export default original;`;
 }
 
 /**
@@ -41,13 +44,17 @@ export const adaptedClients = ({ node, chosen, ownCode }) => ({
   setup(bundler) {
     bundler.onResolve({ filter: ADAPTED, namespace: "file" }, ({ path, kind, importer }) => {
       const file = node.get(importer)?.find((each) => each.specifier === path && each.kind === kind)?.file;
-      if (!file || packageOf(file) !== path || chosen[path] === "browser") return undefined;
+      if (!file || packageOf(file) !== path) return undefined;
       const isRequired = kind === "require-call";
       const name = relative(bundler.initialOptions.absWorkingDir ?? "", file).replaceAll("\\", "/");
       const pluginData = { file, isRequired, adapter: path.startsWith("@aws-sdk/") ? "aws" : path };
       return { namespace: NAMESPACE, path: `${name}${isRequired ? "/required" : ""}`, pluginData };
     });
-    bundler.onLoad({ filter: /^/, namespace: NAMESPACE }, ({ pluginData }) => ({ contents: wrapperOf(pluginData.adapter, pluginData.isRequired, ownCode), pluginData }));
+    bundler.onLoad({ filter: /^/, namespace: NAMESPACE }, ({ pluginData }) => {
+      const { adapter, isRequired } = pluginData;
+      const wantsArrayBuffer = /["']arraybuffer["']/.test(ownCode) && USES_ARRAY_BUFFER.test(ownCode);
+      return { contents: wrapperOf(adapter, isRequired, { usesFetch: chosen[adapter] === "browser", wantsArrayBuffer }), pluginData };
+    });
     bundler.onResolve({ filter: /^/, namespace: NAMESPACE }, ({ path, kind, pluginData: { file, adapter } }) => {
       if (path === "adapter") return locate(join(ROOT, "web", "adapters", `${adapter}.ts`));
       if (path === "package") return { namespace: "file", path: file, sideEffects: manifestFor(file).sideEffects !== false };

@@ -3,7 +3,7 @@
 import { existsSync, readFileSync } from "node:fs";
 import { isBuiltin } from "node:module";
 import { basename, resolve } from "node:path";
-import { ADAPTED } from "./adapters.mjs";
+import { ADAPTED, isAlwaysForNode } from "./adapters.mjs";
 import { memoized } from "./cache.mjs";
 import { isOfPackage, packageOf, rootOf } from "./chunks.mjs";
 import { manifestFor, manifestOf, reachable, survey } from "./graph.mjs";
@@ -118,7 +118,8 @@ export function chooseBuilds(surveys, missing, dir) {
   const unfit = [...new Set(candidates.map(rootOf))].flatMap((root) => {
     const name = packageOf(root);
     const own = candidates.filter((file) => file.startsWith(root) && rootOf(file) === root);
-    if (chosen[name] ? chosen[name] === "browser" : broken.has(name) || BROWSER_APIS[name]?.test(ownCode)) return own;
+    const isPinned = chosen[name] === "browser" && !isAlwaysForNode(name);
+    if (chosen[name] ? isPinned : broken.has(name) || BROWSER_APIS[name]?.test(ownCode)) return own;
     if (manifestOf(root).browser === JIMP_SCRIPT) return [];
     // A dependency with two builds falls back by itself. But one that does without sockets has another API.
     const onlyForNode = reachable(node, own, (file) => !browser.has(file) || !hasVariantsIn(root));

@@ -20,8 +20,11 @@ function needsFetch(config: Untyped): boolean {
   return isUpload && maxRedirects !== 0 && !(httpAgent || httpsAgent || proxy || transport || socketPath);
 }
 
-/** `wantsArrayBuffer` is set if the plugin's code cannot do with the Buffer that Node gives for the response type arraybuffer. */
-export function adapt(axios: Untyped, wantsArrayBuffer: boolean): void {
+/**
+ * `usesFetch` is set if the plugin chose the build for browsers, and `wantsArrayBuffer` if its code cannot do with the Buffer that Node gives
+ * for the response type arraybuffer.
+ */
+export function adapt(axios: Untyped, { usesFetch, wantsArrayBuffer }: Record<string, boolean>): void {
   const { defaults } = axios;
   if (!Array.isArray(defaults?.adapter) || !defaults.adapter.includes("fetch")) return;
   const viaHttp = axios.getAdapter("http");
@@ -35,7 +38,7 @@ export function adapt(axios: Untyped, wantsArrayBuffer: boolean): void {
   defaults.adapter = (config: Untyped) => {
     const { data, responseType } = config;
     const viaFetch = () => axios.getAdapter("fetch", config)(isWithinLimit(config) ? { ...config, maxBodyLength: -1 } : config);
-    const answer = needsFetch(config) ? viaFetch() : viaHttp(isWebStream(data) ? { ...config, data: toNodeStream(data) } : config);
+    const answer = usesFetch || needsFetch(config) ? viaFetch() : viaHttp(isWebStream(data) ? { ...config, data: toNodeStream(data) } : config);
     if (responseType !== "stream" && responseType !== "arraybuffer") return answer;
     const convert = (response: Untyped) => {
       const body = response?.data;

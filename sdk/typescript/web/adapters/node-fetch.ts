@@ -13,7 +13,8 @@ const WEB_METHODS = {
   },
 };
 
-export function adapt(nodeFetch: Untyped, NodeResponse: Untyped): Untyped {
+/** `usesFetch` is set if the plugin chose the build for browsers. */
+export function adapt(nodeFetch: Untyped, NodeResponse: Untyped, { usesFetch }: Record<string, boolean>): Untyped {
   async function viaGlobalFetch(input: Request, init?: RequestInit) {
     const { body, status, statusText, headers, url, redirected } = await fetch(input, init);
     return new NodeResponse(body && toNodeStream(body), { status, statusText, headers: [...headers], url, counter: Number(redirected) });
@@ -22,7 +23,7 @@ export function adapt(nodeFetch: Untyped, NodeResponse: Untyped): Untyped {
   async function adapted(input: Untyped, init?: RequestInit) {
     const body = init?.body;
     const isOfWeb = input instanceof Request || isWebStream(body) || isWebForm(body) || isBlob(body);
-    const response = await (isOfWeb ? viaGlobalFetch : nodeFetch)(input, init);
+    const response = await (usesFetch || isOfWeb ? viaGlobalFetch : nodeFetch)(input, init);
     addWebMethods(response.body);
     return response;
   }

@@ -38,6 +38,9 @@ func httpStart(in *instance, mem api.Memory, stack []uint64) int64 {
 	if number, writes := pseudo[abi.HeaderWrite]; writes {
 		return in.writeBody(in.session().Call(int(number)), body, pseudo[abi.HeaderWait])
 	}
+	if number, adjusts := pseudo[abi.HeaderCall]; adjusts {
+		return in.adjustCall(in.session().Call(int(number)), pseudo)
+	}
 	req, err := in.newRequest(method, url, headers, len(body))
 	switch length, uploads := pseudo[abi.HeaderUpload]; {
 	case err != nil:

@@ -3,6 +3,7 @@ package guest
 import (
 	"io"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/tetratelabs/wazero/api"
@@ -133,6 +134,9 @@ func config(in *instance, mem api.Memory, stack []uint64) int64 {
 		return int64(a.err)
 	}
 	value, ok := in.plugin.opts.Config[string(key)]
+	if !ok && string(key) == abi.ConfigMemory {
+		value, ok = strconv.FormatInt(in.plugin.opts.Limits.Memory, 10), true
+	}
 	if !ok {
 		return int64(abi.ErrNotFound)
 	}

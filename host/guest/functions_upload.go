@@ -4,6 +4,7 @@ import (
 	"errors"
 	"io"
 	"strconv"
+	"time"
 
 	"parley/host/outbound"
 	"parley/sdk/abi"
@@ -14,10 +15,14 @@ import (
 // maxPseudoValue keeps sums of sizes from overflowing.
 const maxPseudoValue = 1 << 60
 
-var errUploadForm = errors.New("invalid request: the headers :upload, :write and :wait take a number from -1, and :upload takes no body")
+var errUploadForm = errors.New("invalid request: pseudo-headers such as :upload take a number from -1, and :upload takes no body")
 
 func isPseudoHeader(name []byte) bool {
-	return string(name) == abi.HeaderUpload || string(name) == abi.HeaderWrite || string(name) == abi.HeaderWait
+	switch string(name) {
+	case abi.HeaderUpload, abi.HeaderWrite, abi.HeaderWait, abi.HeaderCall, abi.HeaderTimeout, abi.HeaderFlush:
+		return true
+	}
+	return false
 }
 
 // pseudoHeaders returns their values by name, or nil.
@@ -57,4 +62,27 @@ func (in *instance) writeBody(call *outbound.Call, data []byte, waitMS int64) in
 	}
 	in.charge(n + fileCallCost)
 	return int64(n)
+}
+
+// adjustCall applies :timeout and :flush to a call. It returns 0 while that waits for 100 Continue, and otherwise 1.
+func (in *instance) adjustCall(call *outbound.Call, pseudo map[string]int64) int64 {
+	if call == nil {
+		return int64(abi.ErrIndex)
+	}
+	in.hostCalls-- // a guest polls for 100 Continue
+	in.charge(fileCallCost)
+	if ms, ok := pseudo[abi.HeaderTimeout]; ok {
+		call.AllowTime(time.Duration(min(ms, in.plugin.opts.Limits.Time.Milliseconds())) * time.Millisecond)
+	}
+	form, flushes := pseudo[abi.HeaderFlush]
+	if !flushes {
+		return 1
+	}
+	switch mayWrite, err := in.http.Flush(call, form == 1); {
+	case err != nil:
+		return in.rejectRequest(err)
+	case mayWrite:
+		return 1
+	}
+	return 0
 }

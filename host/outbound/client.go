@@ -81,11 +81,14 @@ func (c *Client) send(ctx context.Context, call *Call, req *host.HTTPRequest, ru
 	timed, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	limit := max(cmp.Or(probed.timeout, call.timer.limit), c.latencies.timeout(via, rules))
-	call.timer.adjust(func() { call.timer.limit = limit })
+	call.timer.adjust(func() { call.timer.limit, call.timer.isProbe = limit, probed.breakers != nil })
 	call.timer.start(func() { cancel(context.DeadlineExceeded) })
 	var connected atomic.Bool
-	traced := httptrace.WithClientTrace(timed, &httptrace.ClientTrace{GotConn: func(httptrace.GotConnInfo) { connected.Store(true) }})
-	resp, err := c.roundTrip(traced, call, req, rules)
+	trace := &httptrace.ClientTrace{GotConn: func(httptrace.GotConnInfo) { connected.Store(true) }}
+	if u := call.upload; u != nil && u.expecting.Load() {
+		trace.Got1xxResponse = u.gotInterimResponse
+	}
+	resp, err := c.roundTrip(httptrace.WithClientTrace(timed, trace), call, req, rules)
 	call.span.Timed = call.timer.stop()
 	unwanted := false
 	switch {
@@ -120,6 +123,12 @@ type timeoutError struct{ error }
 
 func (e timeoutError) Unwrap() error { return ErrNoResponse }
 
+// cutShortError is the ErrNoResponse of a response whose body broke off.
+type cutShortError struct{ cause error }
+
+func (e cutShortError) Error() string { return "the response was cut short: " + e.cause.Error() }
+func (e cutShortError) Unwrap() error { return ErrNoResponse }
+
 // failure says how far a call got before err ended it.
 func failure(err error, connected, responding, timedOut bool, allowed time.Duration, rules *Rules) error {
 	limit := fmt.Sprintf("%v (limits.http_time)", allowed.Round(time.Millisecond))
@@ -140,6 +149,8 @@ func failure(err error, connected, responding, timedOut bool, allowed time.Durat
 		return timeout("no response within")
 	case timedOut:
 		return limitError{fmt.Errorf("%w: no connection within %s", ErrUnreachable, limit), "http_time"}
+	case responding && errors.Is(err, io.ErrUnexpectedEOF):
+		return cutShortError{err}
 	case connected:
 		return fmt.Errorf("%w: %v", ErrNoResponse, err)
 	}

@@ -208,6 +208,7 @@ func sameTrace(a, b string) bool {
 func (s *Session) perform(ctx context.Context, c *Call, perform host.HTTPTransport) {
 	c.resp, c.err = perform(ctx)
 	if c.upload != nil && !s.sent.Load() { // a test's answer waits for the whole request, as a server's does
+		c.upload.proceed()
 		_, _ = io.Copy(io.Discard, uploadReader{c.upload, ctx, &c.timer})
 	}
 	if replaysCancelled := c.resp != nil && errors.Is(c.err, context.Canceled) && ctx.Err() == nil; replaysCancelled {

@@ -94,7 +94,7 @@ func (s *Session) Chunk(c *Call, room int) []byte {
 // awaited reports whether the handler is waiting for the response of c, or has been waiting for its next chunk for at least long.
 func (c *Call) awaited(long time.Duration) bool {
 	if u := c.upload; u != nil && !u.ended && !c.headersSeen && !c.seen {
-		return u.blocked // otherwise the server is waiting for the handler
+		return u.blocked || u.expecting.Load() // otherwise the server is waiting for the handler
 	}
 	if c.seen || !c.waited {
 		return false

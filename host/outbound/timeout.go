@@ -29,6 +29,12 @@ func (r *Rules) timeoutOfTry(n int) time.Duration {
 	return r.MaxTime
 }
 
+// AllowTime lengthens a default timeout to the one that the handler has set itself, up to Rules.MaxTime. Ending the call sooner would repeat a
+// request that the handler was willing to wait for.
+func (c *Call) AllowTime(timeout time.Duration) {
+	c.timer.adjust(func() { c.timer.asked = timeout })
+}
+
 // probeTimeout is the next longer timeout than any that has expired. A message's own count is no use here: it rises while the breaker is open,
 // and new messages could take every probe.
 func (b *breaker) probeTimeout(rules *Rules, message uint64, now time.Time) time.Duration {

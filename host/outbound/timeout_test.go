@@ -23,6 +23,7 @@ type slowAPI struct {
 	*tester
 	conns   chan net.Conn
 	latency atomic.Int64
+	own     time.Duration // the handler's timeout
 
 	mu    sync.Mutex
 	waits map[string][]time.Duration // of each message's requests
@@ -76,6 +77,7 @@ func (a *slowAPI) deliver(message, attempts, size int) (waits []time.Duration, s
 		req.Header.Set("Uid", uid)
 		c, err := s.Start(req)
 		if err == nil {
+			c.AllowTime(a.own)
 			_, err = s.Wait(c)
 		}
 		if succeeded = err == nil; !succeeded {
@@ -111,6 +113,31 @@ func TestADefaultTimeoutGrows(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestADefaultTimeoutGrowsToTheHandlersOwn(t *testing.T) {
+	for _, c := range []struct{ latency, stated, own, want time.Duration }{{12, 0, 30, 12}, {40, 0, 30, 30}, {12, 0, 5, 10}, {12, 10, 30, 10}, {900, 0, 800, 300}} {
+		synctest.Test(t, func(t *testing.T) {
+			a := newSlowAPI(t, c.latency*time.Second, c.stated*time.Second)
+			a.own = c.own * time.Second
+			if got, _ := a.deliver(0, 1, 0); !slices.Equal(got, []time.Duration{c.want}) {
+				t.Errorf("%d: waited %d s", c, got)
+			}
+		})
+	}
+}
+
+func TestAProbeIgnoresTheHandlersTimeout(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		a := newSlowAPI(t, time.Hour, 0)
+		for message := range messagesToOpen {
+			a.deliver(message, 1, 0)
+		}
+		a.own = 200 * time.Second
+		if got, _ := a.deliver(messagesToOpen, 1, 0); !slices.Equal(got, []time.Duration{30}) {
+			t.Errorf("the probe waited %d s, want 30", got)
+		}
+	})
 }
 
 func TestManySlowCallsSucceedByTheirThirdTry(t *testing.T) {

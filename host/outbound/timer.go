@@ -18,6 +18,8 @@ type callTimer struct {
 	longest    time.Duration
 	pauses     int
 	uploadTime time.Duration // what the server may need to read the request so far
+	asked      time.Duration // the handler's own timeout
+	isProbe    bool          // its breaker decides how long it may take
 }
 
 // adjust counts the time up to now, applies change, and sets the timer to what is left.
@@ -37,7 +39,11 @@ func (t *callTimer) adjust(change func()) {
 }
 
 func (t *callTimer) extendedLimit() time.Duration {
-	return max(t.limit, min(t.limit+t.uploadTime, t.maxLimit))
+	wanted := t.limit + t.uploadTime
+	if !t.isProbe {
+		wanted = max(wanted, t.asked)
+	}
+	return max(t.limit, min(wanted, t.maxLimit))
 }
 
 // currentLimit returns the limit with the time for the upload.

@@ -5,7 +5,10 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"net/http"
+	"net/textproto"
 	"sync"
+	"sync/atomic"
 
 	"parley/host"
 )
@@ -29,6 +32,8 @@ type upload struct {
 	headSize int               // of the URL and headers
 	written  int64
 	blocked  bool // the last write found no room
+
+	expecting atomic.Bool // the handler holds the body back until the server sends 100 Continue
 
 	mu      sync.Mutex
 	window  bytes.Buffer
@@ -81,6 +86,39 @@ func (s *Session) Write(c *Call, data []byte) (n int, err error) {
 	return n, s.launch(c, req)
 }
 
+// Flush sends the request of c now, if it still waits for its body. With expect it has the header Expect: 100-continue. It reports whether the
+// handler may go on writing: it has not asked for 100 Continue, or has got it. Finished reports that change. Errors: StoppedError.
+func (s *Session) Flush(c *Call, expect bool) (mayWrite bool, err error) {
+	u := c.upload
+	if u == nil {
+		return true, nil
+	}
+	if req := u.unsent; req != nil {
+		if expect {
+			req.Header.Set("Expect", "100-continue")
+		}
+		u.unsent = nil
+		u.expecting.Store(expect)
+		err = s.launch(c, req)
+	}
+	return !u.expecting.Load(), err
+}
+
+func (u *upload) gotInterimResponse(status int, _ textproto.MIMEHeader) error {
+	if status == http.StatusContinue {
+		u.proceed()
+	}
+	return nil
+}
+
+// proceed ends the wait for 100 Continue.
+func (u *upload) proceed() {
+	if u.expecting.Swap(false) {
+		notify(u.drained)
+		notify(u.filled)
+	}
+}
+
 func (u *upload) write(data []byte) int {
 	u.mu.Lock()
 	defer u.mu.Unlock()
@@ -99,7 +137,6 @@ type uploadReader struct {
 }
 
 func (r uploadReader) Read(p []byte) (int, error) {
-	defer r.timer.pauseForHandler()()
 	for {
 		r.mu.Lock()
 		n, err := r.window.Read(p)
@@ -111,11 +148,21 @@ func (r uploadReader) Read(p []byte) (int, error) {
 		if err == nil || ended {
 			return n, err
 		}
-		select {
-		case <-r.filled:
-		case <-r.ctx.Done():
-			return 0, r.ctx.Err()
+		if err := r.awaitData(); err != nil {
+			return 0, err
 		}
+	}
+}
+
+func (r uploadReader) awaitData() error {
+	if !r.expecting.Load() { // otherwise the handler is waiting for the server
+		defer r.timer.pauseForHandler()()
+	}
+	select {
+	case <-r.filled:
+		return nil
+	case <-r.ctx.Done():
+		return r.ctx.Err()
 	}
 }
 

@@ -58,6 +58,16 @@ const (
 	HeaderWait   = ":wait"   // how many milliseconds a write may wait for room
 )
 
+// Pseudo-headers of http_start that act on an open call. Their values are decimal.
+const (
+	HeaderCall    = ":call"    // the number of that call
+	HeaderTimeout = ":timeout" // the guest's own timeout in milliseconds, to which a default one grows
+	HeaderFlush   = ":flush"   // sends an upload before its body is complete; 1: with Expect: 100-continue
+)
+
+// ConfigMemory is the key for which config returns limits.memory, as a decimal number of bytes.
+const ConfigMemory = ":memory"
+
 // LimitOpen is the PartLimit of a call that can start once another one is closed.
 const LimitOpen = "http_open"
 

@@ -44,6 +44,24 @@ func differentialMock(w http.ResponseWriter, r *http.Request) {
 		<-r.Context().Done()
 	case "reset":
 		panic(http.ErrAbortHandler)
+	case "early": // it answers before it has the body
+		_ = http.NewResponseController(w).EnableFullDuplex()
+		w.Header().Set("Content-Length", "0")
+		w.Header().Set("Connection", "close")
+		w.WriteHeader(status)
+		w.(http.Flusher).Flush()
+	case "silent": // reading the request's body would send 100 Continue
+		if conn, _, err := http.NewResponseController(w).Hijack(); err == nil {
+			_, _ = io.Copy(io.Discard, conn)
+			_ = conn.Close()
+		}
+	case "trailer":
+		w.Header().Set("Trailer", "X-Sum")
+		time.Sleep(time.Duration(status) * time.Millisecond)
+		_, _ = io.WriteString(w, "summed")
+		w.(http.Flusher).Flush()
+		time.Sleep(time.Duration(status) * time.Millisecond)
+		w.Header().Set("X-Sum", "6")
 	case "framing":
 		size, err := io.Copy(io.Discard, r.Body)
 		_, _ = fmt.Fprint(w, size, err, r.ContentLength, r.TransferEncoding, r.Header["Authorization"])

@@ -50,7 +50,8 @@ func TestTypeScriptNodeHTTPCallsThroughTheHost(t *testing.T) {
 		{closed.URL, "{}", postponed, "ECONNREFUSED"},
 		{untrusted.URL, "{}", postponed, "UNABLE_TO_VERIFY_LEAF_SIGNATURE"},
 		{api + "/hang", "{}", postponed, "ETIMEDOUT"},
-		{api + "/stream/broken", "{}", postponed, "ECONNRESET"},
+		{api + "/stream/broken", "{}", postponed, "ECONNRESET GET " + api + ": the response was cut short"},
+		{api + "/silent", `{"method": "PUT", "headers": {"expect": "100-continue"}}`, postponed, "ETIMEDOUT"},
 		{api + "/stream/huge", "{}", failed, "limits.http_response"},
 		{ungranted.URL, "{}", broker.ReasonCapabilityDenied, "http:" + ungranted.URL},
 		{untrusted.URL, `{"cert": "pem", "key": "pem"}`, failed, "NotSupportedError The option cert"},
@@ -122,7 +123,7 @@ func TestTypeScriptHasOrNamesAllOfNode(t *testing.T) {
 	if err != nil || json.Unmarshal(output, &node) != nil || len(node.Globals) == 0 || len(node.Modules) == 0 {
 		t.Fatalf("Node listed nothing: %v", err)
 	}
-	node.Globals = slices.DeleteFunc(node.Globals, func(name string) bool { return name == "Atomics" || name == "undefined" }) // Atomics is for threads
+	node.Globals = slices.DeleteFunc(node.Globals, func(name string) bool { return name == "undefined" })
 	var uses, imports strings.Builder
 	for _, name := range node.Globals {
 		fmt.Fprintf(&uses, "() => [%s.compile(), new %[1]s()],", name)

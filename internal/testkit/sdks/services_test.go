@@ -50,6 +50,7 @@ func serviceMock() http.Handler {
 		w.Header().Set("ETag", content+" "+r.Header.Get("X-Amz-Decoded-Content-Length"))
 	})
 	mux.HandleFunc("GET /shop/hang", func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() })
+	mux.HandleFunc("GET /stream/", writeStream)
 	mux.HandleFunc("GET /reset", func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) })
 	mux.HandleFunc("GET /shop/packed", func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Encoding", "gzip")
@@ -94,7 +95,7 @@ func TestTypeScriptServices(t *testing.T) {
 	}
 	t.Run("web bodies", func(t *testing.T) {
 		putFile(t, dir, "handler.js", []byte(`export { default } from "./web.js";`))
-		wantSent(t, run(t, loadCallerOf(t, dir, api.URL, guest.Options{}), plain("", api.URL)), "form,stream,logged")
+		wantSent(t, run(t, loadCallerOf(t, dir, api.URL, guest.Options{}), plain("", api.URL)), "form,stream,first,logged")
 	})
 	t.Run("pinned", func(t *testing.T) {
 		putFile(t, dir, "handler.js", []byte(`export { default } from "./pinned.js";`))
@@ -110,6 +111,7 @@ func TestTypeScriptWebBodies(t *testing.T) {
 	p, api := loadCaller(t, dir, serviceMock(), guest.Options{Limits: guest.Limits{Memory: 64 << 20, Time: 2 * time.Minute}})
 	for verb, want := range map[string]string{
 		"s3": "blob 4,stream 6,Grüße,Grüße,Grüße", "kinesis": "shard", "moreThanMemory": "80,80", "axios": "258,stream,blob", "forms": "a,b,b,c,d",
+		"compressed": "first,gzip 1f8b",
 	} {
 		t.Run(verb, func(t *testing.T) { wantSent(t, run(t, p, plain(verb, api)), want) })
 	}
@@ -128,5 +130,17 @@ func TestTypeScriptPinnedClients(t *testing.T) {
 		"axios": "form,buffer,stream,ERR_NETWORK",
 	} {
 		t.Run(verb, func(t *testing.T) { wantSent(t, run(t, p, plain(verb, api)), want) })
+	}
+}
+
+// TestTypeScriptBrowserAPIs: programs that use what only a package's build for browsers has give the results that they gave with 0.7.
+func TestTypeScriptBrowserAPIs(t *testing.T) {
+	dir := withPackages(t, "testdata/vendors/browsers")
+	for name, want := range map[string]string{"jimp": "ff0000ff", "mammoth": "<p>Walking on imported air</p>", "pdfkit": "37", "pdfmake": "%PDF-", "pino": "info"} {
+		t.Run(name, func(t *testing.T) {
+			putFile(t, dir, "handler.js", fmt.Appendf(nil, `import run from "./cases/%s.js"; export default async (_, unit) => unit.send("own", String(await run()));`, name))
+			p, _ := loadCaller(t, dir, nil, guest.Options{})
+			wantSent(t, run(t, p, plain("", "")), want)
+		})
 	}
 }

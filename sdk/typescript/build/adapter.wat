@@ -197,6 +197,8 @@
   (call $integer (call $poll_oneoff
     (global.get $cell) (i32.add (global.get $cell) (i32.const 48)) (i32.const 1) (i32.add (global.get $cell) (i32.const 80)))))
 
+(func $native.isProxy (param i32 i64 i32) (param $argv i32) (result i64) (call $boolean (call $JS_IsProxy (i64.load (local.get $argv)))))
+
 (func $native.memoryPages (param i32 i64 i32 i32) (result i64) (call $integer (memory.size)))
 
 ;; Collects cycles if the heap is larger than a size. Returns its size afterwards, or 0 if it was not larger. The engine has no quick way to

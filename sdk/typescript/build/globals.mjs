@@ -26,8 +26,8 @@ export function withSignsOfNode(code, isOfClient) {
 /** Those of web/messaging.ts. */
 const MESSAGING = ["BroadcastChannel", "CustomEvent", "MessageChannel", "MessageEvent", "MessagePort"];
 
-/** The globals of Node that no plugin has. stubs.mjs reports WebAssembly and WebSocket, and Atomics is for threads. */
-const ABSENT_GLOBALS = `Crypto Navigator Performance PerformanceEntry PerformanceMark PerformanceMeasure PerformanceObserver PerformanceObserverEntryList
+/** The globals of Node that no plugin has. stubs.mjs reports WebAssembly and WebSocket. */
+const ABSENT_GLOBALS = `Atomics Crypto Navigator Performance PerformanceEntry PerformanceMark PerformanceMeasure PerformanceObserver PerformanceObserverEntryList
   PerformanceResourceTiming`.split(/\s+/);
 
 /**

@@ -9,6 +9,7 @@ import { type Bytes, host, type Input } from "./host";
 import { addCall, type Call, calls, paused, waiting } from "./loop";
 import { activate } from "./spans";
 import { placeOf } from "./stack";
+import { TIMEOUT } from "./timeout";
 import { Upload } from "./upload";
 
 const PART_HEADERS = 0;
@@ -16,6 +17,10 @@ const PART_BODY = 1;
 const PART_ERROR = 2;
 const PART_CHUNK = 3;
 const PART_LIMIT = 4;
+const PART_TRAILERS = 5;
+
+/** The host waits this much longer than a script's own timeout, so that the script gets its own error. */
+const TIMEOUT_MARGIN = 1000;
 
 /** With more unread bytes than this, the rest of a body is left with the host. */
 const MAX_UNREAD = 4 << 20;
@@ -47,6 +52,15 @@ export interface Outgoing {
   origin: Error;
   /** That was active there. */
   span: SpanHandle | undefined;
+  observer?: Observer;
+}
+
+/** For node:http. */
+export interface Observer {
+  /** `allowTime` tells the host of a timeout in milliseconds, for as long as the call is open. */
+  onStart(allowTime: (ms: number) => void): void;
+  /** The host has all of the response, or the call has failed. */
+  onEnd(trailers: Bytes | undefined): void;
 }
 
 function resume(call: Call, number: number): void {
@@ -118,6 +132,9 @@ class Exchange implements Call, Source {
       // Asking for a chunk makes the call stream. An older host rejects that, and returns the response whole.
       host.http_read(result, PART_CHUNK);
       calls.set(result, this);
+      const timeout = request.signal && Reflect.get(request.signal, TIMEOUT);
+      if (timeout) this.allowTime(timeout);
+      request.observer?.onStart((ms) => this.allowTime(ms));
       if (isUpload) this.upload(body).catch((reason) => this.failUnlessEnded(reason));
     } else if (isUpload && host.http_read(0, PART_LIMIT) === ERR_FIELD) {
       this.startWhole(body).catch((reason) => this.failUnlessEnded(reason));
@@ -127,6 +144,12 @@ class Exchange implements Call, Source {
     } else {
       this.advance(result);
     }
+  }
+
+  /** A host of 0.7 or older rejects it, and keeps its own timeout. */
+  private allowTime(ms: number): void {
+    if (this.ended || !this.isOpen()) return;
+    host.http_start("", "", host.packList([":call", `${this.call}`, ":timeout", `${Math.ceil(ms) + TIMEOUT_MARGIN}`]), undefined);
   }
 
   private async upload(body: Upload): Promise<void> {
@@ -203,6 +226,9 @@ class Exchange implements Call, Source {
     this.request.signal?.removeEventListener("abort", this);
     this.wakeReader?.();
     if (this.request.body instanceof Upload) this.request.body.cancel(this.failed?.reason);
+    const { observer } = this.request;
+    const trailers = observer && this.call > 0 && !this.failed ? host.http_read(this.call, PART_TRAILERS, true) : undefined;
+    observer?.onEnd(typeof trailers === "object" ? trailers : undefined);
     if (this.call > 0) close(this.call);
   }
 

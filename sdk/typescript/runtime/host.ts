@@ -84,6 +84,7 @@ interface Host {
   transcode(bytes: Uint8Array): string;
   contains(whole: string | Uint8Array, text: string): boolean;
   isPrintable(text: string): boolean;
+  isProxy(value: unknown): boolean;
   /** Builds a property list or a value list. Each item gets its length in front, and a number stands for a length alone. Strings must be well-formed. */
   packList(items: readonly (string | Uint8Array | number)[]): Bytes;
   runJobs(): void;

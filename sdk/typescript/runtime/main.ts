@@ -31,13 +31,13 @@ interface Plugin {
 
 let plugin: Plugin = {};
 
-const { addressOf, compute_read, compute_run, memoryPages, packList, readPart, transcode, wasi } = host;
+const { addressOf, compute_read, compute_run, config, isProxy, memoryPages, packList, readPart, transcode, wasi } = host;
 
 const { metric_record, span_attribute, span_event, span_get, span_link, span_set } = host;
 
 const bridge = {
   api: api satisfies Omit<typeof declared, "HostError" | "SqlError">,
-  host: { addressOf, compute_read, compute_run, memoryPages, packList, readPart, transcode, wasi },
+  host: { addressOf, compute_read, compute_run, config, isProxy, memoryPages, packList, readPart, transcode, wasi },
   defineLazily,
   isStray,
   makeGlobalsReplayable,

@@ -1,5 +1,6 @@
 // Events and abort signals. The AbortController polyfills on npm lack reason, timeout or any.
 import { Event, EventTarget, getEventAttributeValue, setErrorHandler, setEventAttributeValue, setWarningHandler } from "event-target-shim";
+import { TIMEOUT } from "../runtime/timeout";
 
 export { Event, EventTarget };
 
@@ -46,16 +47,19 @@ export class AbortSignal extends EventTarget {
     const reason = new DOMException("The operation was aborted due to timeout", "TimeoutError"); // made here, for the caller's line
     const abort = Object.assign(() => abortSignal(signal, reason), { abortsSignal: true }); // for mayResume in runtime/loop.ts
     setTimeout(abort, delay);
-    return signal;
+    return Object.defineProperty(signal, TIMEOUT, { value: delay });
   }
 
   static any(sources: Iterable<AbortSignal>) {
     const signal = new AbortSignal();
+    let timeout: number | undefined;
     for (const source of sources) {
+      const its: number | undefined = Reflect.get(source, TIMEOUT);
+      if (its !== undefined) timeout = Math.min(its, timeout ?? its);
       if (source.aborted) abortSignal(signal, source.reason);
       else source.addEventListener("abort", () => abortSignal(signal, source.reason), { once: true });
     }
-    return signal;
+    return Object.defineProperty(signal, TIMEOUT, { value: timeout });
   }
 
   get onabort() {

@@ -1,5 +1,6 @@
 // Lets axios take and return the web's bodies, which only its fetch adapter knows.
 import { LENGTH } from "../../runtime/pieces";
+import { acceptsGzip, DECOMPRESSED } from "../http/encoding";
 import { toBuffer } from "../node/bytes";
 import { addWebMethods, isBlob, isWebForm, isWebStream, toNodeStream } from "./streams";
 
@@ -12,12 +13,22 @@ const hasBlob = (value: unknown): boolean => isBlob(value) || ((Array.isArray(va
 const isWithinLimit = ({ data, maxBodyLength }: Untyped) => !(maxBodyLength > -1) || maxBodyLength === Number.POSITIVE_INFINITY || data?.[LENGTH] <= maxBodyLength;
 
 function needsFetch(config: Untyped): boolean {
-  const { data, responseType, fetchOptions, env, httpAgent, httpsAgent, proxy, maxRedirects, transport, socketPath } = config;
+  const { data, responseType, fetchOptions, env, httpAgent, httpsAgent, proxy, maxRedirects, transport, socketPath, decompress } = config;
   if (fetchOptions || env?.fetch || responseType === "blob" || responseType === "formdata") return true;
   // To follow a redirect, the http adapter keeps all of an upload in memory. But fetch would ignore its options.
   const isStream = typeof data?.pipe === "function" || isWebStream(data);
   const isUpload = (isStream && isWithinLimit(config)) || isBlob(data) || isWebForm(data);
-  return isUpload && maxRedirects !== 0 && !(httpAgent || httpsAgent || proxy || transport || socketPath);
+  return isUpload && maxRedirects !== 0 && decompress !== false && !(httpAgent || httpsAgent || proxy || transport || socketPath);
+}
+
+function forFetch(config: Untyped): Untyped {
+  return isWithinLimit(config) ? { ...config, maxBodyLength: -1 } : config;
+}
+
+function forHttp(config: Untyped): Untyped {
+  const { data, headers, decompress } = config;
+  if (decompress !== false && acceptsGzip(headers.get("Accept-Encoding"))) headers.set("Accept-Encoding", DECOMPRESSED);
+  return isWebStream(data) ? { ...config, data: toNodeStream(data) } : config;
 }
 
 /**
@@ -36,9 +47,9 @@ export function adapt(axios: Untyped, { usesFetch, wantsArrayBuffer }: Record<st
   });
 
   defaults.adapter = (config: Untyped) => {
-    const { data, responseType } = config;
-    const viaFetch = () => axios.getAdapter("fetch", config)(isWithinLimit(config) ? { ...config, maxBodyLength: -1 } : config);
-    const answer = usesFetch || needsFetch(config) ? viaFetch() : viaHttp(isWebStream(data) ? { ...config, data: toNodeStream(data) } : config);
+    const { responseType } = config;
+    const viaFetch = () => axios.getAdapter("fetch", config)(forFetch(config));
+    const answer = usesFetch || needsFetch(config) ? viaFetch() : viaHttp(forHttp(config));
     if (responseType !== "stream" && responseType !== "arraybuffer") return answer;
     const convert = (response: Untyped) => {
       const body = response?.data;

@@ -1,4 +1,5 @@
 // Lets node-fetch take the global Request and the web's bodies, and gives its responses what those of the global fetch have.
+import { acceptsGzip, DECOMPRESSED } from "../http/encoding";
 import { addWebMethods, isBlob, isWebForm, isWebStream, toNodeStream } from "./streams";
 
 // biome-ignore lint/suspicious/noExplicitAny: the toolchain does not have the package, or its types
@@ -15,15 +16,24 @@ const WEB_METHODS = {
 
 /** `usesFetch` is set if the plugin chose the build for browsers. */
 export function adapt(nodeFetch: Untyped, NodeResponse: Untyped, { usesFetch }: Record<string, boolean>): Untyped {
+  const NodeHeaders = new NodeResponse().headers.constructor;
+
   async function viaGlobalFetch(input: Request, init?: RequestInit) {
     const { body, status, statusText, headers, url, redirected } = await fetch(input, init);
     return new NodeResponse(body && toNodeStream(body), { status, statusText, headers: [...headers], url, counter: Number(redirected) });
   }
 
+  function viaHttp(input: Untyped, init?: Untyped) {
+    const headers = new NodeHeaders(init?.headers ?? input?.headers);
+    const decompresses = (init?.compress ?? input?.compress) !== false && acceptsGzip(headers.get("Accept-Encoding"));
+    if (decompresses) headers.set("Accept-Encoding", DECOMPRESSED);
+    return nodeFetch(input, decompresses ? { ...init, headers } : init);
+  }
+
   async function adapted(input: Untyped, init?: RequestInit) {
     const body = init?.body;
     const isOfWeb = input instanceof Request || isWebStream(body) || isWebForm(body) || isBlob(body);
-    const response = await (usesFetch || isOfWeb ? viaGlobalFetch : nodeFetch)(input, init);
+    const response = await (usesFetch || isOfWeb ? viaGlobalFetch : viaHttp)(input, init);
     addWebMethods(response.body);
     return response;
   }

@@ -1,6 +1,7 @@
-// The agents. The host pools connections, so they only pass options on. A request takes Node's path through their methods: a subclass that
-// tunnels through a proxy then fails where it opens its socket, and is not bypassed.
+// The agents. The host pools connections, so they only pass options on and limit how many calls are open.
+// A request takes Node's path through their methods: a subclass that tunnels through a proxy then fails where it opens its socket, and is not bypassed.
 import { EventEmitter } from "../node/events";
+import { inTurn } from "./queue";
 import type { ClientRequest } from "./request";
 import { type Options, Socket } from "./socket";
 
@@ -22,7 +23,9 @@ Agent.defaultMaxSockets = Number.POSITIVE_INFINITY;
 Object.assign(Object.setPrototypeOf(Agent.prototype, EventEmitter.prototype), {
   addRequest(this: AnyAgent, request: ClientRequest, options: Options) {
     const timeout = options.timeout ?? this.options.timeout;
-    this.createSocket(request, { ...options, ...this.options, timeout }, (error: unknown, socket: unknown) => request.onSocket(socket, error));
+    const connect = () => this.createSocket(request, { ...options, ...this.options, timeout }, (error: unknown, socket: unknown) => request.onSocket(socket, error));
+    if (Math.min(this.maxSockets, this.maxTotalSockets) < Number.POSITIVE_INFINITY) inTurn(this, request, `${options.host}:${options.port}`, connect);
+    else connect();
   },
 
   createSocket(this: AnyAgent, _: ClientRequest, options: Options, created: Created) {

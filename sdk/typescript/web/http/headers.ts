@@ -2,6 +2,7 @@
 import type { Outgoing } from "../../runtime/exchange";
 import { isToken } from "../../runtime/fields";
 import { fromLatin1, toLatin1 } from "../../runtime/latin1";
+import { DECOMPRESSED } from "./encoding";
 import { coded } from "./errors";
 
 export type HeaderValue = string | number | readonly string[];
@@ -21,11 +22,12 @@ export function validateHeaderValue(name: string, value: unknown): void {
   if (NOT_IN_VALUE.test(`${value}`)) throw coded(new TypeError(`Invalid character in header content ["${name}"]`), "ERR_INVALID_CHAR");
 }
 
-/**
- * Returns the Accept-Encoding for the host, or undefined to let it negotiate and decompress. A client that offers gzip among others also reads
- * a plain body, and the host decompresses as the bytes arrive, which node:zlib cannot. Any other gets the bytes as they are sent.
- */
-const acceptedEncoding = (offered = "identity") => (offered.includes(",") && /\bgzip\b/.test(offered) ? undefined : offered);
+/** Returns the Accept-Encoding for the host, or undefined to let it negotiate and decompress. A list loses what node:zlib cannot read. */
+function acceptedEncoding(offered = "identity"): string | undefined {
+  if (offered === DECOMPRESSED) return undefined;
+  const readable = offered.split(",").filter((coding) => !/^\s*(?:br|zstd)\b/i.test(coding));
+  return readable.join(",").trim() || offered || "identity";
+}
 
 export function headersForHost(table: HeaderTable): Outgoing["headers"] {
   const list: Outgoing["headers"] = [];

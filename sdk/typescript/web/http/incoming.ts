@@ -23,7 +23,7 @@ export class IncomingMessage extends Readable {
   url = "";
   method = null;
   trailers = {};
-  rawTrailers = [];
+  rawTrailers: string[] = [];
   statusCode: number;
   statusMessage: string;
   rawHeaders: string[];
@@ -72,6 +72,10 @@ export class IncomingMessage extends Readable {
   #end(): void {
     if (this.req.destroyed) return;
     this.complete = true;
+    if (this.req.receivedTrailers?.length) {
+      this.rawTrailers = unpackHeaders(this.req.receivedTrailers);
+      this.trailers = joinHeaders(this.rawTrailers);
+    }
     this.socket.release();
     this.push(null);
   }

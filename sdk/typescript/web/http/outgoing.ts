@@ -28,7 +28,7 @@ export abstract class OutgoingMessage extends Stream {
   protected readonly fields: HeaderTable = Object.create(null);
   #unsent: { bytes: Uint8Array; done: Done | undefined }[] = [];
   #sentBytes = 0;
-  #wakeReader: (() => void) | undefined;
+  protected wakeReader: (() => void) | undefined;
 
   /** Called when the headers are final. */
   protected abstract begin(): void;
@@ -90,7 +90,7 @@ export abstract class OutgoingMessage extends Stream {
     return headers;
   }
 
-  flushHeaders(): void {
+  protected freezeHeaders(): void {
     if (this.headersSent) return;
     this.headersSent = true;
     this.begin();
@@ -111,8 +111,8 @@ export abstract class OutgoingMessage extends Stream {
     this.#unsent.push({ bytes, done });
     this.writableLength += bytes.length;
     this.writableNeedDrain = this.writableLength >= HIGH_WATER_MARK;
-    this.flushHeaders();
-    this.#wakeReader?.();
+    this.freezeHeaders();
+    this.wakeReader?.();
     return !this.writableNeedDrain;
   }
 
@@ -122,8 +122,8 @@ export abstract class OutgoingMessage extends Stream {
     if (done && this.writableFinished) done(coded(new Error("Cannot call end after a stream was finished"), "ERR_STREAM_ALREADY_FINISHED"));
     else if (done) this.once("finish", done);
     this.finished = true;
-    this.flushHeaders();
-    this.#wakeReader?.();
+    this.freezeHeaders();
+    this.wakeReader?.();
     return this;
   }
 
@@ -149,20 +149,19 @@ export abstract class OutgoingMessage extends Stream {
     return bytes;
   }
 
-  /** Resolves to the next bytes, or to undefined at the end. */
+  /** Resolves to the next bytes, of which there are none after flushHeaders, or to undefined at the end. */
   protected async readUnsent(stated: number | undefined): Promise<Uint8Array | undefined> {
-    while (this.#unsent.length === 0 && !this.destroyed) {
-      if (this.isWrittenWhole(stated)) return undefined;
+    if (this.#unsent.length === 0 && !this.destroyed && !this.isWrittenWhole(stated)) {
       await new Promise<void>((resolve) => {
-        this.#wakeReader = resolve;
+        this.wakeReader = resolve;
       });
     }
     if (this.destroyed) throw new Error("the request was destroyed");
-    return this.takeUnsent();
+    return this.#unsent.length === 0 && this.isWrittenWhole(stated) ? undefined : this.takeUnsent();
   }
 
   protected dropUnsent(error: unknown): void {
     for (const { done } of this.#unsent.splice(0)) if (done) queueMicrotask(() => done(error));
-    this.#wakeReader?.();
+    this.wakeReader?.();
   }
 }

@@ -1,8 +1,10 @@
 // ClientRequest, on the same calls of the host as fetch.
 import type { Chunks } from "../../runtime/chunks";
 import { concat } from "../../runtime/concat";
-import type { Outgoing, Received } from "../../runtime/exchange";
+import type { Observer, Outgoing, Received } from "../../runtime/exchange";
+import { TIMEOUT } from "../../runtime/timeout";
 import { unsupported } from "../../runtime/unsupported";
+import type { Flush } from "../../runtime/upload";
 import { bridge } from "../bridge";
 import { abortError } from "../fs/errors";
 import { Buffer } from "../node/buffer";
@@ -15,6 +17,9 @@ import { type Options, Socket } from "./socket";
 import { agentOf, authorityOf, checkTarget, optionsOf } from "./target";
 
 const NO_BODY_BY_DEFAULT = /^(?:GET|HEAD|DELETE|OPTIONS|TRACE)$/;
+
+/** Node sends each write at once. Here a short body is held back for its Content-Length, but not for longer than this after a write. */
+const FLUSH_DELAY = 1000;
 
 /** What the runtime uses of an AbortSignal. A real one costs much more. */
 class Cancellation {
@@ -47,6 +52,11 @@ export class ClientRequest extends OutgoingMessage {
   method: string;
   path: string;
   timeout: number | undefined;
+  /** Set by the agent. It is called once, when the request no longer takes up a connection. */
+  onFree: (() => void) | undefined;
+  /** A property list, once the host has all of the response. */
+  receivedTrailers: Uint8Array | undefined;
+  readonly #flush: Flush = { isDue: false };
   /** Made here, because an error that is made later has no frame of the plugin. */
   readonly #origin = new Error();
   readonly #span = bridge.telemetry.currentScope()?.span;
@@ -73,7 +83,7 @@ export class ClientRequest extends OutgoingMessage {
     const listener = args.at(-1);
     if (typeof listener === "function") this.once("response", listener);
     if (options.signal) this.#listenTo(options.signal);
-    if (this.fields.expect) this.flushHeaders();
+    if (this.fields.expect) this.freezeHeaders();
     this.#connect({ ...options, host: this.host, port });
   }
 
@@ -92,6 +102,7 @@ export class ClientRequest extends OutgoingMessage {
     const abort = () => this.destroy(abortError(signal));
     if (signal.aborted) abort();
     else signal.addEventListener("abort", abort);
+    Reflect.set(this.#cancellation, TIMEOUT, Reflect.get(signal, TIMEOUT));
     this.#stopListening = () => signal.removeEventListener("abort", abort);
   }
 
@@ -128,6 +139,12 @@ export class ClientRequest extends OutgoingMessage {
     return this.socket;
   }
 
+  flushHeaders(): void {
+    this.#flush.isDue = true;
+    this.freezeHeaders();
+    this.wakeReader?.();
+  }
+
   protected begin(): void {
     if (this.socket) queueMicrotask(() => this.#send());
   }
@@ -135,8 +152,7 @@ export class ClientRequest extends OutgoingMessage {
   #send(): void {
     if (!this.socket || !this.headersSent || this.#isSent || this.destroyed) return;
     this.#isSent = true;
-    // The host sends no Expect header, so nothing holds the body back.
-    if (this.fields.expect) this.emit("continue");
+    if (/^100-continue$/i.test(`${this.fields.expect?.[1]}`)) Object.assign(this.#flush, { isDue: true, onContinue: () => queueMicrotask(() => this.emit("continue")) });
     // Listeners run outside the promise, so that their exceptions are uncaught as on Node.
     this.#exchange(this.socket).then(
       (received) => queueMicrotask(() => this.#respond(received)),
@@ -147,14 +163,29 @@ export class ClientRequest extends OutgoingMessage {
   async #exchange(socket: Socket): Promise<Received> {
     const url = checkTarget(socket, this.method, this.path, this.fields);
     const stated = this.fields["content-length"] && Number(this.fields["content-length"][1]);
+    const asksFirst = this.#flush.onContinue !== undefined && stated !== 0;
     const hasNoBody = this.writableLength === 0 && NO_BODY_BY_DEFAULT.test(this.method) && !stated && !this.fields["transfer-encoding"];
-    const body = hasNoBody || this.isWrittenWhole(stated) ? this.#takeWhole() : await bridge.startReading(this.#chunks(stated), stated?.toString());
+    const isWhole = !asksFirst && (hasNoBody || this.isWrittenWhole(stated));
+    if (isWhole) this.#flush.onContinue?.();
+    const body = isWhole ? this.#takeWhole() : await bridge.startReading(this.#chunks(stated), stated?.toString(), this.#flush);
     if (body instanceof Uint8Array && stated !== undefined && stated !== body.length) {
       throw coded(new Error(`the body has ${body.length} bytes, and its Content-Length is ${stated}`), "ERR_HTTP_CONTENT_LENGTH_MISMATCH");
     }
     if (this.#attempt !== bridge.telemetry.currentAttempt()) throw coded(new Error("the request belongs to an earlier attempt"), "ERR_NO_UNIT");
     const signal = this.#cancellation as unknown as AbortSignal;
-    return bridge.exchange({ method: this.method, url, headers: headersForHost(this.fields), body, signal, origin: this.#origin, span: this.#span } as Outgoing);
+    const observer: Observer = {
+      onStart: (allowTime) => socket.connectTo(allowTime),
+      onEnd: (trailers) => {
+        this.receivedTrailers = trailers;
+        this.#free();
+      },
+    };
+    return bridge.exchange({ method: this.method, url, headers: headersForHost(this.fields), body, signal, observer, origin: this.#origin, span: this.#span } as Outgoing);
+  }
+
+  #free(): void {
+    this.onFree?.();
+    this.onFree = undefined;
   }
 
   #takeWhole(): Uint8Array {
@@ -165,7 +196,9 @@ export class ClientRequest extends OutgoingMessage {
 
   #chunks(stated: number | undefined): Chunks {
     const read = async () => {
-      const bytes = await this.readUnsent(stated);
+      const mayStall = this.writableLength === 0 && !this.finished && !this.#flush.isDue;
+      const timer = mayStall ? setTimeout(() => this.#attempt === bridge.telemetry.currentAttempt() && this.flushHeaders(), FLUSH_DELAY) : undefined;
+      const bytes = await this.readUnsent(stated).finally(() => timer && clearTimeout(timer));
       this.socket?.restartTimer();
       if (!bytes) this.#markTaken();
       return bytes;
@@ -200,6 +233,7 @@ export class ClientRequest extends OutgoingMessage {
     this.socket.restartTimer();
     const response = new IncomingMessage(this.socket, this, received);
     this.res = response;
+    this.#markTaken(); // a server may answer before it has the body
     response.on("end", () => this.close());
     if (!this.emit("response", response)) response.resume();
     response.pushIfWhole();
@@ -211,6 +245,7 @@ export class ClientRequest extends OutgoingMessage {
     this.destroyed = true;
     this.#stopListening?.();
     this.#cancellation.abort();
+    this.#free();
     this.dropUnsent(error ?? cutOff ?? connectionReset("socket hang up"));
     const { res, socket } = this;
     socket?.release();

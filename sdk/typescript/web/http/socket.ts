@@ -10,6 +10,8 @@ export type Options = Record<string, any>;
 const OWN_CONNECTION = "the host opens each connection, so remove it, or call from a Node worker";
 const TRUST = "set host.outbound.ca to trust a private CA";
 
+const MAX_TIMEOUT = 2 ** 31 - 1;
+
 const CONNECTION_OPTIONS = ["socketPath", "localAddress", "localPort", "lookup", "family"];
 const TLS_OPTIONS = ["cert", "key", "pfx", "crl", "ciphers", "ecdhCurve", "sigalgs", "secureContext", "secureOptions", "pskCallback"];
 
@@ -38,6 +40,7 @@ export class Socket extends EventEmitter {
   readonly remotePort: number;
   /** Set by the request that uses it. */
   onDestroy: ((error?: unknown) => void) | undefined;
+  #allowTime: ((ms: number) => void) | undefined;
   #timer: number | undefined;
 
   constructor(
@@ -54,10 +57,21 @@ export class Socket extends EventEmitter {
 
   setTimeout(ms: number, listener?: () => void): this {
     this.timeout = ms;
+    this.#tellHost();
     if (listener && ms > 0) this.once("timeout", listener);
     else if (listener) this.removeListener("timeout", listener);
     this.restartTimer();
     return this;
+  }
+
+  /** Called when the host has started the call. */
+  connectTo(allowTime: (ms: number) => void): void {
+    this.#allowTime = allowTime;
+    this.#tellHost();
+  }
+
+  #tellHost(): void {
+    if (this.timeout && this.timeout > 0) this.#allowTime?.(Math.min(this.timeout, MAX_TIMEOUT));
   }
 
   restartTimer(): void {

@@ -1,4 +1,5 @@
 // Describes the sandbox, not the host.
+import { bridge } from "../bridge";
 import { errorNumbers } from "../fs/errors";
 import { withAbsent } from "./absent";
 
@@ -18,9 +19,11 @@ export const type = () => "WASI";
 export const uptime = () => performance.now() / 1000;
 export const loadavg = () => [0, 0, 0];
 
-/** A plugin is not told its memory limit, and 0 is what Node gives if it cannot find out. */
-export const totalmem = () => 0;
-export const freemem = totalmem;
+const PAGE_BYTES = 65536;
+
+/** A host of 0.7 or older returns an error code, and 0 is what Node gives if it cannot find out. */
+export const totalmem = () => Math.max(Number(bridge.host.config(":memory")), 0);
+export const freemem = () => Math.max(totalmem() - PAGE_BYTES * bridge.host.memoryPages(), 0);
 
 export default withAbsent("os", {
   ...{ EOL, arch, availableParallelism, constants, cpus, endianness, freemem, homedir, hostname, loadavg, networkInterfaces },

@@ -1,3 +1,5 @@
+import { bridge } from "../bridge";
+
 const isA = (type: abstract new (...args: never[]) => unknown) => (value: unknown) => value instanceof type;
 
 const TypedArray = Object.getPrototypeOf(Uint8Array);
@@ -20,8 +22,7 @@ export const [isArgumentsObject, isMapIterator, isSetIterator] = ["Arguments", "
 export const isModuleNamespaceObject = hasTag("Module");
 export const isExternal = () => false;
 
-/** A script cannot tell. */
-export const isProxy = () => false;
+export const isProxy = (value: unknown) => bridge.host.isProxy(value);
 
 export default {
   ...{ isExternal, isModuleNamespaceObject, isProxy },

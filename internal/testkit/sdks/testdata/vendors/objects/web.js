@@ -29,6 +29,12 @@ const verbs = {
     const number = new DataView(await echo(Uint8Array.of(1, 2), "arraybuffer")).getUint16(0);
     return [number, await firstChunk(await echo(streamOf("stream"), "stream")), await (await echo(new Blob(["blob"]), "blob")).text()];
   },
+  /** The stream never ends, so its start must be decompressed as it arrives. */
+  async compressed(api) {
+    const { data } = await axios.get(`${api}/stream/gzip`, { responseType: "stream" });
+    const raw = await axios.get(`${api}/shop/packed`, { responseType: "arraybuffer", decompress: false });
+    return [await firstChunk(data), `${raw.headers["content-encoding"]} ${Buffer.from(raw.data).toString("hex", 0, 2)}`];
+  },
   async forms(api) {
     const formOf = (Form, ...file) => {
       const form = new Form();

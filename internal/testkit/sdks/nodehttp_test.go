@@ -1,0 +1,165 @@
+//go:build sdks
+
+package sdks
+
+import (
+	"context"
+	"crypto/ed25519"
+	"crypto/rand"
+	"crypto/tls"
+	"crypto/x509"
+	"fmt"
+	"io"
+	"log"
+	"math/big"
+	"net"
+	"net/http"
+	"net/http/httptest"
+	"net/netip"
+	"os/exec"
+	"strings"
+	"testing"
+	"time"
+
+	"parley/host/guest"
+	"parley/host/outbound"
+	"parley/host/pluginbuild"
+	"parley/internal/testkit/compiled"
+)
+
+// getter sends the body of the URL in its message, or the code of the error.
+const getter = `import https from "node:https"; import { text } from "node:stream/consumers";
+	const get = (url) => new Promise((resolve, reject) => https.get(url, resolve).on("error", reject)).then(text);
+	export default async (message, unit) => unit.send("own", await get(message.text()).catch((error) => error.code));`
+
+// startTLS returns the URL of a server whose certificate is in roots.
+func startTLS(t *testing.T, roots *x509.CertPool, address string, expires time.Time) string {
+	t.Helper()
+	public, key, _ := ed25519.GenerateKey(rand.Reader)
+	template := &x509.Certificate{SerialNumber: big.NewInt(1), IPAddresses: []net.IP{net.ParseIP(address)}, NotAfter: expires}
+	der, err := x509.CreateCertificate(rand.Reader, template, template, public, key)
+	if err != nil {
+		t.Fatal(err)
+	}
+	certificate, _ := x509.ParseCertificate(der)
+	roots.AddCert(certificate)
+	server := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, "Grüße") }))
+	server.Config.ErrorLog = log.New(io.Discard, "", 0)
+	server.TLS = &tls.Config{Certificates: []tls.Certificate{{Certificate: [][]byte{der}, PrivateKey: key}}}
+	server.StartTLS()
+	t.Cleanup(server.Close)
+	return server.URL
+}
+
+func TestTypeScriptNodeHTTPSVerifiesTheServer(t *testing.T) {
+	t.Parallel()
+	roots, tomorrow := x509.NewCertPool(), time.Now().Add(24*time.Hour)
+	results := map[string]string{
+		startTLS(t, roots, "127.0.0.1", tomorrow):                   "Grüße",
+		startTLS(t, roots, "127.0.0.1", time.Now().Add(-time.Hour)): "CERT_HAS_EXPIRED",
+		startTLS(t, roots, "127.0.0.2", tomorrow):                   "ERR_TLS_CERT_ALTNAME_INVALID",
+		"https://absent.test":                                       "ENOTFOUND",
+		"https://unanswered.test":                                   "EAI_AGAIN",
+	}
+	resolve := func(_ context.Context, name string) ([]netip.Addr, error) {
+		return nil, &net.DNSError{Name: name, Err: map[string]string{"absent.test": "no such host", "unanswered.test": "server misbehaving"}[name]}
+	}
+	opts := guest.Options{HTTP: outbound.NewClient(outbound.Options{NoBreaker: true, Network: &outbound.Network{RootCAs: roots, Resolve: resolve}})}
+	t.Cleanup(opts.HTTP.Close)
+	for url := range results {
+		opts.Capabilities = append(opts.Capabilities, guest.ToHTTP+guest.Capability(url))
+	}
+	wasm, err := compileScript(t, map[string]string{"handler.js": getter})
+	if err != nil {
+		t.Fatal(err)
+	}
+	p := load(t, wasm, opts)
+	for url, want := range results {
+		wantSent(t, run(t, p, plain("", url)), want)
+	}
+}
+
+func TestTypeScriptNodeHTTPGetsTheMocksOfTestCases(t *testing.T) {
+	t.Parallel()
+	dir := writeScript(t, map[string]string{
+		"handler.js": `import https from "node:https"; import { once } from "node:events"; import { text } from "node:stream/consumers";
+			export default async (message, unit) => {
+				const request = https.request("https://api.test/orders", { method: "POST", headers: message.json() });
+				if (request.hasHeader("expect")) await once(request, "continue");
+				const [response] = await once(request.end("order"), "response");
+				unit.send("own", response.statusCode + " " + response.headers.location + " " + await text(response));
+			};`,
+		"cases/orders.yaml": `
+capabilities: ["http:https://api.test", "queue:own"]
+cases:
+  - name: answered
+    steps:
+      - messages: [{body: '{"X-Shop": "a"}'}]
+        http: [{method: POST, url: "https://api.test/orders", headers: {X-Shop: a}, body: order, respond: {status: 201, headers: {Location: /7}, body: made}}]
+        want: {effects: [{effect: queue_send, queue: own, body: 201 /7 made}]}
+      - messages: [{body: '{"Expect": "100-continue"}'}]
+        http: [{method: POST, url: "https://api.test/orders", respond: {status: 201, headers: {Location: /8}, body: made}}]
+        want: {effects: [{effect: queue_send, queue: own, body: 201 /8 made}]}
+  - name: unreachable
+    steps:
+      - messages: [{body: "{}"}]
+        http: [{method: POST, url: "https://api.test/orders", respond: {error: unreachable}}]
+        want: {outcome: postponed}
+  - name: unlisted
+    steps:
+      - messages: [{body: "{}"}]
+        want: {outcome: postponed}
+`,
+	})
+	binary, err := compiled.Parley(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	output, _ := exec.CommandContext(t.Context(), binary, "plugin", "test", dir).CombinedOutput()
+	for _, want := range []string{"ok    answered", "ok    unreachable", "FAIL  unlisted"} {
+		if !strings.Contains(string(output), want) {
+			t.Errorf("no %q in:\n%s", want, output)
+		}
+	}
+}
+
+func TestTypeScriptWaitsAsLongAsItsOwnTimeout(t *testing.T) {
+	t.Parallel()
+	dir := writeScript(t, map[string]string{"handler.js": `import http from "node:http"; import { once } from "node:events";
+		export default async (message, unit) => {
+			const url = message.text(), status = async (request) => (await once(request, "response"))[0].resume().statusCode;
+			const late = http.get(url);
+			setTimeout(() => late.setTimeout(60000), 50);
+			const signal = AbortSignal.any([new AbortController().signal, AbortSignal.timeout(60000)]);
+			const calls = [status(http.get(url, { timeout: 60000 })), status(late), status(http.get(url, { signal })), fetch(url, { signal }).then((r) => r.status)];
+			unit.send("own", (await Promise.all([...calls, status(http.get(url))].map((call) => call.catch((error) => error.code)))).join());
+		};`})
+	p, api := loadCaller(t, dir, http.HandlerFunc(func(http.ResponseWriter, *http.Request) { time.Sleep(outbound.DefaultLimits.Time + 2*time.Second) }), guest.Options{})
+	wantSent(t, run(t, p, plain("", api)), "200,200,200,200,ETIMEDOUT")
+}
+
+func TestTypeScriptAgentForgetsTheCallsOfEarlierAttempts(t *testing.T) {
+	t.Parallel()
+	dir := writeScript(t, map[string]string{"handler.js": `import http from "node:http"; import { once } from "node:events";
+		const agent = new http.Agent({ maxSockets: 1 });
+		let attempts = 0;
+		export default async (message, unit) => {
+			await once(http.get(message.text(), { agent }), "response");
+			unit.send("own", String(++attempts));
+		};`})
+	p, api := loadCaller(t, dir, http.HandlerFunc(writeStream), guest.Options{})
+	for attempt := range 2 {
+		wantSent(t, run(t, p, plain("", api+"/endless")), fmt.Sprint(attempt+1))
+	}
+}
+
+func TestTypeScriptKnowsItsMemoryLimit(t *testing.T) {
+	t.Parallel()
+	wasm, err := pluginbuild.Compile(t.Context(), writeScript(t, map[string]string{"handler.js": `import { freemem, totalmem } from "node:os";
+		const total = totalmem();
+		export default (_, unit) => unit.send("own", [total >> 20, freemem() > total / 2 && freemem() < total].join());`}))
+	if err != nil {
+		t.Fatal(err)
+	}
+	wantSent(t, run(t, load(t, wasm, guest.Options{Limits: guest.Limits{Memory: 48 << 20}}), plain("", "")), "48,true")
+}

@@ -1,0 +1,7 @@
+import pino from "pino";
+
+export default function log() {
+  const logger = pino({ transport: { target: "pino/file" } });
+  logger.info("logged");
+  return logger.level;
+}

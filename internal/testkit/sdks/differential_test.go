@@ -57,10 +57,9 @@ func differentialMock(w http.ResponseWriter, r *http.Request) {
 		}
 	case "trailer":
 		w.Header().Set("Trailer", "X-Sum")
-		time.Sleep(time.Duration(status) * time.Millisecond)
 		_, _ = io.WriteString(w, "summed")
 		w.(http.Flusher).Flush()
-		time.Sleep(time.Duration(status) * time.Millisecond)
+		answerLate(r, time.Duration(status)*time.Millisecond)
 		w.Header().Set("X-Sum", "6")
 	case "framing":
 		size, err := io.Copy(io.Discard, r.Body)
@@ -73,6 +72,14 @@ func differentialMock(w http.ResponseWriter, r *http.Request) {
 		}
 		w.Header().Set("Content-Type", "Application/JSON; Charset=UTF-8")
 		_ = json.NewEncoder(w).Encode(echo)
+	}
+}
+
+// answerLate is the latency of a slow server.
+func answerLate(r *http.Request, latency time.Duration) {
+	select {
+	case <-time.After(latency):
+	case <-r.Context().Done():
 	}
 }
 

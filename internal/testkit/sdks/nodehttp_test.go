@@ -134,7 +134,8 @@ func TestTypeScriptWaitsAsLongAsItsOwnTimeout(t *testing.T) {
 			const calls = [status(http.get(url, { timeout: 60000 })), status(late), status(http.get(url, { signal })), fetch(url, { signal }).then((r) => r.status)];
 			unit.send("own", (await Promise.all([...calls, status(http.get(url))].map((call) => call.catch((error) => error.code)))).join());
 		};`})
-	p, api := loadCaller(t, dir, http.HandlerFunc(func(http.ResponseWriter, *http.Request) { time.Sleep(outbound.DefaultLimits.Time + 2*time.Second) }), guest.Options{})
+	slow := func(_ http.ResponseWriter, r *http.Request) { answerLate(r, outbound.DefaultLimits.Time+2*time.Second) }
+	p, api := loadCaller(t, dir, http.HandlerFunc(slow), guest.Options{})
 	wantSent(t, run(t, p, plain("", api)), "200,200,200,200,ETIMEDOUT")
 }
 

@@ -272,6 +272,10 @@
   (if (call $random_get (global.get $seeds) (i32.const 12)) (then (unreachable)))
   (i64.store (global.get $seeds) (i64.or (i64.load (global.get $seeds)) (i64.const 1))) ;; a state of 0 would stay 0
   (if (call $JS_AddPerformance (global.get $ctx)) (then (unreachable)))
+  ;; Loading code makes few cycles, and a collection each time that the heap has grown by half would find only live objects. So the first
+  ;; one waits until the heap has grown by several times the size of the plugin's bytecode, which is the first part.
+  (memory.init $payload (global.get $cell) (i32.const 4) (i32.const 4))
+  (call $JS_SetGCThreshold (global.get $rt) (i32.add (call $JS_GetGCThreshold (global.get $rt)) (i32.mul (i32.load (global.get $cell)) (i32.const 8))))
   (drop (call $callWith (global.get $onStart) (i32.const 0))))
 
 (func $handle (export "parley_handle") (result i32)

@@ -6,6 +6,7 @@ import { manifestFor } from "./graph.mjs";
 import { locate, ROOT } from "./modules.mjs";
 
 const NAMESPACE = "parley-adapted";
+const LAZY = "parley-lazy";
 
 export const ADAPTED = /^(?:axios|form-data|node-fetch|@aws-sdk\/client-[\w-]+)$/;
 
@@ -55,6 +56,12 @@ export const adaptedClients = ({ node, chosen, ownCode }) => ({
       const wantsArrayBuffer = /["']arraybuffer["']/.test(ownCode) && USES_ARRAY_BUFFER.test(ownCode);
       return { contents: wrapperOf(adapter, isRequired, { usesFetch: chosen[adapter] === "browser", wantsArrayBuffer }), pluginData };
     });
+    // form-data only looks up the types of file names. Building the table takes a tenth of the start of a plugin with axios.
+    bundler.onResolve({ filter: /^mime-types$/, namespace: "file" }, ({ importer, kind, resolveDir }) => {
+      if (packageOf(importer) !== "form-data" || kind !== "require-call") return undefined;
+      return { namespace: LAZY, path: relative(bundler.initialOptions.absWorkingDir ?? "", importer).replaceAll("\\", "/"), pluginData: resolveDir };
+    });
+    bundler.onLoad({ filter: /^/, namespace: LAZY }, ({ pluginData }) => ({ contents: 'exports.lookup = (name) => require("mime-types").lookup(name);', resolveDir: pluginData }));
     bundler.onResolve({ filter: /^/, namespace: NAMESPACE }, ({ path, kind, pluginData: { file, adapter } }) => {
       if (path === "adapter") return locate(join(ROOT, "web", "adapters", `${adapter}.ts`));
       if (path === "package") return { namespace: "file", path: file, sideEffects: manifestFor(file).sideEffects !== false };

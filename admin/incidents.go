@@ -87,7 +87,11 @@ func stoppages(q *api.Queue, found *evidence) (list incidentList) {
 			list.add(api.HealthBlocked, runbookMaintenance, q.Name+" is blocked", cause, "remove that cause; hosts keep retrying")
 		}
 	}
-	if at := slices.IndexFunc(found.monitors, func(m broker.MonitorReport) bool { return m.Recess != "" }); at >= 0 {
+	cannotRun := func(m broker.MonitorReport) bool {
+		mayHaveRecovered := !m.RecessEnds.IsZero() && m.RecessEnds.Before(q.Info.At) && q.Counts.Ready == 0 // only a message would show that
+		return m.Recess != "" && !mayHaveRecovered
+	}
+	if at := slices.IndexFunc(found.monitors, cannotRun); at >= 0 {
 		m := &found.monitors[at]
 		list.add(api.HealthBlocked, runbookNotConsumed, q.Name+" is not consumed", "Plugin "+m.Plugin+" cannot run: "+m.Recess,
 			"fix its config, or run parley plugin rollback "+english.ShellWord(m.Plugin))

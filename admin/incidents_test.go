@@ -216,3 +216,18 @@ func TestChildrenThatCannotBeReadAreNotCountedAsUnfinished(t *testing.T) {
 		t.Errorf("got the counts %v and the warnings %q", job.Children, job.Warnings)
 	}
 }
+
+func TestAnOldFaultOfAPluginIsNoIncidentOfAnEmptyQueue(t *testing.T) {
+	now := time.Now()
+	for _, c := range []struct {
+		retryIn     time.Duration
+		ready, want int64
+	}{{-time.Second, 0, 0}, {-time.Second, 1, 1}, {time.Second, 0, 1}} {
+		q := api.Queue{Info: &broker.QueueInfo{At: now, Status: broker.QueueActive}, QueueState: new(api.QueueState)}
+		q.Counts.Ready = c.ready
+		found := &evidence{monitors: []broker.MonitorReport{{Plugin: "p", Recess: "no answer", RecessEnds: now.Add(c.retryIn)}}}
+		if got := stoppages(&q, found); int64(len(got)) != c.want {
+			t.Errorf("with a retry in %v and %d ready messages: %+v", c.retryIn, c.ready, got)
+		}
+	}
+}

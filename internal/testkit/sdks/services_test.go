@@ -111,7 +111,7 @@ func TestTypeScriptWebBodies(t *testing.T) {
 	p, api := loadCaller(t, dir, serviceMock(), guest.Options{Limits: guest.Limits{Memory: 64 << 20, Time: 2 * time.Minute}})
 	for verb, want := range map[string]string{
 		"s3": "blob 4,stream 6,Grüße,Grüße,Grüße", "kinesis": "shard", "moreThanMemory": "80,80", "axios": "258,stream,blob", "forms": "a,b,b,c,d",
-		"compressed": "first,gzip 1f8b",
+		"compressed": "first,gzip 1f8b", "repeatedForms": "a,caught",
 	} {
 		t.Run(verb, func(t *testing.T) { wantSent(t, run(t, p, plain(verb, api)), want) })
 	}

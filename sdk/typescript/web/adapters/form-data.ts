@@ -21,7 +21,12 @@ export function adapt({ prototype }: Untyped): void {
     return append.call(this, name, value instanceof Uint8Array ? toBuffer(value) : value, knownLength ? { knownLength, ...options } : options);
   };
 
+  const sent = new WeakSet<object>();
+
   prototype[Symbol.asyncIterator] = function () {
+    // A second pipe would never end, so a retry would hang.
+    if (sent.has(this)) throw new TypeError("this form has already been sent, and can be read only once; make a new one for each try");
+    sent.add(this);
     const stream = new PassThrough();
     this.on("error", (error: unknown) => stream.destroy(error));
     return this.pipe(stream)[Symbol.asyncIterator]();

@@ -49,6 +49,13 @@ const verbs = {
       await (await fetch(`${api}/form`, { method: "POST", body: formOf(NodeFormData, Buffer.from("d"), "d.txt") })).text(),
     ];
   },
+  /** A library that retries sends the same form again. It can be read only once, so that must fail and not hang. */
+  async repeatedForms(api) {
+    const form = new NodeFormData();
+    form.append("file", Buffer.from("a"), "a.txt");
+    const post = async () => (await axios.post(`${api}/form`, form).catch(() => ({ data: "caught" }))).data;
+    return [await post(), await post()];
+  },
 };
 
 export default async (message, unit) => unit.send("own", String(await verbs[message.type](message.text())));

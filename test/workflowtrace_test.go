@@ -82,8 +82,8 @@ func TestOneTraceHasAWholeWorkflow(t *testing.T) {
 
 			c = must(parley.Open(ctx, x.redis))
 			defer c.Close()
-			if q := must(admin.New(c).Queue(ctx, "in")); q.Health != api.HealthFailing {
-				t.Errorf("after a failed workflow the queue is %s", q.Health)
+			if q := must(admin.New(c).Queue(ctx, "in")); q.Info.WorkflowFailedAt.IsZero() || q.Health != api.HealthOK { // one may have been declined on purpose
+				t.Errorf("after one failed workflow the queue is %s, and has it at %v", q.Health, q.Info.WorkflowFailedAt)
 			}
 			var rows []string
 			for _, row := range must(admin.New(c).Trace(ctx, api.TraceRequest{ID: "a"}, nil)) {

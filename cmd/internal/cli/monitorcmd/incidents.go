@@ -1,7 +1,10 @@
 package monitorcmd
 
 import (
+	"fmt"
+	"io"
 	"slices"
+	"strings"
 
 	"parley/api"
 	"parley/cmd/internal/cli/term"
@@ -34,9 +37,20 @@ func (m *Monitor) printIncidents(ofNamespace []api.Incident, samples []api.Queue
 		if m.goesOn && n == maxIncidents {
 			return term.Printf(w, "\nand %s; --once lists all\n", english.Plural(len(all)-n, "more incident"))
 		}
-		if err := term.Printf(w, "\n%s. %s\n  Next: %s. Runbook: %s, in parley docs runbook\n", i.Title, i.Cause, i.Remedy, i.Runbook); err != nil {
+		next := "Next: " + i.Remedy + ". Runbook: " + i.Runbook + ", in parley docs runbook"
+		if _, err := fmt.Fprintf(w, "\n%s\n  %s\n", fitted(w, i.Title+". "+i.Cause), fitted(w, next)); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// fitted wraps text for a terminal, and indents the lines after the first.
+func fitted(w io.Writer, text string) string {
+	const indent = "  "
+	text, width := term.Visible(text), term.WidthOf(w)
+	if width == 0 {
+		return text
+	}
+	return strings.Join(term.WrapWords(text, width-len(indent)), "\n"+indent)
 }

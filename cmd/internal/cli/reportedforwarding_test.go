@@ -18,7 +18,11 @@ func (s cli) wayOf(queues string) string {
 			at = append(at, q)
 		}
 		for _, sub := range []string{"$DeadLetterQueue", "$Transfer/$DeadLetterQueue"} {
-			for _, d := range s.must("deadletter", "list", q+"/"+sub).lines(s.t) {
+			list := s.run("deadletter", "list", q+"/"+sub)
+			if isUnexpected := list.err != "" && !strings.Contains(list.err, "transfer dead letter"); list.code != 0 || isUnexpected {
+				s.t.Fatalf("deadletter list %s/%s: exit %d, stderr %q", q, sub, list.code, list.err)
+			}
+			for _, d := range list.lines(s.t) {
 				at = append(at, fmt.Sprint(q, "/", sub, ":", d["reason"]))
 			}
 		}
@@ -92,7 +96,7 @@ func TestWhatAHandlerSendsInVain(t *testing.T) {
 		t.Errorf("the list has no note about it:\n%s", list)
 	}
 	for line, isNamed := range map[string]bool{"list in": true, "groups in": true, "list in/$Transfer/$DeadLetterQueue": false, "list out": false} {
-		if r := s.must(strings.Fields("deadletter " + line)...); strings.Contains(r.err, "1 transfer dead letter") != isNamed {
+		if r := s.run(strings.Fields("deadletter " + line)...); r.code != 0 || strings.Contains(r.err, "1 transfer dead letter") != isNamed {
 			t.Errorf("deadletter %s warns %q", line, r.err)
 		}
 	}

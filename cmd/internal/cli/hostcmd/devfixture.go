@@ -74,7 +74,22 @@ func (d *developer) readAdvances(ctx context.Context, stdin io.Reader, atEnd fun
 	}
 }
 
+// awaitFirstSweep waits for the recovery fence, which a starting host raises on the embedded server. On a busy machine it can outlast the
+// patience of the test's first call. Only a fresh database is known to be up, so that the sweep will end.
+func (d *developer) awaitFirstSweep(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, advanceTimeout)
+	defer cancel()
+	for isRaised := d.freshDatabases; isRaised && sleep(ctx, 10*busyClockPoll); {
+		holds, _ := d.client.Broker().Fences().Holds(ctx) // the test's first call reports a broker that fails
+		isRaised = false
+		for _, hold := range holds {
+			isRaised = isRaised || hold.IsRaised
+		}
+	}
+}
+
 func (d *developer) serveAdvances(ctx context.Context, idle *idleness) {
+	d.awaitFirstSweep(ctx)
 	for {
 		select {
 		case <-ctx.Done():

@@ -64,10 +64,14 @@ func (a *Admin) Monitor(ctx context.Context) ([]api.QueueMonitor, error) {
 	var samples []api.QueueMonitor
 	for i := range queues {
 		q := queues[i].Info
-		samples = append(samples, api.QueueMonitor{
+		sample := api.QueueMonitor{
 			Time: api.Time(q.At), Name: q.Name, Status: string(q.Status), Readers: q.Readers, Counts: api.Counts(q.Counts),
-			Activation: api.NewActivation(monitors[q.Name]), Incidents: queues[i].Incidents, Info: q,
-		})
+			Activation: api.NewActivation(monitors[q.Name]), Info: q,
+		}
+		if len(queues[i].Incidents) > 0 {
+			sample.Incidents = &queues[i].Incidents
+		}
+		samples = append(samples, sample)
 		path := broker.FormatDeadLetterPath(q.Name)
 		if len(monitors[path]) == 0 {
 			continue

@@ -24,7 +24,9 @@ func (m *Monitor) printIncidents(ofNamespace []api.Incident, samples []api.Queue
 	}
 	all := slices.Clone(ofNamespace)
 	for i := range samples {
-		all = append(all, samples[i].Incidents...)
+		if samples[i].Incidents != nil {
+			all = append(all, *samples[i].Incidents...)
+		}
 	}
 	api.SortIncidents(all)
 	seen := map[api.Incident]bool{} // queues can share one

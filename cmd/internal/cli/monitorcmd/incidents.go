@@ -1,10 +1,8 @@
 package monitorcmd
 
 import (
-	"fmt"
 	"io"
 	"slices"
-	"strings"
 
 	"parley/api"
 	"parley/cmd/internal/cli/term"
@@ -13,6 +11,8 @@ import (
 
 // maxIncidents keeps the table on the screen.
 const maxIncidents = 10
+
+const indent = "  "
 
 // printIncidents prints what the console's overview lists. In JSON a queue's incidents are in its sample, so the namespace's become warnings.
 func (m *Monitor) printIncidents(ofNamespace []api.Incident, samples []api.QueueMonitor) error {
@@ -40,19 +40,24 @@ func (m *Monitor) printIncidents(ofNamespace []api.Incident, samples []api.Queue
 			return term.Printf(w, "\nand %s; --once lists all\n", english.Plural(len(all)-n, "more incident"))
 		}
 		next := "Next: " + i.Remedy + ". Runbook: " + i.Runbook + ", in parley docs runbook"
-		if _, err := fmt.Fprintf(w, "\n%s\n  %s\n", fitted(w, i.Title+". "+i.Cause), fitted(w, next)); err != nil {
-			return err
+		lines := slices.Concat([]string{""}, fitted(w, "", i.Title+". "+i.Cause), fitted(w, indent, next))
+		for _, line := range lines {
+			if err := term.Printf(w, "%s\n", line); err != nil {
+				return err
+			}
 		}
 	}
 	return nil
 }
 
-// fitted wraps text for a terminal, and indents the lines after the first.
-func fitted(w io.Writer, text string) string {
-	const indent = "  "
-	text, width := term.Visible(text), term.WidthOf(w)
-	if width == 0 {
-		return text
+// fitted wraps text for a terminal. Its first line begins with prefix, and the others are indented.
+func fitted(w io.Writer, prefix, text string) []string {
+	lines := []string{term.Visible(text)}
+	if width := term.WidthOf(w); width > 0 {
+		lines = term.WrapWords(lines[0], width-len(indent))
 	}
-	return strings.Join(term.WrapWords(text, width-len(indent)), "\n"+indent)
+	for i := range lines {
+		lines[i], prefix = prefix+lines[i], indent
+	}
+	return lines
 }

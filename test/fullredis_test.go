@@ -132,7 +132,7 @@ func TestACallThatFindsRedisFullOfHistoryMakesRoom(t *testing.T) {
 	t.Parallel()
 	for name, permission := range map[string]string{"with INFO": "+info", "without": "-info"} {
 		t.Run(name, func(t *testing.T) {
-			server := redistest.Start(t, redistest.MaxMemory("8mb"))
+			server := redistest.Start(t, redistest.MaxMemory("10mb")) // all but the history needs 8 MB, of which the scripts take 2.4
 			check(server.Client(t).Do(t.Context(), "ACL", "SETUSER", "default", permission).Err())
 			r := openSmallRedis(t, server.URL(), "[{name: in, jobs: {}}, {name: plain}]")
 			r.finish("in", 100)

@@ -15,7 +15,7 @@ import (
 	"parley/broker/redisbroker/internal/server"
 )
 
-// Scripts note each dead letter that no attempt has made in the queue's list unattempted (lazy/notify.lua). Those are no events, since
+// Scripts note each dead letter that no attempt has made in the queue's list unattempted (lazy/unattempted.lua). Those are no events, since
 // an expired backlog would push all others out of the stream.
 const (
 	notesPerCall   = 500

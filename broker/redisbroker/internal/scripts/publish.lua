@@ -75,7 +75,9 @@ local function dead_letters()
   return function(s, owner, rest, ttl, reason, text, body)
     local id = number(s, nil)
     local till = ttl ~= '' and int(now + tonumber(ttl)) or ''
-    bury(s, now, id .. '-0', header_of(owner, #body, '', till, the_time_text, 'S', rest), body, reason, text, 0, 0, '', owner)
+    local header = header_of(owner, #body, '', till, the_time_text, 'S', rest)
+    bury(s, now, id .. '-0', header, body, reason, text, 0, 0, '', owner)
+    note_buried(s, reason, header)
   end
 end
 

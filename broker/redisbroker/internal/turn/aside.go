@@ -41,6 +41,9 @@ func (h *holdings) setAside(units []*broker.Unit, broken map[string]bool) []*bro
 	return left
 }
 
+// unattempted is the FailReason of a dead letter that no handler has seen. The script notes it for a span, and does not store the mark.
+const unattempted = "parley.unattempted"
+
 // corruptBodies returns why the bodies of msgs cannot be decompressed, or "" if one of them is broken in another way.
 func corruptBodies(msgs []broker.Message) (cause string) {
 	for i := range msgs {
@@ -57,7 +60,7 @@ func rejectCorrupt(u *broker.Unit, cause string) broker.Settlement {
 	if len(u.Messages) > 1 {
 		return broker.Settlement{Unit: u, Verdict: broker.VerdictRollback, Trial: true, FailReason: broker.ReasonCorruptBody, FailText: cause}
 	}
-	return broker.Settlement{Unit: u, Verdict: broker.VerdictDeadLetter, Reason: broker.ReasonCorruptBody, Description: cause}
+	return broker.Settlement{Unit: u, Verdict: broker.VerdictDeadLetter, FailReason: unattempted, Reason: broker.ReasonCorruptBody, Description: cause}
 }
 
 // settleAside dead-letters the undecodable units of a receive, which no receiver may see, and delays its waiting suspects.
@@ -69,7 +72,8 @@ func (rc *Receiver) settleAside(ctx context.Context, prefix string, tokens []str
 		}
 		if s.Verdict == broker.VerdictDeadLetter && s.Unit.Slot < len(tokens) {
 			all = append(all, broker.TokenSettlement{Token: tokens[s.Unit.Slot], Settlement: broker.Settlement{
-				Verdict: broker.VerdictDeadLetter, Reason: cmp.Or(s.Reason, broker.ReasonMalformedEnvelope), Description: cmp.Or(s.Description, "the message cannot be decoded"),
+				Verdict: broker.VerdictDeadLetter, FailReason: unattempted,
+				Reason: cmp.Or(s.Reason, broker.ReasonMalformedEnvelope), Description: cmp.Or(s.Description, "the message cannot be decoded"),
 			}})
 		}
 	}

@@ -157,6 +157,7 @@ function expire(c, now, ref, h, b, d, p, last, g)
     local committed = g == '' and call('GET', c.P .. 'handled:' .. ref) -- see mark_handled
     if committed and committed == fields(h)[5] then return end
     bury(c, now, ref, h, b, 'TTLExpiredException', 'the message expired and was dead-lettered', d, p, last, g)
+    note_buried(c, 'TTLExpiredException', h)
   elseif c.swept and find(last, '^HostCrash') then -- a database may have committed its dead letter; see reclaim_expired
     call('HSET', c.P .. 'expired:' .. ref, 'header', h, 'body', b)
     call('PEXPIRE', c.P .. 'expired:' .. ref, '3600000')

@@ -20,5 +20,10 @@ function bury(c, now, ref, header, body, reason, desc, d, p, last, group)
   dl.ready = dl.ready + 1
   if c.keep > 0 then setdue(c, now + c.keep) end
   wake(dl)
-  first_dead(c, now, dl, reason, int(n), string.match(fields(header)[7] or '', '^[^,]*'), header)
+  first_dead(c, now, dl, reason, int(n), string.match(fields(header)[7] or '', '^[^,]*'))
+end
+
+-- note_buried follows a bury that no attempt has caused, and that so has no span yet.
+function note_buried(c, reason, header)
+  note_unattempted(c, reason, string.match(fields(header)[7] or '', '^[^,]*'), header)
 end

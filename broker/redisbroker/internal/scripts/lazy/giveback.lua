@@ -102,7 +102,9 @@ function drop(c, ref, h, b)
   if of_dialog and fields(h)[6] == 'S' and call('ZSCORE', c.P .. 'cl', 'unread:' .. handle) then
     local n, reason = int(seq_of(ref)), 'ConversationUnavailable'
     local dead_letters = store_dead(c, n, h, b, reason, 'its conversation was ended before it was handled')
-    lazy.first_dead(c, the_time, dead_letters, reason, n, string.match(fields(h)[7], '^[^,]*'), h)
+    local message_id = string.match(fields(h)[7], '^[^,]*')
+    lazy.first_dead(c, the_time, dead_letters, reason, n, message_id)
+    lazy.note_unattempted(c, reason, message_id, h)
   end
   call('HDEL', c.P .. 'att', ref, 'e' .. ref)
   c.bytes = c.bytes - size_of(h, b)

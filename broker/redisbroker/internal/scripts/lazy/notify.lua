@@ -44,15 +44,8 @@ local function told_as(c, now, reason)
   return left < 100 and reason or 'other'
 end
 
--- The reasons of the dead letters that the broker makes by itself, each between bars.
-local UNATTEMPTED_REASONS = '|TTLExpiredException|CorruptBody|JobNotFound|JobEnded|ForwardDestinationNotFound|ForwardDestinationDisabled' ..
-  '|ForwardDestinationQuotaExceeded|MaxTransferHopCountExceeded|Session%20ID%20is%20null.|NoMatchingSubscription|ConversationUnavailable' ..
-  '|FilterException|RuleActionException|HeaderSizeExceeded|'
-
 -- first_dead tells of dead letter n in the sub-queue t of c when none of its reason came for ten minutes: of many that die alike one is told.
--- header may be only its rest.
-function first_dead(c, now, t, reason, n, id, header)
-  if find(UNATTEMPTED_REASONS, '|' .. reason .. '|', 1, true) then note_unattempted(c, reason, id, header) end
+function first_dead(c, now, t, reason, n, id)
   local as = told_as(c, now, reason)
   local last = tonumber(call('HGET', c.P .. 'rl', as) or 0)
   call('HSET', c.P .. 'rl', as, int(now))

@@ -67,7 +67,9 @@ function undelivered(c, now, q, m, reason, text)
   t.ready = t.ready + 1
   if c.keep > 0 then setdue(c, now + c.keep) end
   wake(t)
-  first_dead(c, now, t, reason, n, string.match(m.rest, '^[^|,]*'), m.rest)
+  local message_id = string.match(m.rest, '^[^|,]*')
+  first_dead(c, now, t, reason, n, message_id)
+  note_unattempted(c, reason, message_id, m.rest)
 end
 
 -- note_dropped_start is for a handler's start and signal, which are two messages.

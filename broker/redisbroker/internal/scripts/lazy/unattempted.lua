@@ -1,6 +1,7 @@
 -- link: lazy
 -- unattempted: the dead letters that no attempt has made, and that so have no span yet. A host that traces takes them (events/unattempted.go).
 local MAX_UNATTEMPTED = 10000
+local MAX_NOTED_BYTES = 256 -- of a reason, which may have 4,096 characters, and of a traceparent
 local UNATTEMPTED_TTL = '600000' -- ms; no host may be tracing
 
 -- note_unattempted adds one. Beyond the limit, a last element +N counts them.
@@ -8,7 +9,8 @@ function note_unattempted(queue, reason, id, header)
   local key = queue.P .. 'unattempted'
   local length = call('LLEN', key)
   if length < MAX_UNATTEMPTED then
-    call('RPUSH', key, table.concat({the_time_text, reason, id, string.match(header, '[|&]traceparent=([%x-]+)') or ''}, '|'))
+    local traceparent = string.match(header, '[|&]traceparent=([%x-]+)') or ''
+    call('RPUSH', key, table.concat({the_time_text, sub(reason, 1, MAX_NOTED_BYTES), id, sub(traceparent, 1, MAX_NOTED_BYTES)}, '|'))
   else
     local omitted = tonumber(string.match(call('LINDEX', key, '-1'), '^%+(%d+)$') or 0)
     if omitted > 0 then call('LREM', key, '-1', '+' .. int(omitted)) end

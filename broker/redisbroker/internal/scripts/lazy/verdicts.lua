@@ -9,7 +9,7 @@ function read_details(unit)
   local at = unit.details
   unit.pause_ms = tonumber(ARGV[at]) -- -1 for the usual backoff
   unit.jitter = tonumber(ARGV[at + 1]) -- from 0 to 1
-  unit.last_error = ARGV[at + 2] -- followed by a | and who made the attempt
+  unit.last_error = ARGV[at + 2] -- followed by a | and who made the attempt. Of a D that no handler has seen: parley.unattempted
   unit.reason = ARGV[at + 3] -- of P: max_postponement in ms, 0 for none. Of G: parley.suspect, to delay one
   unit.description = ARGV[at + 4] -- of P and G: refund, to return rate-limit tokens. Of a P whose call got no response: max_unanswered
   unit.changes = ARGV[at + 5] -- changed properties, of a rollback or a dead letter
@@ -66,6 +66,8 @@ local function dead_letter_unit(settlement, unit)
     entries[i] = {header = header, body = body, fields = all_fields}
   end
   local attempts, errors = hmget(queue.P .. 'att', refs, #refs), errors_of(queue, refs)
+  local last_error, marks = string.gsub(unit.last_error, '^parley%.unattempted', '')
+  local is_unattempted = marks > 0
   consume(queue, refs, 1, #refs)
   queue.locked = queue.locked - #refs
   for i, ref in ipairs(refs) do
@@ -79,7 +81,8 @@ local function dead_letter_unit(settlement, unit)
       else
         local deliveries, rollbacks, _, changes = att_parse(attempts[i], queue.epoch)
         bury(queue, now, ref, with_changes(header, put_over(changes, unit.changes)), body, unit.reason, unit.description, deliveries, rollbacks,
-          buried(errors[i], now, unit.last_error, unit.reason), unit.group)
+          buried(errors[i], now, last_error, unit.reason), unit.group)
+        if is_unattempted then note_buried(queue, unit.reason, header) end
       end
       local owner = owner_of(header)
       if owner ~= '' and byte(owner, 2) ~= 58 then gone(queue, owner, fields(header)[3], ref) end

@@ -311,6 +311,18 @@ func TestAScopeHidesAndProtectsOtherEntities(t *testing.T) {
 	s.wantCounts(foreign.orders, 1, 1)
 }
 
+func TestAScopeWithoutPluginsDoesNotLookLikeAnOutage(t *testing.T) {
+	t.Parallel()
+	s := withQueues(t, "mail")
+	const tile = "<span>Hosts</span>"
+	scoped, unscoped := s.login(api.RoleRead, "mail"), s.login(api.RoleRead)
+	if strings.Contains(scoped.get("").body, tile) || !strings.Contains(unscoped.get("").body, tile) {
+		t.Error("only the overview of the whole namespace should count no hosts")
+	}
+	scoped.get("hosts").want(http.StatusOK, "scope hides other hosts")
+	unscoped.get("hosts").want(http.StatusOK, "No host is up")
+}
+
 func TestLogin(t *testing.T) {
 	t.Parallel()
 	s := withQueues(t, "orders")

@@ -81,6 +81,13 @@ func TestHostsRejectAnotherEnvironment(t *testing.T) {
 	wantContains(t, string(plan), "max_delivery_count 7 → 8")
 }
 
+func TestAHostWarnsOfAForgottenEnvironment(t *testing.T) {
+	t.Parallel()
+	host := newCLI(t).start("serve", "-f", writeFile(t, "f.yaml", "queues: [{name: q}]\nenvironments: {production: {}}"))
+	host.ready()
+	wantContains(t, host.err.String(), "WARN", "only its top level applies")
+}
+
 func TestAnOlderRemoteGetsWarnings(t *testing.T) {
 	t.Parallel()
 	h, _ := newProductionHost(t)

@@ -12,6 +12,9 @@ import (
 	"parley/internal/remote"
 )
 
+// TopLevelWarning is for a user who may have forgotten --env.
+const TopLevelWarning = "the file has environments, but only its top level applies; select one with --env"
+
 // deploysOrDestroys reports whether a command must name its target. All that ask for confirmation do.
 func deploysOrDestroys(cmd *cobra.Command) bool {
 	verbs := []string{"deploy", "promote", "rollback", "upgrade", "recover", "disable", "delete", "clear", "dead-letter", "purge", "cancel", "end", "revoke", "lift-fence"}
@@ -40,7 +43,7 @@ func (c *Connector) identify(ctx context.Context, l *Link) error {
 	switch {
 	case opt.hostEnvironment != "":
 	case opt.environment == hostsettings.TopLevel && c.Settings.namesTarget:
-		c.Out.Warn("the file has environments, but only its top level applies; select one with --env")
+		c.Out.Warn(TopLevelWarning)
 	case c.Settings.Environment == "":
 	case hasDefaultTarget && c.Settings.namesTarget:
 		return Usagef("no running host of %s has environment %s, and without -f, %s selects no namespace; name that with --namespace, or use --remote",

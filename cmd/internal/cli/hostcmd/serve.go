@@ -14,6 +14,7 @@ import (
 	"parley/cmd/internal/cli/cmdutil"
 	"parley/cmd/runtime/systemd"
 	"parley/host/config"
+	"parley/internal/hostsettings"
 	"parley/server"
 	"parley/tracing"
 )
@@ -57,6 +58,9 @@ set, it serves the HTTP API and the file's webhooks there, also without plugins.
 			f, opt, err := g.Settings.Load(file)
 			if err != nil {
 				return err
+			}
+			if hostsettings.EnvironmentOf(f) == hostsettings.TopLevel {
+				log.Warn(cmdutil.TopLevelWarning)
 			}
 			o := serverOptions(g.Settings, f, log)
 			o.Redis, o.Description, o.NoApply, o.Profiles = opt.Client(), g.Settings.Where(opt), noApply, profiles

@@ -125,6 +125,7 @@ func create(dir, lang, plugin string, workflow bool) ([]string, error) {
 		}
 		maps.Copy(own, more)
 	}
+	addWorkspace(dir, own)
 	all := languages[i].sdk()
 	maps.Copy(all, own)
 	if err := write(dir, all); err != nil {

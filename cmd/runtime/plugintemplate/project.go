@@ -114,6 +114,7 @@ func (p Project) Write(dir string) ([]string, error) {
 			delete(own, anyWillDo)
 		}
 	}
+	addWorkspace(dir, own)
 	if err := checkUnused(dir, own); err != nil { // before the slow build of a client
 		return nil, err
 	}

@@ -2,11 +2,14 @@
 
 package parleytest
 
-import "encoding/json"
+import (
+	"encoding/json"
+	"unicode/utf8"
+)
 
 // Delivery is a request of a webhook's sender.
 type Delivery struct {
-	Body  any    // a string is sent as it is, and any other value as JSON
+	Body  any    // a string or a []byte is sent as it is, and any other value as JSON
 	ID    string // default: a new one
 	Event string // only for a sender that has it in a header, such as GitHub
 }
@@ -14,13 +17,21 @@ type Delivery struct {
 // DeliverWebhook signs a delivery for a webhook of the config file, and posts it.
 func (d *Dev) DeliverWebhook(name string, delivery Delivery) {
 	d.t.Helper()
-	body, isText := delivery.Body.(string)
-	if !isText {
-		encoded, err := json.Marshal(delivery.Body)
+	var body string
+	switch given := delivery.Body.(type) {
+	case string:
+		body = given
+	case []byte:
+		body = string(given)
+	default:
+		encoded, err := json.Marshal(given)
 		if err != nil {
 			d.t.Fatalf("the body for webhook %s: %v", name, err)
 		}
 		body = string(encoded)
+	}
+	if !utf8.ValidString(body) {
+		d.t.Fatalf("the body for webhook %s is not UTF-8: a fixture delivers only text", name)
 	}
 	line, _ := json.Marshal(map[string]string{"webhook": name, "body": body, "id": delivery.ID, "event": delivery.Event}) // only strings
 	d.request("deliver " + string(line))

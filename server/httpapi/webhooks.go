@@ -202,7 +202,8 @@ func (h *Handler) storeDelivery(ctx context.Context, c *call, hook *endpoint, de
 	return h.store(asSender, c, hook.Queue, opt, m)
 }
 
-// SignWebhook returns the headers with which a webhook's sender would deliver body. It is for tests. id and event may be "".
+// SignWebhook returns the headers with which a webhook's sender would deliver body. It is for tests, so it rejects an event that the webhook
+// would ignore. id and event may be "".
 func (h *Handler) SignWebhook(name, id, event string, body []byte) (http.Header, error) {
 	hook := h.webhook(name)
 	if hook == nil {
@@ -211,6 +212,11 @@ func (h *Handler) SignWebhook(name, id, event string, body []byte) (http.Header,
 	header, err := hook.verifier.Load().Sign(webhook.Delivery{ID: id, Event: event}, body, time.Now())
 	if err != nil {
 		return nil, invalid("webhook %s: %v", name, err)
+	}
+	delivery, _ := hook.verifier.Load().Verify(header, body, time.Now()) // the delivery itself reports these two errors
+	event = hook.eventOf(body, delivery.Event)
+	if taken, err := hook.takes(event); err == nil && !taken {
+		return nil, invalid("webhook %s would ignore the event %q: its events are %s", name, event, strings.Join(hook.Events, ", "))
 	}
 	return header, nil
 }

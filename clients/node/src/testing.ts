@@ -27,7 +27,7 @@ export interface Dev<Queues extends object = Record<string, unknown>> extends Cl
   readonly token: string;
   /** The URL of a database of the config file, or of its fresh one. Close your connections to that before close. */
   databaseUrl(name: string): string;
-  /** Signs a delivery for a webhook of the config file, and posts it. A string is sent as it is, and any other body as JSON. */
+  /** Signs a delivery for a webhook of the config file, and posts it. A string or its UTF-8 bytes are sent as they are, and any other body as JSON. */
   deliverWebhook(name: string, body: unknown, options?: { id?: string; event?: string }): Promise<void>;
   /** The messages of a queue, or of a path such as orders/$DeadLetterQueue, once nothing more happens without a jump of the clock. */
   peek(queue: string): Promise<Message[]>;
@@ -134,7 +134,8 @@ export async function startDev<Queues extends object = Record<string, unknown>>(
     advance,
     async deliverWebhook(webhook: string, body: unknown, { id, event, ...rest }: { id?: string; event?: string } = {}) {
       rejectUnknown(rest);
-      await dev.request(`deliver ${JSON.stringify({ webhook, body: typeof body === "string" ? body : JSON.stringify(body), id, event })}`);
+      const given = body instanceof Uint8Array ? new TextDecoder("utf-8", { fatal: true, ignoreBOM: true }).decode(body) : body;
+      await dev.request(`deliver ${JSON.stringify({ webhook, body: typeof given === "string" ? given : JSON.stringify(given), id, event })}`);
     },
     async peek(queue: string) {
       await advance(0);

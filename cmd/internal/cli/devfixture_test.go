@@ -107,6 +107,17 @@ func TestDevFixtureWaitsForALockButNotForAnUnreadQueue(t *testing.T) {
 	}
 }
 
+func TestDevFixtureRejectsAnEventThatItsWebhookIgnores(t *testing.T) {
+	t.Parallel()
+	secret := writeFile(t, "secret", "a secret")
+	f := startDevFixture(t, fmt.Sprintf("queues: [{name: q}]\nwebhooks: [{name: gh, provider: github, secret: 'file:%s', queue: q, events: [release]}]", secret))
+	wantContains(t, f.advance(`deliver {"webhook": "gh", "body": "{}", "event": "releaes"}`).Text, `ignore the event "releaes"`, "its events are release")
+	f.advance(`deliver {"webhook": "gh", "body": "{}", "event": "release"}`)
+	if stored := f.advance("peek q").Messages; len(stored) != 1 {
+		t.Errorf("the queue has %+v", stored)
+	}
+}
+
 func TestDevFixtureEndsOnMistakes(t *testing.T) {
 	t.Parallel()
 	const plugin = "queues: [{name: q}]\nplugins: [{name: p, source: missing.wasm, queue: q}]"

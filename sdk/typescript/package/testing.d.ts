@@ -22,7 +22,7 @@ export interface Dev {
   databaseUrl(name: string): string;
   /** Starts a job with the input as JSON. */
   startJob<Result = unknown>(queue: string, input: unknown, options?: { type?: string; id?: string }): Promise<Job<Result>>;
-  /** Signs a delivery for a webhook of the config file, and posts it. A string is sent as it is, and any other body as JSON. */
+  /** Signs a delivery for a webhook of the config file, and posts it. A string or its UTF-8 bytes are sent as they are, and any other body as JSON. */
   deliverWebhook(name: string, body: unknown, options?: { id?: string; event?: string }): Promise<void>;
   /** The messages of a queue, or of a path such as orders/$DeadLetterQueue, once nothing more happens without a jump of the clock. */
   peek(queue: string): Promise<PeekedMessage[]>;

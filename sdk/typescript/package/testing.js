@@ -103,7 +103,8 @@ export async function startDev(options = {}) {
   /** @type {Dev["deliverWebhook"]} */
   async function deliverWebhook(webhook, body, { id, event, ...rest } = {}) {
     rejectUnknown(rest);
-    await request(`deliver ${JSON.stringify({ webhook, body: typeof body === "string" ? body : JSON.stringify(body), id, event })}`);
+    const given = body instanceof Uint8Array ? new TextDecoder("utf-8", { fatal: true, ignoreBOM: true }).decode(body) : body;
+    await request(`deliver ${JSON.stringify({ webhook, body: typeof given === "string" ? given : JSON.stringify(given), id, event })}`);
   }
 
   /** @type {Dev["peek"]} */

@@ -91,8 +91,9 @@ class Dev(Client):
         self._raise_failure()
 
     def deliver_webhook(self, name: str, body: object, *, id: str = "", event: str = "") -> None:
-        """Signs a delivery for a webhook of the config file, and posts it. A str is sent as it is, and any other body as JSON."""
-        text = body if isinstance(body, str) else json.dumps(body)
+        """Signs a delivery for a webhook of the config file, and posts it. A str or its bytes are sent as they are, and any other body as JSON."""
+        given = body.decode() if isinstance(body, bytes) else body
+        text = given if isinstance(given, str) else json.dumps(given)
         self._request("deliver " + json.dumps({"webhook": name, "body": text, "id": id, "event": event}))
 
     def peek(self, queue: str) -> list[dict[str, Any]]:

@@ -72,7 +72,7 @@ func TestTheWarehouseReleasesTheReservationOfACancelledOrder(t *testing.T) {
 func TestWebhooksOrderAndPayAndTheOwnerGetsADigest(t *testing.T) {
 	s := startShop(t)
 	s.DeliverWebhook("orders", parleytest.Delivery{ID: "o-1", Body: order})
-	s.DeliverWebhook("payments", parleytest.Delivery{Body: map[string]string{"type": "payment.succeeded", "order": "o-1"}})
+	s.DeliverWebhook("payments", parleytest.Delivery{Body: []byte(`{"type": "payment.succeeded", "order": "o-1"}`)})
 	s.Advance(61 * time.Minute)
 	if mail := s.Peek("mail"); len(mail) != 1 || mail[0].Body != "Sold: lamp" {
 		t.Errorf("the queue mail has %+v", mail)

@@ -21,7 +21,8 @@ def test_a_delivery_can_be_peeked_at(tmp_path: Path) -> None:
     config.write_text("queues: [{name: q}]\nwebhooks: [{name: gh, provider: github, secret: 'env:KEY', queue: q}]")
     with Dev(config, env={"KEY": "a secret"}) as dev:
         dev.deliver_webhook("gh", {"a": 1}, id="d1", event="push")
-        assert [(m["message_id"], m["body"]) for m in dev.peek("q")] == [("d1", '{"a": 1}')]
+        dev.deliver_webhook("gh", b'{"b":2}', id="d2", event="push")
+        assert [(m["message_id"], m["body"]) for m in dev.peek("q")] == [("d1", '{"a": 1}'), ("d2", '{"b":2}')]
 
 
 def test_mistakes_are_named(monkeypatch: pytest.MonkeyPatch) -> None:

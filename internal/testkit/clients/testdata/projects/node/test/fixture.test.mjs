@@ -27,6 +27,8 @@ test("a webhook's delivery can be peeked at", async (t) => {
   await dev.deliverWebhook("gh", { pad: "x".repeat(100_000) }, { id: "d1", event: "push" });
   const [message] = await dev.peek("q");
   assert.deepEqual([message.message_id, message.properties.event, await dev.peek("q/$DeadLetterQueue")], ["d1", "push", []]);
+  await dev.deliverWebhook("gh", Buffer.from('{"b":2}'), { event: "push" });
+  assert.equal((await dev.peek("q"))[1].body, '{"b":2}');
   await assert.rejects(dev.deliverWebhook("typo", ""), /no webhook "typo"/);
   await assert.rejects(dev.peek("typo"), /typo/);
 });

@@ -229,7 +229,7 @@ func TestEveryCommandHasARemoteRowOrAReason(t *testing.T) {
 
 // volatile is what differs between two runs: times, durations, random ids, and who ran a command where.
 var volatile = regexp.MustCompile(strings.Join([]string{
-	`\d{4}-\d\d-\d\d[T ][\d:.]+(Z| ?[A-Z]{3}\b|[+-][\d:]{5})?`, `\b\d[\d.]*(e-\d+)? ?(µs|ms|s)\b`, `_seconds":[\d.e-]+`, `\b\d{13}-\d+\b`,
+	`\d{4}-\d\d-\d\d[T ][\d:.]+(Z| ?[A-Z]{3}\b|[+-][\d:]{5})?`, `\b(\d+m)?\d[\d.]*(e-\d+)? ?(µs|ms|s|m)\b`, `_seconds":[\d.e-]+`, `\b\d{13}-\d+\b`,
 	`\b[0-9a-f]{16,36}\b`, `\b[0-9a-f]{8}-[0-9a-f-]{27}\b`, `\b\d+-[\w-]{8}\B?`, `(id +|id":"|(?m:^))[a-z2-7]{12}\b`, `message id +\S+`, `\b[A-Z2-7]{10}\S+`,
 	`"parley.planned":"\d+"`, `token:ci`, `\w+@[\w.-]+`, `[\w.-]+:\d+-\d+`, `namespace \S+ \(.*`,
 }, "|"))

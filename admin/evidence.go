@@ -36,7 +36,8 @@ type evidence struct {
 	deadReason      string           // the most frequent one
 	err             error            // why some of it is missing
 
-	isIncomplete bool // examineTime was over
+	finishesNothing bool // its consumers are busy, and no attempt has ended lately
+	isIncomplete    bool // examineTime was over
 }
 
 // examineTime bounds the reading of evidence, since an outage may make thousands of queues suspicious at once. The rest are judged by their counts,
@@ -59,7 +60,7 @@ func (a *Admin) newExaminer(ctx context.Context) *examiner {
 	}
 }
 
-// examine also corrects q.RecentDead, and q.HeldBack if slow calls are what keeps the readers busy.
+// examine also corrects q.RecentDead, and q.HeldBack if slow calls or blocked handlers are what keeps the readers busy.
 func (x *examiner) examine(ctx context.Context, q *api.Queue, monitors []broker.MonitorReport, traffic broker.Traffic) *evidence {
 	e := &evidence{monitors: monitors, traffic: traffic}
 	note := func(err error) {
@@ -91,7 +92,7 @@ func (x *examiner) examine(ctx context.Context, q *api.Queue, monitors []broker.
 	}
 	e.postponed, err = stranded.Postponed(ctx, x.admin.broker, q.Info)
 	note(err)
-	e.longAttempt, err = stranded.LongAttempt(ctx, x.admin.broker, q.Info)
+	e.longAttempt, err = stranded.LongAttempt(ctx, x.admin.broker, q.Info, monitors)
 	note(err)
 	if q.HeldBack != nil && q.HeldBack.Limit == bottleneck.NoConsumer {
 		workers, err := x.workers()
@@ -110,8 +111,27 @@ func (x *examiner) examine(ctx context.Context, q *api.Queue, monitors []broker.
 		q.HeldBack = &api.HeldBack{Limit: bottleneck.Readers, Setting: q.HeldBack.Setting, Detail: fmt.Sprintf(
 			slowCallsPrefix+"%s to %s take %s each, and keep its readers busy; repair that service, or if this is its usual speed, raise max_queue_readers",
 			monitors[0].Plugin, slow.Destination, english.Seconds(slow.Mean))}
+	} else if q.HeldBack != nil && q.HeldBack.Limit == bottleneck.Readers {
+		if e.finishesNothing, err = x.admin.finishesNothing(ctx, q.Info); e.finishesNothing {
+			q.HeldBack = &api.HeldBack{Limit: bottleneck.Readers, Setting: q.HeldBack.Setting, Detail: "its handlers hold " + english.Plural(q.Counts.Locked, "message") +
+				" and have finished none lately; find what they wait for, such as a database lock, and raise " + q.HeldBack.Setting + " only if they always take so long"}
+		}
+		note(err)
 	}
 	return e
+}
+
+// finishesNothing reports whether no attempt has ended in the last two samples of the traffic, although messages have waited for as long.
+func (a *Admin) finishesNothing(ctx context.Context, q *broker.QueueInfo) (bool, error) {
+	const samples = 2
+	if q.LongestWait() < samples*broker.HistoryInterval {
+		return false, nil
+	}
+	recent, err := a.broker.ReadHistory(ctx, broker.HistoryResolution{Step: broker.HistoryInterval, Points: samples}, q.Name)
+	if err != nil || recent.Sampled[0] == 0 {
+		return false, err
+	}
+	return !slices.ContainsFunc(recent.Queues[q.Name], func(t broker.Traffic) bool { return t.Committed+t.Failed > 0 }), nil
 }
 
 func (a *Admin) readDeadLetters(ctx context.Context, q *api.Queue, e *evidence) error {

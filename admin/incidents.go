@@ -38,6 +38,8 @@ const (
 	runbookRedisDown    = "Redis is down"
 	runbookUnknown      = "The diagnosis is incomplete"
 	runbookStalled      = "Work makes no progress"
+	runbookExpiring     = "Messages expire"
+	runbookPaused       = "A queue is paused"
 	runbookFull         = "A queue is full"
 	runbookRedisFull    = "Redis is full"
 )
@@ -45,6 +47,12 @@ const (
 const (
 	maxErrorText    = 300
 	severalFailures = 5
+)
+
+// These precede a step that the role operate may not take.
+const (
+	asManager  = "with the manage role, "
+	asDeployer = "with the deploy or manage role, "
 )
 
 // incidentList collects incidents.
@@ -61,21 +69,21 @@ func stoppages(q *api.Queue, found *evidence) (list incidentList) {
 		inbound = "; " + english.Plural(q.Inbound, "message") + " for it in transmission"
 	}
 	switch {
-	case q.Info.Status == broker.QueueOff && d != nil:
+	case bottleneck.IsPoisoned(q.Info) && d != nil:
 		cause := fmt.Sprintf("Message %d failed %s in a row: %s", d.SequenceNumber, english.Plural(d.Failures, "time"), english.Truncate(d.LastError, maxErrorText))
 		removal := "remove the message"
 		if len(q.Services) > 0 && q.Info.Open > 0 {
 			removal = fmt.Sprintf("end its conversation with parley dialog end HANDLE --error 127 --description TEXT (parley message show %s %d has the handle)", word, d.SequenceNumber)
 		}
-		list.add(api.HealthOff, runbookOff, q.Name+" is OFF", cause+inbound, "fix the handler or "+removal+", then run parley queue enable "+word)
-	case q.Info.Status == broker.QueueOff:
-		list.add(api.HealthOff, runbookOff, q.Name+" is OFF", "A poison message stopped it"+inbound, "run parley queue enable "+word)
+		list.add(api.HealthOff, runbookOff, q.Name+" is OFF", cause+inbound, asManager+"fix the handler or "+removal+", then run parley queue enable "+word)
+	case bottleneck.IsPoisoned(q.Info):
+		list.add(api.HealthOff, runbookOff, q.Name+" is OFF", "A poison message stopped it"+inbound, asManager+"run parley queue enable "+word)
 	case q.Info.Status != broker.QueueActive:
 		by := "an operator"
 		if d != nil {
 			by = cmp.Or(d.Client, by)
 		}
-		list.add(api.HealthDisabled, runbookOff, q.Name+" is "+q.Status, "Disabled by "+by+inbound, "run parley queue enable "+word)
+		list.add(api.HealthDisabled, runbookPaused, q.Name+" is "+q.Status, "Disabled by "+by+inbound, asManager+"run parley queue enable "+word)
 	}
 	rejected := slices.IndexFunc(q.Transmission, func(t api.TransmissionTarget) bool { return t.Status != "" })
 	for _, task := range q.Blocked {
@@ -84,7 +92,7 @@ func stoppages(q *api.Queue, found *evidence) (list incidentList) {
 		case task.Task == "delivery":
 			list.add(api.HealthBlocked, runbookFenced, q.Name+" is fenced", cause, "restore the database; parley database list has its error")
 		default:
-			list.add(api.HealthBlocked, runbookMaintenance, q.Name+" is blocked", cause, "remove that cause; hosts keep retrying")
+			list.add(api.HealthBlocked, runbookMaintenance, q.Name+" is blocked", cause, "remove that cause, which takes the manage role if it is a queue's status or setting; hosts keep retrying")
 		}
 	}
 	cannotRun := func(m broker.MonitorReport) bool {
@@ -94,17 +102,17 @@ func stoppages(q *api.Queue, found *evidence) (list incidentList) {
 	if at := slices.IndexFunc(found.monitors, cannotRun); at >= 0 {
 		m := &found.monitors[at]
 		list.add(api.HealthBlocked, runbookNotConsumed, q.Name+" is not consumed", "Plugin "+m.Plugin+" cannot run: "+m.Recess,
-			"fix its config, or run parley plugin rollback "+english.ShellWord(m.Plugin))
+			"fix its config, or "+asDeployer+"run parley plugin rollback "+english.ShellWord(m.Plugin))
 	}
 	list = append(list, fullness(q.Info)...)
 	if q.ParkedGroups > 0 {
 		list.add(api.HealthBlocked, runbookDeadLetters, q.Name+" is blocked", english.Plural(q.ParkedGroups, "group")+" parked behind dead letters",
-			"resubmit or purge those of parley deadletter list "+word)
+			"resubmit those of parley deadletter list "+word+", or "+asManager+"purge them")
 	}
 	if rejected >= 0 {
 		t := &q.Transmission[rejected]
 		list.add(api.HealthBlocked, runbookTransmission, q.Name+" cannot transmit", english.Plural(t.Waiting, "message")+" for "+targetName(t.Target)+" must wait: "+t.Status,
-			"enable the target, make room in it, or define its service")
+			asManager+"enable the target, make room in it, or define its service")
 	}
 	return list
 }
@@ -119,7 +127,7 @@ func fullness(q *broker.QueueInfo) (list incidentList) {
 	if topic, name, isSubscription := broker.SplitSubscription(q.Name); isSubscription {
 		title = "Subscription " + name + " blocks topic " + topic
 	}
-	list.add(api.HealthBlocked, runbookFull, title, cause, "have it consumed, raise max_size, or run parley queue purge "+english.ShellWord(q.Name))
+	list.add(api.HealthBlocked, runbookFull, title, cause, "have it consumed, or "+asManager+"raise max_size or run parley queue purge "+english.ShellWord(q.Name))
 	return list
 }
 
@@ -130,6 +138,12 @@ func delays(q *api.Queue, found *evidence) (list incidentList) {
 		age = max(age, q.Info.At.Sub(cmp.Or(q.Info.Oldest, q.Info.At)))
 	}
 	limit, remedy := splitAdvice(held.Detail)
+	switch { // these remedies change the queue or its jobs, and the others a host's file or a worker
+	case held.Limit == bottleneck.Rate || held.Setting == "fairness.max_concurrency" && !found.finishesNothing:
+		remedy = asManager + remedy
+	case held.Limit == bottleneck.PinnedVersion || held.Limit == bottleneck.Suspects:
+		remedy += ", which takes the manage role"
+	}
 	hasNoConsumer := q.Counts.Locked == 0 && len(q.Hosts)+len(q.Workers)+q.Readers == 0 && q.ForwardTo == "" && q.Info.Topic == nil
 	switch {
 	case !q.Info.Status.CanReceive() || len(q.Blocked) > 0: // that is the cause
@@ -148,6 +162,8 @@ func delays(q *api.Queue, found *evidence) (list incidentList) {
 		section := runbookNotConsumed
 		if held.Limit == bottleneck.Rate {
 			section = runbookRateLimit
+		} else if found.finishesNothing {
+			section = runbookStalled
 		} else if strings.HasPrefix(held.Detail, slowCallsPrefix) {
 			section = runbookCallsSlow
 		}
@@ -174,14 +190,22 @@ func failures(q *api.Queue, found *evidence) (list incidentList) {
 	if found.lastError != "" {
 		lastError = "; latest error: " + english.Truncate(found.lastError, maxErrorText)
 	}
+	if bottleneck.IsLosing(q.Info, found.monitors, len(q.Workers) > 0) {
+		remedy := "start a host or a worker for it"
+		if !q.Info.Status.CanReceive() {
+			remedy = asManager + "run parley queue enable " + word
+		}
+		list.add(api.HealthFailing, runbookExpiring, "Messages of "+q.Name+" expire", fmt.Sprintf("Nothing receives from it, and its time to live has dropped %s in all, the latest %s ago",
+			english.Plural(q.Info.Expired, "message"), english.Duration(q.Info.At.Sub(q.Info.ExpiredAt))), remedy+"; the senders must send them again")
+	}
 	for _, v := range found.withdrawn {
 		list.add(api.HealthFailing, runbookCanary, q.Name+" has jobs on a withdrawn version",
 			fmt.Sprintf("Version %s of plugin %s was aborted or rolled back, and still has %s", broker.ShortDigest(v.Digest), v.Plugin, english.Plural(v.Jobs, "unfinished job")),
-			"run parley job upgrade "+word+" --recover")
+			asManager+"run parley job upgrade "+word+" --recover")
 	}
 	if n := q.Counts.TransferDeadLetter; n > 0 {
 		list.add(api.HealthFailing, runbookUndelivered, "Sends of "+q.Name+" did not arrive", english.Plural(n, "transfer dead letter")+": the target was disabled, full or deleted",
-			"fix the target, and resubmit those of parley deadletter list "+english.ShellWord(broker.FormatTransferDeadLetterPath(q.Name)))
+			asManager+"fix the target; then resubmit those of parley deadletter list "+english.ShellWord(broker.FormatTransferDeadLetterPath(q.Name)))
 	}
 	onlyTransfers := q.Counts.DeadLetter == 0 && q.Counts.TransferDeadLetter >= q.RecentDead
 	if hasNew := q.RecentDead > 0 && !onlyTransfers; hasNew || found.deadJobs > 0 {
@@ -208,7 +232,7 @@ func failures(q *api.Queue, found *evidence) (list incidentList) {
 			cause += ", the latest on version " + broker.ShortDigest(s.latest.Version)
 		}
 		list.add(api.HealthFailing, runbookJobsFail, "Workflows of "+q.Name+" fail", cause+": "+english.Truncate(s.latest.Error, maxErrorText),
-			"fix the cause or roll the plugin back, and rerun those of parley job list "+word+" --status failed")
+			"fix the cause, or "+asDeployer+"roll the plugin back; then rerun those of parley job list "+word+" --status failed")
 	}
 	if found.jobs.isUnknown {
 		list.add(api.HealthFailing, runbookJobsFail, "Workflows of "+q.Name+" fail", "A workflow failed in the last "+english.Duration(inflowSpan), "read its error in the console's traces")
@@ -225,12 +249,12 @@ func failures(q *api.Queue, found *evidence) (list incidentList) {
 			cause += "; " + english.Plural(more, "more conversation") + " had none"
 		}
 		list.add(api.HealthFailing, runbookUnanswered, "Conversations of "+q.Name+" have had no reply", cause,
-			"if one is due, fix the service, and tell the caller with parley dialog end "+oldest.FarHandle+" --error 127 --description TEXT")
+			"if one is due, fix the service, and "+asManager+"tell the caller with parley dialog end "+oldest.FarHandle+" --error 127 --description TEXT")
 	}
 	if at := slices.IndexFunc(found.monitors, func(m broker.MonitorReport) bool { return m.Refused != "" }); at >= 0 {
 		m := &found.monitors[at]
 		list.add(api.HealthFailing, runbookNotConsumed, "A host rejects the deployed version of "+m.Plugin, english.Truncate(m.Refusal, maxErrorText),
-			"remove that cause, or run parley plugin rollback "+english.ShellWord(m.Plugin))
+			"remove that cause, or "+asDeployer+"run parley plugin rollback "+english.ShellWord(m.Plugin))
 	}
 	if found.err != nil {
 		list.add(api.HealthFailing, runbookRedisDown, q.Name+" could not be examined", sharedText(found.err), "run parley doctor on a host")
@@ -277,12 +301,24 @@ func failingAttempts(q *api.Queue, found *evidence, lastError string) (list inci
 func stalls(q *api.Queue, found *evidence) (list incidentList) {
 	isExplained := q.HeldBack != nil && (q.HeldBack.Limit == bottleneck.Circuit || q.HeldBack.Limit == bottleneck.PinnedVersion)
 	if p := found.postponed; p != nil && !isExplained {
-		list.add(api.HealthFailing, runbookStalled, "Jobs of "+q.Name+" are postponed", fmt.Sprintf("Job %s has been postponed %s in %s: %s",
-			p.Job.ID, english.Plural(p.Times, "time"), english.Duration(q.Info.At.Sub(p.Since)), english.Truncate(p.Job.Error, maxErrorText)),
-			"remove that cause, such as by rolling its workers back; see parley job show "+english.ShellWord(q.Name)+" "+english.ShellWord(p.Job.ID))
+		m, word := &p.Message, english.ShellWord(q.Name)
+		kind, name, details := "Message", fmt.Sprint(m.SequenceNumber), fmt.Sprint("parley message show ", word, " ", m.SequenceNumber)
+		if q.Info.Jobs.On() {
+			kind, name, details = "Job", m.MessageID, "parley job show "+word+" "+english.ShellWord(m.MessageID)
+		}
+		remedy := "remove that cause, such as by rolling its workers back"
+		if strings.HasPrefix(m.LastError, "UnknownMessageType:") {
+			remedy = "start a worker with a handler for the type " + m.Type + ", or another one if those are busy"
+		}
+		list.add(api.HealthFailing, runbookStalled, kind+"s of "+q.Name+" are postponed", fmt.Sprintf("%s %s has been postponed %s in %s: %s", kind, name,
+			english.Plural(m.Postponements(), "time"), english.Duration(q.Info.At.Sub(p.Since)), english.Truncate(m.LastError, maxErrorText)), remedy+"; see "+details)
 	}
 	if a := found.longAttempt; a != nil {
-		cause, remedy := fmt.Sprintf("Worker %s has held a message for %s", a.Name, english.Duration(q.Info.At.Sub(a.Since))), "find what its handler waits for, or restart it"
+		holder := "Worker "
+		if a.Host {
+			holder = "Host "
+		}
+		cause, remedy := holder+a.Name+" has held a message for "+english.Duration(q.Info.At.Sub(a.Since)), "find what its handler waits for, or restart it"
 		if a.Job.Cancelling {
 			cause += ", and job " + a.Job.ID + " still runs although it was cancelled"
 		} else if a.Job.ID != "" {

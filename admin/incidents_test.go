@@ -231,3 +231,46 @@ func TestAnOldFaultOfAPluginIsNoIncidentOfAnEmptyQueue(t *testing.T) {
 		}
 	}
 }
+
+func TestExpiredMessagesAreCountedAndAreAnIncidentUntilOneIsConsumed(t *testing.T) {
+	t.Parallel()
+	a, ctx := connect(t, redistest.Shared(t).URL(), redistest.Namespace(t)), t.Context()
+	kept := broker.DefaultQueue("kept", false)
+	kept.DeadLetterTTL = true
+	_, err := a.broker.Apply(ctx, broker.Definitions{Queues: []broker.QueueSettings{broker.DefaultQueue("otp", false), kept}}, false)
+	must(t, err)
+	emptied := func(name string) (q api.Queue) {
+		redistest.Eventually(t, name+" to be empty", func() bool {
+			q, err = a.Queue(ctx, name)
+			return err == nil && q.Counts.Ready+q.Counts.Retrying == 0
+		})
+		return q
+	}
+	expire := func(name string, count int) api.Queue {
+		for range count {
+			_, err := a.broker.Send(ctx, name, broker.Outgoing{TTL: time.Millisecond})
+			must(t, err)
+		}
+		return emptied(name)
+	}
+	if q := expire("kept", 1); q.Expired != 0 {
+		t.Errorf("%d dead letters count as dropped", q.Expired)
+	}
+	expire("otp", 2)
+	q := expire("otp", 7)
+	if q.Expired != 9 || len(q.Incidents) != 1 || q.Incidents[0].Runbook != runbookExpiring {
+		t.Errorf("%d have expired, with %+v", q.Expired, q.Incidents)
+	}
+	if bottleneck.IsLosing(q.Info, nil, true) || bottleneck.IsLosing(q.Info, []broker.MonitorReport{{}}, false) {
+		t.Error("it is an incident with a live consumer")
+	}
+	_, err = a.broker.Send(ctx, "otp", broker.Outgoing{})
+	must(t, err)
+	got, err := a.broker.Receive(ctx, "otp", broker.ReceiveOptions{Max: 1})
+	must(t, err)
+	_, err = a.broker.Settle(ctx, "otp", got[0].Token, broker.Settlement{Verdict: broker.VerdictCommit})
+	must(t, err)
+	if q = emptied("otp"); q.Expired != 9 || len(q.Incidents) > 0 {
+		t.Errorf("after a receive %d have expired, with %+v", q.Expired, q.Incidents)
+	}
+}

@@ -20,7 +20,7 @@ const (
 )
 
 // memoryAdvice works in every case: which part to remove depends on what fills Redis.
-const memoryAdvice = "raise maxmemory, or remove what parley queue memory shows"
+const memoryAdvice = "raise maxmemory, or " + asManager + "remove what parley queue memory shows"
 
 // memoryWarning says what happens at a server's level of memory, or returns "" if it has room.
 func memoryWarning(m broker.ServerMemory) string {

@@ -68,7 +68,7 @@ func databaseIncidents(d *broker.DatabaseReport) (list incidentList) {
 	}
 	if d.PendingFor >= lagThreshold {
 		list.add(api.HealthLagging, runbookDatabase, title, "The effects of "+english.Plural(d.PendingReceipts, "committed transaction")+" are pending",
-			"release the lock of their session, create their queue again, or free memory in Redis")
+			"release the lock of their session, free memory in Redis, or "+asManager+"create their queue again")
 	}
 	if d.FenceIsLate {
 		list.add(api.HealthFailing, runbookFenced, "Database "+d.Name+" has a late recovery fence",

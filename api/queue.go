@@ -215,6 +215,8 @@ type QueueState struct {
 	HealthDetail string `json:"health_detail"`       // what causes it
 	RecentDead   int64  `json:"recent_dead_letters"` // dead-lettered in the last five minutes
 
+	Expired int64 `json:"expired,omitempty"` // total messages that were dropped at their time to live
+
 	Incidents []Incident `json:"incidents,omitempty"`            // the worst first
 	Inbound   int64      `json:"inbound_transmission,omitempty"` // messages that wait for it in the transmission queues of others
 
@@ -258,7 +260,7 @@ type Disabled struct {
 func NewQueueState(q *broker.QueueInfo, serving map[string][]string) *QueueState {
 	s := QueueState{
 		Oldest: Time(q.Oldest), Hosts: append([]string{}, serving[q.Name]...), DeadBy: append([]string{}, serving[broker.FormatDeadLetterPath(q.Name)]...),
-		HeldBy: []Holder{}, WaitingSince: Time(q.WaitingSince),
+		HeldBy: []Holder{}, WaitingSince: Time(q.WaitingSince), Expired: q.Expired,
 	}
 	if d := q.Disabled; d != nil {
 		s.Disabled = &Disabled{Since: Time(d.Since), Reason: d.Reason, Client: d.Client, Failures: d.Failures}

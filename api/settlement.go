@@ -2,6 +2,7 @@ package api
 
 import (
 	"cmp"
+	"strings"
 	"time"
 
 	"parley/broker"
@@ -19,6 +20,9 @@ const (
 	ActionRelease    Action = "release"     // redeliver it without counting a delivery
 	ActionPostpone   Action = "postpone"    // redeliver it after a delay, without counting a delivery
 )
+
+// reasonNoHandler begins the description of a postponement by a worker that lacks the message's type. Older hosts would reject it as a Reason.
+const reasonNoHandler = "UnknownMessageType"
 
 // Settlement is an action with its options.
 type Settlement struct {
@@ -91,6 +95,9 @@ func (s Settlement) Broker(path string) (broker.Settlement, error) {
 		}, nil
 	case ActionPostpone:
 		postpone := broker.Settlement{Verdict: broker.VerdictPostpone, FailReason: broker.ReasonRemoteUnavailable, FailText: cmp.Or(s.Description, "postponed by its receiver")}
+		if text, hasNoHandler := strings.CutPrefix(s.Description, reasonNoHandler+": "); hasNoHandler {
+			postpone.FailReason, postpone.FailText = reasonNoHandler, text
+		}
 		if s.Delay != nil {
 			postpone.Pause = *s.Delay
 		}

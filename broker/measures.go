@@ -27,13 +27,13 @@ type QueueMeasures struct {
 	OldestDead time.Time // when the oldest dead letter was dead-lettered; zero: there is none
 
 	JobCounts map[JobStatus]int64 // nil unless it is a job queue
-	Monitors  []MonitorReport     // of all hosts; nil if no message is ready, locked or retrying
+	Monitors  []MonitorReport     // of all hosts; nil if no message is ready, locked or retrying, and ExpiredAt is zero
 	IsPolled  bool                // by a Node or Python worker; set like Monitors
 
-	// A host fills these in.
-	WithdrawnJobs      int64 // unfinished workflows on a version that was aborted or rolled back
-	UnansweredRequests int64 // of its initiators, which their service has consumed without a reply; at most 20
-	IsStalled          bool  // a job is postponed again and again, or a worker's attempt shows no progress
+	// A host fills these in. It leaves the last two nil if its search has run out of time.
+	WithdrawnJobs      int64  // unfinished workflows on a version that was aborted or rolled back
+	UnansweredRequests *int64 // of its initiators, which their service has consumed without a reply; at most 20
+	IsStalled          *bool  // a message is postponed again and again, or an attempt shows no progress
 }
 
 // MaxMeasuredReasons caps the dead-letter reasons that Measure reports per queue, because handlers can make up any number.

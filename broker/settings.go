@@ -309,6 +309,12 @@ type QueueInfo struct {
 	WaitingSince time.Time
 
 	WaitingSuspects int64 // suspects of a crash that wait until a process admits them; part of Counts.Retrying
+
+	Expired int64 // total messages that were dropped at their TTL, and left no dead letter
+	// ExpiredAt is when that last happened to one that no handler had failed or postponed; zero once a message has been completed under a lock token.
+	ExpiredAt time.Time
+
+	StalledMessage int64 // the sequence number of the latest one that is postponed again and again; 0: none. It may have left since
 }
 
 // LongestWait is the time since WaitingSince, or 0 if no message waits for a worker.

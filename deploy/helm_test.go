@@ -189,7 +189,7 @@ scrape_configs:
 		c.Errorf("KEDA's query returns %q with %q locked, want 42:\n%s", got, locked, query)
 	}
 	c.eventually("an alert", func() bool {
-		return promQL(server, `ALERTS{alertname="ParleyQueueOff",messaging_destination_name="stopped"}`) == "1"
+		return promQL(server, `ALERTS{alertname="ParleyQueuePaused",messaging_destination_name="stopped"}`) == "1"
 	})
 }
 

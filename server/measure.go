@@ -3,6 +3,7 @@ package server
 import (
 	"context"
 	"errors"
+	"math/rand/v2"
 	"slices"
 	"time"
 
@@ -21,28 +22,41 @@ func (s *Server) measure(ctx context.Context) (broker.Measures, error) {
 		return m, err
 	}
 	var withdrawn map[string][]broker.HeldVersion
-	var jobsErr, requestsErr, stallErr error
+	var jobsErr error
 	if slices.ContainsFunc(m.Queues, func(q broker.QueueMeasures) bool { return q.Jobs.On() }) {
 		withdrawn, jobsErr = stranded.Jobs(ctx, s.broker)
 	}
 	stored, settingsErr := s.broker.HostSettings(ctx)
 	m.HostDifferences = len(hostsettings.Differences(hostsettings.Decode(stored)))
-	deadline := time.Now().Add(searchTime)
 	for i := range m.Queues {
-		q := &m.Queues[i]
-		for _, v := range withdrawn[q.Name] {
-			q.WithdrawnJobs += v.Jobs
+		for _, v := range withdrawn[m.Queues[i].Name] {
+			m.Queues[i].WithdrawnJobs += v.Jobs
 		}
-		if stallErr == nil && stranded.MayStall(&q.QueueInfo) && time.Now().Before(deadline) {
+	}
+	return m, errors.Join(err, jobsErr, settingsErr, s.searchQueues(ctx, m.Queues, time.Now().Add(searchTime)))
+}
+
+// searchQueues leaves nil what it could not find out. Its order is random, so that the same queues are not left out each time.
+func (s *Server) searchQueues(ctx context.Context, queues []broker.QueueMeasures, deadline time.Time) error {
+	var requestsErr, stallErr error
+	for _, i := range rand.Perm(len(queues)) {
+		q := &queues[i]
+		if !stranded.MayStall(&q.QueueInfo) {
+			q.IsStalled = new(false)
+		} else if stallErr == nil && time.Now().Before(deadline) {
 			postponed, postponedErr := stranded.Postponed(ctx, s.broker, &q.QueueInfo)
-			attempt, attemptErr := stranded.LongAttempt(ctx, s.broker, &q.QueueInfo)
-			q.IsStalled, stallErr = postponed != nil || attempt != nil, errors.Join(postponedErr, attemptErr)
+			attempt, attemptErr := stranded.LongAttempt(ctx, s.broker, &q.QueueInfo, q.Monitors)
+			if stallErr = errors.Join(postponedErr, attemptErr); stallErr == nil {
+				q.IsStalled = new(postponed != nil || attempt != nil)
+			}
 		}
 		if requestsErr == nil {
 			var found stranded.Requests
 			found, requestsErr = s.requests.Find(ctx, s.broker, &q.QueueInfo, deadline)
-			q.UnansweredRequests = int64(len(found.Initiators))
+			if !found.IsPartial || len(found.Initiators) > 0 {
+				q.UnansweredRequests = new(int64(len(found.Initiators)))
+			}
 		}
 	}
-	return m, errors.Join(err, jobsErr, settingsErr, requestsErr, stallErr)
+	return errors.Join(requestsErr, stallErr)
 }

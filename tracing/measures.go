@@ -15,8 +15,8 @@ import (
 // queueGauges are the per-queue gauges, which any host can report.
 type queueGauges struct {
 	messages, conversations, off, queueReaders, transmission, blocked, fenced, timers, dead, jobs metric.Int64ObservableGauge
-	arrivals, deadAdded, deadReasons, jobsEvicted                                                 metric.Int64ObservableCounter
-	heldBack, withdrawn, unanswered, full, stalled                                                metric.Int64ObservableGauge
+	arrivals, deadAdded, deadReasons, jobsEvicted, expired                                        metric.Int64ObservableCounter
+	heldBack, withdrawn, unanswered, full, stalled, paused, losing                                metric.Int64ObservableGauge
 	age, deadAge, rateLimit                                                                       metric.Float64ObservableGauge
 }
 
@@ -34,7 +34,10 @@ func makeQueueGauges(k *maker) queueGauges {
 		heldBack:      k.gauge(metricNames.QueueHeldBack, "1 while messages wait for a limit, with the setting that lifts it"),
 		withdrawn:     k.gauge(metricNames.WithdrawnJobs, "Unfinished workflows on a version that was aborted or rolled back"),
 		unanswered:    k.gauge(metricNames.Unanswered, "Requests that their service has consumed, and that have had no reply for a minute; at most 20"),
-		stalled:       k.gauge(metricNames.QueueStalled, "1 while a job is postponed again and again, or an attempt of a worker shows no progress; absent on an idle queue"),
+		stalled:       k.gauge(metricNames.QueueStalled, "1 while a message is postponed again and again, or an attempt shows no progress; absent on an idle queue"),
+		paused:        k.gauge(metricNames.QueuePaused, "1 while an operator has stopped its receives; otherwise absent"),
+		expired:       k.counter(metricNames.QueueExpired, "Messages that were dropped at their time to live; absent until it has a default one or has dropped any"),
+		losing:        k.gauge(metricNames.QueueLosing, "1 while its messages expire and nothing receives from it; absent like the count of expired messages"),
 		full:          k.gauge(metricNames.QueueFull, "1 while max_size leaves no room for an average message; absent without one"),
 		timers:        k.gauge(metricNames.QueueTimers, "Timers, schedules and scheduled messages that wait for their time, and those that are late"),
 		jobs:          k.gauge(metricNames.QueueJobs, "Jobs by status; finished ones while they are kept"),
@@ -104,9 +107,18 @@ func (g *queueGauges) readQueue(q *broker.QueueMeasures, limit *reasonLimit, o m
 	if q.JobCounts != nil {
 		o.ObserveInt64(g.withdrawn, q.WithdrawnJobs, set)
 	}
-	o.ObserveInt64(g.unanswered, q.UnansweredRequests, set)
-	if q.Counts.Locked+q.Counts.Retrying > 0 {
-		o.ObserveInt64(g.stalled, oneIf(q.IsStalled), set)
+	if q.UnansweredRequests != nil {
+		o.ObserveInt64(g.unanswered, *q.UnansweredRequests, set)
+	}
+	if q.IsStalled != nil && (*q.IsStalled || q.Counts.Locked+q.Counts.Retrying > 0) {
+		o.ObserveInt64(g.stalled, oneIf(*q.IsStalled), set)
+	}
+	if q.DefaultTTL > 0 || q.Expired > 0 {
+		o.ObserveInt64(g.expired, q.Expired, set)
+		o.ObserveInt64(g.losing, oneIf(bottleneck.IsLosing(&q.QueueInfo, q.Monitors, q.IsPolled)), set)
+	}
+	if !q.Status.CanReceive() && !bottleneck.IsPoisoned(&q.QueueInfo) {
+		o.ObserveInt64(g.paused, 1, set)
 	}
 	if q.MaxSize > 0 {
 		o.ObserveInt64(g.full, oneIf(bottleneck.IsFull(&q.QueueInfo)), set)

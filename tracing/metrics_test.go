@@ -129,6 +129,11 @@ func TestMetricsPage(t *testing.T) {
 			t.Errorf("the page does not show %s\n%s", want, got)
 		}
 	}
+	for _, absent := range []string{"parley_queue_paused", "parley_queue_stalled", "parley_queue_requests_unanswered"} {
+		if strings.Contains(got, absent) {
+			t.Errorf("a poisoned queue that was not searched has %s", absent)
+		}
+	}
 }
 
 // TestPromtoolAcceptsTheMetrics: names with their units, kinds and help texts are as Prometheus wants them.

@@ -19,7 +19,7 @@ var metricNames = struct {
 	DatabaseUp, PendingReceipts, OutboxLag, OutboxStuck, RewoundQueues, FenceIsLate            string
 	RequestDuration, WebhookRejections, QueueJobs, JobDuration                                 string
 	QueueRateLimit, ReloadFailed, ExportFails, HostDifferences, WithdrawnJobs, Unanswered      string
-	QueueFull, QueueStalled                                                                    string
+	QueueFull, QueueStalled, QueuePaused, QueueExpired, QueueLosing                            string
 	CallDuration, StatementDuration, WorkflowSteps, JobsEvicted, JobsFailed                    string
 	TypeDeliveries, TypeDuration, SentMessages, ConsumedMessages, SendDuration                 string
 	ProcessMemory, ProcessCPU, ProcessUptime                                                   string
@@ -67,6 +67,9 @@ var metricNames = struct {
 	HostDifferences:    "parley.hosts.differences",
 	WithdrawnJobs:      "parley.queue.jobs.withdrawn",
 	QueueStalled:       "parley.queue.stalled",
+	QueuePaused:        "parley.queue.paused",
+	QueueExpired:       "parley.queue.messages.expired",
+	QueueLosing:        "parley.queue.losing",
 	QueueFull:          "parley.queue.full",
 	Unanswered:         "parley.queue.requests.unanswered",
 	JobsEvicted:        "parley.queue.jobs.evicted",

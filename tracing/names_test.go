@@ -37,7 +37,9 @@ func everything(t *testing.T) *bundle {
 			q.MaxSize, q.Counts.Retrying = 1<<20, 1
 			q.Status, q.Counts.Ready, q.Oldest, q.At = broker.QueueActive, 1, time.Unix(1, 0), time.Now() // held back, since nothing receives
 			q.FinishedJobs.EvictedEarly = map[string]int64{"maxmemory": 1}
-			return broker.Measures{Queues: []broker.QueueMeasures{{QueueInfo: q, JobCounts: map[broker.JobStatus]int64{broker.JobQueued: 1}}}, Servers: []broker.ServerMemory{{Addr: "redis:6379", Limit: 1}}, Masters: map[string]bool{"redis:6379": true}, Databases: []broker.DatabaseReport{{Name: "shop"}}}, nil
+			paused := broker.QueueInfo{QueueSettings: broker.QueueSettings{Name: "paused"}, Status: broker.QueueDisabled, Expired: 1}
+			searched := broker.QueueMeasures{QueueInfo: q, JobCounts: map[broker.JobStatus]int64{broker.JobQueued: 1}, UnansweredRequests: new(int64), IsStalled: new(bool)}
+			return broker.Measures{Queues: []broker.QueueMeasures{searched, {QueueInfo: paused}}, Servers: []broker.ServerMemory{{Addr: "redis:6379", Limit: 1}}, Masters: map[string]bool{"redis:6379": true}, Databases: []broker.DatabaseReport{{Name: "shop"}}}, nil
 		}
 	})
 	b.Watch(func() []host.MonitorInfo {

@@ -28,7 +28,7 @@ func (b *Broker) Measure(ctx context.Context) (m broker.Measures, err error) {
 func (b *Broker) addConsumers(ctx context.Context, queues []broker.QueueMeasures) error {
 	waiting := map[string]*broker.QueueMeasures{}
 	for i := range queues {
-		if q := &queues[i]; q.Counts.Ready+q.Counts.Locked+q.Counts.Retrying > 0 {
+		if q := &queues[i]; q.Counts.Ready+q.Counts.Locked+q.Counts.Retrying > 0 || !q.ExpiredAt.IsZero() {
 			waiting[q.Name] = q
 		}
 	}

@@ -147,6 +147,9 @@ func anyConversation(t *rapid.T) record.Conversation {
 	for range rapid.IntRange(0, 2).Draw(t, "lost") {
 		c.Lost = append(c.Lost, record.Gap{From: anyNumber.Draw(t, "from"), To: anyNumber.Draw(t, "to")})
 	}
+	if rapid.Bool().Draw(t, "has asked") {
+		c.UnansweredSince, c.UnansweredTypes = "1", rapid.SampledFrom([]string{"", ",", "a,b,"}).Draw(t, "types")
+	}
 	return c
 }
 

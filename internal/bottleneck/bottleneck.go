@@ -143,6 +143,24 @@ func busyHosts(monitors []broker.MonitorReport) *Bottleneck {
 	return &Bottleneck{Readers, "max_queue_readers", fmt.Sprintf("plugin %s may run %s at once; raise its max_queue_readers", monitors[0].Plugin, english.Plural(allowed, "attempt"))}
 }
 
+// IsPoisoned reports whether poison detection has stopped q. A program may set the same status on purpose.
+func IsPoisoned(q *broker.QueueInfo) bool {
+	return q.Status == broker.QueueOff && (q.Disabled == nil || q.Disabled.Reason != broker.DisabledByOperator)
+}
+
+// lossSpan is for how long the last message that has expired counts, if no consumer comes.
+const lossSpan = time.Hour
+
+// IsLosing reports whether messages of q have recently been dropped at their TTL, and there is still nothing that would receive the next.
+func IsLosing(q *broker.QueueInfo, monitors []broker.MonitorReport, isPolled bool) bool {
+	if q.ExpiredAt.IsZero() || q.At.Sub(q.ExpiredAt) > lossSpan {
+		return false
+	}
+	canRun := func(m broker.MonitorReport) bool { return !m.Paused && m.Recess == "" }
+	hasConsumer := isPolled || slices.ContainsFunc(monitors, canRun) || q.Counts.Locked > 0 || !q.NextToken.IsZero() || q.ForwardTo != ""
+	return !hasConsumer || !q.Status.CanReceive()
+}
+
 // IsFull reports whether q is nearly at its max_size, and has no room for a message of the average size of its own.
 func IsFull(q *broker.QueueInfo) bool {
 	room := int64(q.MaxSize) - q.QuotaBytes

@@ -23,64 +23,41 @@ type WorkStore interface {
 	Peek(ctx context.Context, path string, from int64, limit int) ([]broker.Message, error)
 }
 
-// When work counts as stalled. Handlers postpone on purpose with the reason of an outage, so that one gets more time.
-const (
-	mismatchTime        = time.Minute
-	outageTime          = 15 * time.Minute
-	outagePostponements = 10
-	attemptTime         = 5 * time.Minute
-	sampledJobs         = 100
-)
+// attemptTime is how long an attempt may show no progress.
+const attemptTime = 5 * time.Minute
 
 func oldestAge(q *broker.QueueInfo) time.Duration { return q.At.Sub(cmp.Or(q.Oldest, q.At)) }
 
 // MayStall reports whether the counts of a queue give a reason to call Postponed or LongAttempt.
 func MayStall(q *broker.QueueInfo) bool { return mayBePostponed(q) || mayRunLong(q) }
 
-func mayBePostponed(q *broker.QueueInfo) bool {
-	return q.Jobs.On() && q.Counts.Retrying > 0 && oldestAge(q) >= mismatchTime
-}
-
-// A lock_duration says that attempts may take so long.
-func longAttempt(q *broker.QueueInfo) time.Duration { return max(attemptTime, q.LockDuration) }
+func mayBePostponed(q *broker.QueueInfo) bool { return q.StalledMessage > 0 && !q.Oldest.IsZero() }
 
 func mayRunLong(q *broker.QueueInfo) bool {
-	return q.Counts.Locked > 0 && oldestAge(q) >= longAttempt(q)
+	return q.Counts.Locked > 0 && oldestAge(q) >= attemptTime
 }
 
-// Postponement is a job that is put back again and again. That counts as no failure.
+// Postponement is a message that is put back again and again. That counts as no failure.
 type Postponement struct {
-	Job   broker.Job
-	Times int64
-	Since time.Time
+	Message broker.Message
+	Since   time.Time
 }
 
-// Postponed examines the most often delivered of the newest jobs that are in a backoff. It returns nil unless that one is stalled.
+// Postponed returns the queue's StalledMessage, or nil if that has left or moved on.
 func Postponed(ctx context.Context, store WorkStore, q *broker.QueueInfo) (*Postponement, error) {
 	if !mayBePostponed(q) {
 		return nil, nil
 	}
-	page, err := store.ListJobs(ctx, q.Name, broker.JobRetrying, "", sampledJobs)
-	jobs := slices.DeleteFunc(page.Jobs, func(job broker.Job) bool { return job.Attempt < 2 || len(job.Attempts) == 0 })
-	if err != nil || len(jobs) == 0 {
+	found, err := store.Peek(ctx, q.Name, q.StalledMessage, 1)
+	if err != nil || len(found) == 0 {
 		return nil, err
 	}
-	job := slices.MaxFunc(jobs, func(a, b broker.Job) int { return a.Attempt - b.Attempt })
-	found, err := store.Peek(ctx, q.Name, job.SequenceNumber, 1)
-	if err != nil || len(found) == 0 || found[0].SequenceNumber != job.SequenceNumber {
-		return nil, err
-	}
-	times, _ := strconv.ParseInt(found[0].Properties[broker.PropertyPostponements], 10, 64) // absent unless it was postponed, like the next
-	since, _ := strconv.ParseInt(found[0].Properties[broker.PropertyPostponedSince], 10, 64)
-	p := &Postponement{job, times, time.UnixMilli(since)}
-	isStalled := times > int64(found[0].DeliveryCount) && q.At.Sub(p.Since) >= mismatchTime
-	if job.Attempts[len(job.Attempts)-1].Outcome == broker.ReasonRemoteUnavailable {
-		isStalled = times >= outagePostponements && q.At.Sub(p.Since) >= outageTime
-	}
-	if !isStalled {
+	m := found[0]
+	since, err := strconv.ParseInt(m.Properties[broker.PropertyPostponedSince], 10, 64)
+	if err != nil || m.SequenceNumber != q.StalledMessage || m.Status == broker.StatusScheduled || m.Status == broker.StatusDeferred {
 		return nil, nil
 	}
-	return p, nil
+	return &Postponement{m, time.UnixMilli(since)}, nil
 }
 
 // Attempt is one that has run for minutes without a sign of progress.
@@ -89,14 +66,18 @@ type Attempt struct {
 	Job broker.Job // zero on other queues
 }
 
-// LongAttempt returns nil if there is none. It leaves out the attempts of hosts, whose plugins have a time limit.
-func LongAttempt(ctx context.Context, store WorkStore, q *broker.QueueInfo) (*Attempt, error) {
+// LongAttempt returns nil if there is none. Only a job can report progress, so on other queues a host's attempt may also take half of its time limit.
+func LongAttempt(ctx context.Context, store WorkStore, q *broker.QueueInfo, monitors []broker.MonitorReport) (*Attempt, error) {
 	if !mayRunLong(q) {
 		return nil, nil
 	}
-	isOld := func(t time.Time) bool { return q.At.Sub(t) >= longAttempt(q) }
+	isOld := func(t time.Time) bool { return q.At.Sub(t) >= attemptTime }
 	whole, err := store.Queue(ctx, q.Name)
-	at := slices.IndexFunc(whole.Holders, func(h broker.Holder) bool { return !h.Host && !h.Since.IsZero() && isOld(h.Since) })
+	at := slices.IndexFunc(whole.Holders, func(h broker.Holder) bool {
+		allows := func(m broker.MonitorReport) bool { return q.At.Sub(h.Since) < m.Limits.Time/2 }
+		isAllowed := h.Host && !q.Jobs.On() && slices.ContainsFunc(monitors, allows)
+		return !h.Since.IsZero() && isOld(h.Since) && !isAllowed
+	})
 	if err != nil || at < 0 {
 		return nil, err
 	}

@@ -5,18 +5,19 @@ import (
 	"testing"
 	"time"
 
+	"parley/api"
 	"parley/broker"
 	"parley/broker/redisbroker"
 	"parley/internal/testkit/redistest"
 )
 
-// workshop has the job queue "jobs" with one job, a worker, and a clock that the test moves.
+// workshop has the queue "jobs" with one message, a worker, and a clock that the test moves.
 type workshop struct {
 	shop
 	now atomic.Int64
 }
 
-func newWorkshop(t *testing.T) *workshop {
+func newWorkshop(t *testing.T, hasJobs bool) *workshop {
 	w := new(workshop)
 	w.now.Store(time.Now().UnixMilli())
 	b, err := redisbroker.Open(t.Context(), redisbroker.Options{URL: redistest.Shared(t).URL(), Namespace: redistest.Namespace(t), Now: w.now.Load})
@@ -24,7 +25,9 @@ func newWorkshop(t *testing.T) *workshop {
 	w.ok(err)
 	t.Cleanup(func() { _ = b.Close() })
 	q := broker.DefaultQueue("jobs", false)
-	q.Jobs, q.OnDeadLetter = broker.DefaultJobs(), "park"
+	if hasJobs {
+		q.Jobs, q.OnDeadLetter = broker.DefaultJobs(), "park"
+	}
 	_, err = b.Apply(t.Context(), broker.Definitions{Queues: []broker.QueueSettings{q}}, false)
 	w.ok(err)
 	_, err = b.Send(t.Context(), "jobs", broker.Outgoing{MessageID: "a"})
@@ -46,30 +49,72 @@ func (w *workshop) queue() *broker.QueueInfo {
 	return &q
 }
 
-func TestAJobThatIsPostponedAgainAndAgainIsStalled(t *testing.T) {
+func TestAMessageThatIsPostponedAgainAndAgainIsStalled(t *testing.T) {
 	t.Parallel()
 	const pause = 30 * time.Second
-	for reason, want := range map[string]time.Duration{broker.ReasonJournalMismatch: time.Minute, broker.ReasonRemoteUnavailable: 15 * time.Minute} {
-		w := newWorkshop(t)
-		for elapsed := time.Duration(0); elapsed <= want; elapsed += pause {
-			_, err := w.Settle(t.Context(), "jobs", w.receive(), broker.Settlement{Verdict: broker.VerdictPostpone, FailReason: reason, Pause: pause - time.Second})
-			w.ok(err)
-			if found, err := Postponed(t.Context(), w, w.queue()); err != nil || (found != nil) != (elapsed == want) {
-				t.Fatalf("%s, after %v: %+v, %v", reason, elapsed, found, err)
+	requested := func(description string) broker.Settlement {
+		s, _ := api.Settlement{Action: api.ActionPostpone, Description: description}.Broker("jobs")
+		return s
+	}
+	for _, c := range []struct {
+		how  broker.Settlement
+		want time.Duration
+	}{
+		{broker.Settlement{Verdict: broker.VerdictPostpone, FailReason: broker.ReasonJournalMismatch}, time.Minute},
+		{requested("UnknownMessageType: no handler"), time.Minute},
+		{requested("the API is busy"), 15 * time.Minute},
+	} {
+		for _, hasJobs := range []bool{true, false} {
+			w := newWorkshop(t, hasJobs)
+			expect := func(when any, isStalled bool) {
+				if found, err := Postponed(t.Context(), w, w.queue()); err != nil || (found != nil) != isStalled {
+					t.Fatalf("%+v, with jobs %v, after %v: %+v, %v", c.how, hasJobs, when, found, err)
+				}
 			}
-			w.now.Add(pause.Milliseconds())
+			c.how.Pause = pause - time.Second
+			for elapsed := time.Duration(0); elapsed <= c.want; elapsed += pause {
+				_, err := w.Settle(t.Context(), "jobs", w.receive(), c.how)
+				w.ok(err)
+				expect(elapsed, elapsed == c.want)
+				w.now.Add(pause.Milliseconds())
+			}
+			token := w.receive()
+			_, err := w.Send(t.Context(), "jobs", broker.Outgoing{MessageID: "b"})
+			w.ok(err)
+			_, err = w.Settle(t.Context(), "jobs", token, broker.Settlement{Verdict: broker.VerdictCommit})
+			w.ok(err)
+			expect("its commit", false)
+		}
+	}
+}
+
+func TestALongAttemptOfAHostIsStalled(t *testing.T) {
+	t.Parallel()
+	monitors := []broker.MonitorReport{{Limits: broker.AttemptLimits{Time: time.Hour}}}
+	for hasJobs, want := range map[bool]time.Duration{true: 5 * time.Minute, false: 30 * time.Minute} {
+		w := newWorkshop(t, hasJobs)
+		reader, err := w.OpenReader(t.Context(), "jobs", broker.ReaderOptions{Slots: 1, Limit: 1})
+		w.ok(err)
+		_, err = reader.Turn(t.Context(), broker.TurnRequest{Free: []int{0}, Empty: 1, Top: 1})
+		w.ok(err)
+		for _, elapsed := range []time.Duration{want - time.Minute, want + time.Minute} {
+			q := w.queue()
+			q.At = q.At.Add(elapsed)
+			if found, err := LongAttempt(t.Context(), w, q, monitors); err != nil || (found != nil && found.Host) != (elapsed > want) {
+				t.Errorf("with jobs %v, after %v: %+v, %v", hasJobs, elapsed, found, err)
+			}
 		}
 	}
 }
 
 func TestAnAttemptWithoutProgressIsStalled(t *testing.T) {
 	t.Parallel()
-	w := newWorkshop(t)
+	w := newWorkshop(t, true)
 	token := w.receive()
 	isStalledAfter := func(d time.Duration) bool {
 		q := w.queue()
 		q.At = q.At.Add(d) // a lock's age is by the real clock
-		found, err := LongAttempt(t.Context(), w, q)
+		found, err := LongAttempt(t.Context(), w, q, nil)
 		w.ok(err)
 		return found != nil && found.Job.ID == "a"
 	}

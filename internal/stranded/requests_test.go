@@ -34,10 +34,14 @@ func newShop(t *testing.T) *shop {
 	s.ok(err)
 	t.Cleanup(func() { _ = b.Close() })
 	_, err = b.Apply(t.Context(), broker.Definitions{
-		Queues:    []broker.QueueSettings{broker.DefaultQueue("front", true), broker.DefaultQueue("stock", true)},
-		Contracts: []broker.Contract{{Name: "Notes", Messages: map[string]broker.Direction{broker.TypeDefault: broker.ByInitiator}}},
+		Queues:       []broker.QueueSettings{broker.DefaultQueue("front", true), broker.DefaultQueue("stock", true)},
+		MessageTypes: []broker.MessageType{{Name: "note"}},
+		Contracts: []broker.Contract{
+			{Name: "Notes", Messages: map[string]broker.Direction{broker.TypeDefault: broker.ByInitiator}},
+			{Name: "Mixed", Messages: map[string]broker.Direction{broker.TypeDefault: broker.ByAny, "note": broker.ByInitiator}},
+		},
 		Services: []broker.Service{
-			{Name: "Front", Queue: "front", Contracts: []string{broker.ContractDefault}}, {Name: "Stock", Queue: "stock", Contracts: []string{broker.ContractDefault, "Notes"}},
+			{Name: "Front", Queue: "front", Contracts: []string{broker.ContractDefault}}, {Name: "Stock", Queue: "stock", Contracts: []string{broker.ContractDefault, "Notes", "Mixed"}},
 		},
 	}, false)
 	s.ok(err)
@@ -72,6 +76,13 @@ func (s *shop) consume() {
 	}
 }
 
+// answerOnce shows that Stock replies to messages without a type.
+func (s *shop) answerOnce() {
+	e := s.ask(toStock)
+	s.consume()
+	s.send(e.FarHandle)
+}
+
 // after returns the queue front as if it were read so much later.
 func after(d time.Duration) *broker.QueueInfo {
 	return &broker.QueueInfo{QueueSettings: broker.QueueSettings{Name: "front"}, Open: 1, At: time.Now().Add(d)}
@@ -104,6 +115,7 @@ func TestOnlyARequestThatNothingWillAnswerIsStranded(t *testing.T) {
 		{"the other has answered", true, func(s *shop, e broker.Endpoint) { s.send(delegate(s, e).FarHandle); s.consume() }},
 	} {
 		s := newShop(t)
+		s.answerOnce()
 		e := s.ask(toStock)
 		s.ask(broker.Dialog{From: "Front", To: "Stock", Contract: "Notes"})
 		s.consume()
@@ -117,9 +129,47 @@ func TestOnlyARequestThatNothingWillAnswerIsStranded(t *testing.T) {
 	}
 }
 
+func TestOnlyATypeThatItsServiceHasRepliedToIsARequest(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	begin := func(types ...string) broker.Endpoint {
+		e, err := s.Begin(t.Context(), broker.Dialog{From: "Front", To: "Stock", Contract: "Mixed"})
+		s.ok(err)
+		for _, messageType := range types {
+			_, err = s.SendOn(t.Context(), e.Handle, broker.Outgoing{Type: messageType})
+			s.ok(err)
+		}
+		s.consume()
+		e, err = s.Endpoint(t.Context(), e.Handle)
+		s.ok(err)
+		return e
+	}
+	expect := func(when string, want int) {
+		t.Helper()
+		if found, err := new(RequestFinder).Find(t.Context(), s, after(time.Hour), time.Now().Add(time.Hour)); err != nil || len(found.Initiators) != want {
+			t.Errorf("%s: %d are unanswered, want %d; %v", when, len(found.Initiators), want, err)
+		}
+	}
+	begin("note")
+	begin("")
+	begin("", "note")
+	expect("before any reply", 0)
+	s.send(begin("", "note").FarHandle)
+	s.send(begin("note", "").FarHandle)
+	expect("after replies that may be to either type", 0)
+	answered := begin("", "")
+	s.send(answered.FarHandle)
+	expect("after a reply to one type", 2)
+	_, err := s.SendOn(t.Context(), answered.Handle, broker.Outgoing{Type: "note"})
+	s.ok(err)
+	s.consume()
+	expect("after a note that follows a reply", 2)
+}
+
 func TestAResumedScanFindsOneUnansweredRequestAmongMany(t *testing.T) {
 	t.Parallel()
 	s := newShop(t)
+	s.answerOnce()
 	e := s.ask(toStock)
 	s.consume()
 	for range 3000 {

@@ -12,6 +12,7 @@ var evidencePages = map[string][]string{
 	"Jobs or workflow steps fail":  {"failed jobs", "failed attempts"},
 	"A conversation gets no reply": {"unanswered"},
 	"Messages stay in RETRYING":    {"failed attempts"},
+	"Messages expire":              {"hosts"},
 	"Work makes no progress":       {"hosts"},
 	"HTTP calls fail":              {"failed attempts"},
 	"HTTP calls are slow":          {"slow attempts"},

@@ -31,7 +31,7 @@ type listMessage struct {
 }
 
 type postponeRequest struct {
-	Description string         `json:"description,omitempty" doc:"The cause, kept in the message's history"`
+	Description string         `json:"description,omitempty" doc:"The cause, kept in the message's history. A worker without a handler for its type begins with 'UnknownMessageType: '"`
 	Delay       param.Duration `json:"delay,omitzero" doc:"Default 1s, doubling with each postponement to 5m"`
 }
 

@@ -52,8 +52,11 @@ func (c *call) worker(pollsLikeWorker bool) worker {
 
 func workerText(s string) string { return strings.ToValidUTF8(s[:min(len(s), maxWorkerText)], "") }
 
-// polling returns the context for the worker's receive.
+// polling returns the context for the worker's receive. Its locks get the name under which it is listed, beside the token, which vouches for it.
 func (w worker) polling(ctx context.Context) context.Context {
+	if w.name != "" {
+		ctx = broker.WithActor(ctx, w.name+" ("+broker.Actor(ctx)+")")
+	}
 	return workernote.ForProcess(ctx, w.process)
 }
 

@@ -42,7 +42,7 @@ func (s *site) scrape() scrape {
 	return all
 }
 
-// phaseMinutes exceeds the longest window of a rule plus its "for".
+// phaseMinutes exceeds the longest window of a rule plus its "for", except in a drill that is long.
 const phaseMinutes = 30
 
 var (

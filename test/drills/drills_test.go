@@ -51,6 +51,11 @@ func repairAPI(s *site) {
 	s.apiDelay.Store(0)
 }
 
+func endUnanswered(s *site) {
+	handle := s.find(`"far_conversation_handle":"([^"]+)"`, s.follow("dialog list --unanswered -o json"))
+	s.follow("dialog end " + handle + " --error 127 --description unanswered")
+}
+
 // tell sends a message that needs no reply.
 func (s *site) tell(d broker.Dialog, body string) {
 	s.withRedis("dialog end " + s.ask(d, broker.Outgoing{Body: []byte(body)}))
@@ -81,22 +86,25 @@ func (s *site) attemptAsAWorker(queue string, how broker.Settlement) {
 	}
 }
 
-// healthySystem has backoffs, waits of a week, a one-way dialog, and one declined order in twenty. The declined ones are the only ones that have ended.
+// healthySystem has backoffs, waits of a week, one-way dialogs, messages that expire behind a live consumer, and one declined order in twenty. The declined ones are the only ones that have ended.
 var healthySystem = drill{
 	name: "a healthy system",
 	config: `
 message_types: [{name: approve}, {name: approved}, {name: note}]
 contracts: [{name: Approval, messages: {approve: initiator, approved: target}}, {name: Notes, messages: {note: initiator}}]
-queues: [{name: orders, jobs: {}}, {name: mail, retry: {initial: 1h, max: 1h}}, {name: front}, {name: desk}, {name: log}]
-services: [{name: Front, queue: front}, {name: Desk, queue: desk, contracts: [Approval]}, {name: Log, queue: log, contracts: [Notes]}]
+queues: [{name: orders, jobs: {}}, {name: mail, retry: {initial: 1h, max: 1h}}, {name: front}, {name: desk}, {name: log}, {name: ticks, rate_limit: {rate: 1/m}}]
+services: [{name: Front, queue: front}, {name: Desk, queue: desk, contracts: [Approval]}, {name: Log, queue: log, contracts: [Notes, DEFAULT]}]
 plugins:
   - {name: shop, queue: orders, SHOP, top: 1}
   - {name: desk, queue: desk, SHOP, top: 1}
   - {name: mail, queue: mail, PUSH}
+  - {name: ticks, queue: ticks, PUSH}
   - {name: log, queue: log, PUSH}`,
 	cause: func(s *site) {
 		s.ask(broker.Dialog{From: "Front", To: "Desk", Contract: "Approval", Lifetime: broker.Forever}, broker.Outgoing{Type: "approve"})
 		s.ask(broker.Dialog{From: "Front", To: "Log", Contract: "Notes"}, broker.Outgoing{Type: "note"})
+		s.ask(broker.Dialog{From: "Front", To: "Log"}, broker.Outgoing{})
+		s.send("ticks", 20, broker.Outgoing{TTL: 3 * time.Second})
 		s.send("mail", 1, broker.Outgoing{Delay: 7 * 24 * time.Hour})
 		for range 10 {
 			s.order(18, "waiting")
@@ -110,28 +118,79 @@ plugins:
 
 // drills begins with those that take longest.
 var drills = []drill{{
-	name: "a service never replies", section: "A conversation gets no reply", config: services,
-	cause:  func(s *site) { s.ask(toStock, broker.Outgoing{}) },
+	name: "a service never replies", section: "A conversation gets no reply",
+	config: `
+queues: [{name: orders, jobs: {}}, {name: stock}]
+services: [{name: Stock, queue: stock, contracts: [DEFAULT]}]
+plugins: [{name: shop, queue: orders, SHOP, top: 1}, {name: stock, queue: stock, PUSH}]`,
+	cause:  func(s *site) { s.order(1, "reserved") },
 	says:   `service Stock has consumed has had no reply for \d`,
 	alerts: []string{"ParleyRequestsUnanswered"},
-	repair: func(s *site) {
-		handle := s.find(`"far_conversation_handle":"([^"]+)"`, s.follow("dialog list --unanswered -o json"))
-		s.follow("dialog end " + handle + " --error 127 --description unanswered")
-	},
+	repair: endUnanswered,
 }, {
-	name: "workers fail and postpone their jobs", section: "Work makes no progress",
-	config: "queues: [{name: mail, jobs: {}}, {name: orders, jobs: {}}]",
+	name: "a service stops replying", section: "A conversation gets no reply", config: services,
+	cause: func(s *site) {
+		answered, err := s.broker.Endpoint(s.Context(), s.ask(toStock, broker.Outgoing{}))
+		s.ok(err)
+		s.awaitIdle("stock")
+		_, err = s.broker.SendOn(s.Context(), answered.FarHandle, broker.Outgoing{})
+		s.ok(err)
+		s.ask(toStock, broker.Outgoing{})
+	},
+	says:   `service Stock has consumed has had no reply for \d`,
+	alerts: []string{"ParleyRequestsUnanswered"},
+	repair: endUnanswered,
+}, {
+	name: "workers fail, and lack a handler", section: "Work makes no progress",
+	config: "queues: [{name: mail, jobs: {}}, {name: docs, jobs: {}}]",
 	cause: func(s *site) {
 		s.await(3*broker.HistoryInterval, pageInterval, func() bool { return !strings.Contains(s.overview(), "No host has recorded") })
 		s.attemptAsAWorker("mail", broker.Settlement{Verdict: broker.VerdictRollback, FailReason: broker.ReasonHandlerError})
-		s.attemptAsAWorker("orders", broker.Settlement{Verdict: broker.VerdictPostpone, FailReason: broker.ReasonJournalMismatch})
+		s.send("docs", 1, broker.Outgoing{MessageID: "a", Type: "receipt"})
+		s.work("docs", func() (string, string) {
+			return "postpone", `{"delay": "2s", "description": "UnknownMessageType: no handler"}`
+		})
 	},
-	says:   `(?s)Attempts of mail fail. 5 of 5 attempts failed.*Job a has been postponed 5 times in .*JournalMismatch`,
+	says:   `(?s)Job a has been postponed \d+ times in 1.*a handler for the type receipt.*Attempts of mail fail. 5 of 5 attempts failed`,
 	alerts: []string{"ParleyWorkStalls"},
 	repair: func(s *site) {
 		s.follow("job cancel mail a")
-		s.follow("job cancel orders a")
+		s.follow("job cancel docs a")
 	},
+}, {
+	name: "handlers are blocked", section: "Work makes no progress", config: "queues: [{name: stock, jobs: {}, lock_duration: 5m}]",
+	cause: func(s *site) {
+		s.work("stock", s.completeWithAPI)
+		s.send("stock", 1, broker.Outgoing{})
+		s.awaitIdle("stock")
+		s.apiStatus.Store(0)
+		s.send("stock", 3, broker.Outgoing{})
+	},
+	says:   `stock is lagging. .*have finished none lately\s+Next: find what they wait for`,
+	alerts: []string{"ParleyMessagesWaitLong"},
+	repair: func(s *site) {
+		s.find(`held by +(.*vm:1 \(token:oncall\))`, s.follow("queue show stock"))
+		s.find(`\n(vm:1) `, s.follow("workers"))
+		repairAPI(s)
+	},
+}, {
+	name: "messages expire without a worker", section: "Messages expire", config: "queues: [{name: otp, default_message_time_to_live: 1s}]",
+	cause:  func(s *site) { s.send("otp", 9, broker.Outgoing{}) },
+	says:   `Messages of otp expire. .*dropped 9 messages`,
+	alerts: []string{"ParleyMessagesExpire"},
+	repair: func(s *site) {
+		s.find(`expired +(9) messages`, s.follow("queue show otp"))
+		s.work("otp", complete)
+	},
+}, {
+	name: "a pause is forgotten", section: "A queue is paused", config: mail,
+	cause: func(s *site) {
+		s.withRedis("queue disable mail --what receive")
+		s.send("mail", 1, broker.Outgoing{})
+	},
+	says:   `mail is receive_disabled. Disabled by`,
+	alerts: []string{"ParleyQueuePaused"}, silent: "ParleyQueueOff", isLong: true,
+	repair: func(s *site) { s.follow("queue enable mail") },
 }, {
 	name: "an API is slow", section: "HTTP calls are slow", config: mail,
 	cause: func(s *site) {

@@ -66,7 +66,7 @@ func (s *site) monitor() string {
 	return out
 }
 
-// follow runs a command of the drill's section of the runbook, and returns its output.
+// follow runs a command of the drill's section of the runbook, and returns its output. It needs no more than the role operate, unless monitor has said so.
 func (s *site) follow(line string) string {
 	s.Helper()
 	words := strings.Fields(line)
@@ -76,6 +76,11 @@ func (s *site) follow(line string) string {
 	}
 	if !strings.Contains(runbookSections(s.T)[s.section], command) {
 		s.Errorf("RUNBOOK: %q does not mention %s", s.section, command)
+	}
+	if out, err := s.command(line, "PARLEY_REMOTE="+s.entrance(), "PARLEY_TOKEN="+s.operator).CombinedOutput(); err == nil {
+		return string(out)
+	} else if !strings.Contains(s.advice, "manage role") {
+		s.Errorf("ROLE: monitor names none, and with operate, parley %s says: %s", line, out)
 	}
 	out, err := s.withToken(line)
 	if err != nil {

@@ -32,6 +32,8 @@ type drill struct {
 	cause  func(*site)
 	says   string // a regular expression for the cause, in the overview and in monitor
 	alerts []string
+	silent string // an alert that must not fire
+	isLong bool   // its alerts wait for longer than a phase
 	repair func(*site)
 }
 
@@ -83,17 +85,23 @@ func (s *site) run() {
 		s.Errorf("RUNBOOK: monitor does not lead to %q:\n%s", s.section, text)
 	}
 	s.Log(text)
-	var during scrape
+	s.advice = strings.Join(strings.Fields(text), " ")
+	var during []scrape
 	var firing []string
 	if !s.await(alertTimeout, scrapeEvery, func() bool {
-		during = s.scrape()
-		firing = s.firing(before, during)
+		if during = []scrape{before, s.scrape()}; s.isLong {
+			during = append(during, during[1], during[1])
+		}
+		firing = s.firing(during...)
 		return !slices.ContainsFunc(s.alerts, func(alert string) bool { return !slices.Contains(firing, alert) })
 	}) {
 		s.Errorf("ALERT: %v fire, want %v", firing, s.alerts)
 	}
+	if slices.Contains(firing, s.silent) {
+		s.Errorf("ALERT: %s fires", s.silent)
+	}
 	s.repair(s)
-	s.awaitQuiet(func() []scrape { return []scrape{before, during, s.scrape()} })
+	s.awaitQuiet(func() []scrape { return append(during, s.scrape()) })
 }
 
 func (s *site) awaitQuiet(phases func() []scrape) {

@@ -39,7 +39,9 @@ type site struct {
 	postgres   *pgtest.Server
 	database   pgtest.Database
 	hosts      []*host
-	token      string
+	token      string // with the role manage
+	operator   string // a token with the role operate
+	advice     string // what monitor has said
 	browser    *http.Client
 	loggedInAt string // the URL of a host
 
@@ -91,6 +93,8 @@ func newSite(t *testing.T, d *drill, shared *tools) *site {
 	var created struct{ Token string }
 	s.ok(json.Unmarshal([]byte(s.withRedis("token create oncall --role manage -o json")), &created))
 	s.token = created.Token
+	s.ok(json.Unmarshal([]byte(s.withRedis("token create operator --role operate -o json")), &created))
+	s.operator = created.Token
 	s.serve(d.config)
 	var err error
 	s.broker, err = redisbroker.Open(t.Context(), redisbroker.Options{URL: s.redis.URL()})

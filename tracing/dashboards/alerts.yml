@@ -11,6 +11,10 @@ groups:
         expr: |
           max by (service_namespace, messaging_destination_name) (parley_queue_off)
           or (queue:parley_queue_off:held and on (service_namespace) namespace:parley_redis_up:max == 0)
+      - record: queue:parley_queue_paused:held
+        expr: |
+          max by (service_namespace, messaging_destination_name) (parley_queue_paused)
+          or (queue:parley_queue_paused:held and on (service_namespace) namespace:parley_redis_up:max == 0)
       - record: queue:parley_queue_messages:held
         expr: |
           max by (service_namespace, messaging_destination_name, parley_state) (parley_queue_messages{parley_state=~"ready|locked"})
@@ -53,12 +57,29 @@ groups:
           summary: "A host of namespace {{ $labels.service_namespace }} cannot reach Redis{{ with $labels.server_address }} at {{ . }}{{ end }}, or Redis rejects writes"
           runbook: docs/operations/runbook.md#redis-is-down
       - alert: ParleyQueueOff
-        expr: max by (service_namespace, messaging_destination_name) (queue:parley_queue_off:held) > 0
+        expr: |
+          max by (service_namespace, messaging_destination_name) (queue:parley_queue_off:held) > 0
+          unless
+          max by (service_namespace, messaging_destination_name) (queue:parley_queue_paused:held) > 0
         for: 1m
         labels: {severity: critical}
         annotations:
           summary: "Queue {{ $labels.messaging_destination_name }} is off: nothing is received from it"
           runbook: docs/operations/runbook.md#a-queue-is-off
+      - alert: ParleyQueuePaused
+        expr: max by (service_namespace, messaging_destination_name) (queue:parley_queue_paused:held) > 0
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "Queue {{ $labels.messaging_destination_name }} has been paused for an hour"
+          runbook: docs/operations/runbook.md#a-queue-is-paused
+      - alert: ParleyMessagesExpire
+        expr: max by (service_namespace, messaging_destination_name) (parley_queue_losing) > 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "Messages of queue {{ $labels.messaging_destination_name }} expire, and nothing receives from it"
+          runbook: docs/operations/runbook.md#messages-expire
       - alert: ParleyQueueFenced
         expr: max by (service_namespace, messaging_destination_name) (parley_queue_fenced) > 0
         for: 1m
@@ -278,7 +299,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "A job of queue {{ $labels.messaging_destination_name }} is postponed again and again, or an attempt shows no progress"
+          summary: "A message of queue {{ $labels.messaging_destination_name }} is postponed again and again, or an attempt shows no progress"
           runbook: docs/operations/runbook.md#work-makes-no-progress
       - alert: ParleyQueueFull
         expr: max by (service_namespace, messaging_destination_name) (parley_queue_full) > 0

@@ -26,6 +26,57 @@ tests:
       - {series: 'parley_queue_off{service_namespace="shop",messaging_destination_name="orders"}', values: '1x5 0x20'}
     alert_rule_test:
       - {eval_time: 8m, alertname: ParleyQueueOff, exp_alerts: []}
+  - name: "ParleyQueueOff is silent: an operator has paused it"
+    interval: 1m
+    input_series:
+      - {series: 'parley_queue_off{service_namespace="shop",messaging_destination_name="orders"}', values: '0x5 1x20'}
+      - {series: 'parley_queue_paused{service_namespace="shop",messaging_destination_name="orders"}', values: '_x6 1x20'}
+    alert_rule_test:
+      - {eval_time: 20m, alertname: ParleyQueueOff, exp_alerts: []}
+  - name: "ParleyQueueOff is silent: Redis is down during a pause"
+    interval: 1m
+    input_series:
+      - {series: 'parley_queue_off{service_namespace="shop",messaging_destination_name="orders"}', values: '1x3 stale'}
+      - {series: 'parley_queue_paused{service_namespace="shop",messaging_destination_name="orders"}', values: '1x3 stale'}
+      - {series: 'parley_redis_up{service_namespace="shop"}', values: '1x3 0x20'}
+    alert_rule_test:
+      - {eval_time: 20m, alertname: ParleyQueueOff, exp_alerts: []}
+  - name: ParleyQueuePaused fires
+    interval: 1m
+    input_series:
+      - {series: 'parley_queue_paused{service_namespace="shop",messaging_destination_name="orders"}', values: '1x70'}
+    alert_rule_test:
+      - eval_time: 65m
+        alertname: ParleyQueuePaused
+        exp_alerts:
+          - exp_labels: {service_namespace: shop, messaging_destination_name: orders, severity: warning}
+            exp_annotations:
+              summary: "Queue orders has been paused for an hour"
+              runbook: docs/operations/runbook.md#a-queue-is-paused
+  - name: "ParleyQueuePaused is silent: in the first hour"
+    interval: 1m
+    input_series:
+      - {series: 'parley_queue_paused{service_namespace="shop",messaging_destination_name="orders"}', values: '1x70'}
+    alert_rule_test:
+      - {eval_time: 55m, alertname: ParleyQueuePaused, exp_alerts: []}
+  - name: ParleyMessagesExpire fires
+    interval: 1m
+    input_series:
+      - {series: 'parley_queue_losing{service_namespace="shop",messaging_destination_name="orders"}', values: '0x5 1x10'}
+    alert_rule_test:
+      - eval_time: 9m
+        alertname: ParleyMessagesExpire
+        exp_alerts:
+          - exp_labels: {service_namespace: shop, messaging_destination_name: orders, severity: warning}
+            exp_annotations:
+              summary: "Messages of queue orders expire, and nothing receives from it"
+              runbook: docs/operations/runbook.md#messages-expire
+  - name: "ParleyMessagesExpire is silent: its worker restarts"
+    interval: 1m
+    input_series:
+      - {series: 'parley_queue_losing{service_namespace="shop",messaging_destination_name="orders"}', values: '0x5 1 0x10'}
+    alert_rule_test:
+      - {eval_time: 6m, alertname: ParleyMessagesExpire, exp_alerts: []}
   - name: ParleyQueueFenced fires
     interval: 1m
     input_series:
@@ -706,7 +757,7 @@ tests:
         exp_alerts:
           - exp_labels: {service_namespace: shop, messaging_destination_name: orders, severity: warning}
             exp_annotations:
-              summary: "A job of queue orders is postponed again and again, or an attempt shows no progress"
+              summary: "A message of queue orders is postponed again and again, or an attempt shows no progress"
               runbook: docs/operations/runbook.md#work-makes-no-progress
   - name: "ParleyWorkStalls is silent: a rolling deploy"
     interval: 1m

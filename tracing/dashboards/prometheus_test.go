@@ -39,6 +39,7 @@ queues:
   - {name: reports, max_size: 1GiB, jobs: {}, max_delivery_count: 1, rate_limit: {rate: 100/s}}
   - {name: inventory, max_delivery_count: 1}
   - {name: outage}
+  - {name: paused, status: receive_disabled, default_message_time_to_live: 1h}
   - {name: flows, jobs: {}, max_delivery_count: 1}
 services: [{name: //shop/Orders, queue: shop}]
 plugins:

@@ -29,7 +29,7 @@ export function handlerOf(handlers: Handlers): (message: Message) => unknown {
   const remedy = `start a worker for it, or send one of these types: ${[...byType.keys()].sort().join(", ")}`;
   return (message) => {
     const handler = byType.get(message.type) ?? byType.get("*");
-    if (!handler) throw new Postpone(handoverDelay(message), `no handler for the message type "${message.type}"; ${remedy}`);
-    return handler(message);
+    if (handler) return handler(message);
+    throw new Postpone(handoverDelay(message), `UnknownMessageType: no handler for the message type "${message.type}"; ${remedy}`);
   };
 }

@@ -43,6 +43,11 @@ func (ds *Dialogs) UnansweredRequests(ctx context.Context, queue string, before 
 	if err != nil {
 		return nil, 0, err
 	}
+	if !isWorkflow {
+		if initiators, err = ds.usuallyAnswered(ctx, queue, initiators); err != nil {
+			return nil, 0, err
+		}
+	}
 	byFarQueue := map[string][]broker.Endpoint{}
 	for _, e := range initiators {
 		isOverdue := !e.UnansweredSince.IsZero() && e.UnansweredSince.Before(before) && e.TimerDue.IsZero()
@@ -82,6 +87,37 @@ func (ds *Dialogs) onlySends(ctx context.Context, e *broker.Endpoint) bool {
 	mayReply := func(sender broker.Direction) bool { return sender != broker.ByInitiator }
 	isOneWay := isKnown && !slices.ContainsFunc(slices.Collect(maps.Values(contract.Messages)), mayReply)
 	return isOneWay || e.NextSend-e.NextReceive > maxRequests
+}
+
+// usuallyAnswered returns the initiators that have sent a message of a type to which their target's service has replied before. Without that, nothing
+// tells a request from a notification.
+func (ds *Dialogs) usuallyAnswered(ctx context.Context, queue string, initiators []broker.Endpoint) ([]broker.Endpoint, error) {
+	if len(initiators) == 0 {
+		return nil, nil
+	}
+	prefix, handles := ds.conn.Keys().Prefix(queue), make([]string, len(initiators))
+	for i := range initiators {
+		handles[i] = initiators[i].Handle
+	}
+	stored, err := ds.conn.Redis().HMGet(ctx, prefix+"cv", handles...).Result()
+	var fields, askers []string
+	for i, text := range conn.ToStrings(stored) {
+		c, _ := record.ParseConversation(text)
+		for entry := range strings.SplitAfterSeq(c.UnansweredTypes, ",") {
+			if messageType, isEntry := strings.CutSuffix(entry, ","); isEntry {
+				fields, askers = append(fields, "replies:"+record.Escape(initiators[i].FarService)+"|"+messageType), append(askers, handles[i])
+			}
+		}
+	}
+	if err != nil || len(fields) == 0 {
+		return nil, err
+	}
+	replies, err := ds.conn.Redis().HMGet(ctx, prefix+"meta", fields...).Result()
+	awaitsReply := map[string]bool{}
+	for i, reply := range replies {
+		awaitsReply[askers[i]] = awaitsReply[askers[i]] || reply != nil
+	}
+	return slices.DeleteFunc(initiators, func(e broker.Endpoint) bool { return !awaitsReply[e.Handle] }), err
 }
 
 // awaitedByTheirJobs returns those endpoints of workflows on which the job waits for a message. The others have sent one, and gone on.

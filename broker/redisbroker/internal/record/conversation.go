@@ -23,6 +23,7 @@ type Conversation struct {
 	// Only an initiator has these, and an older host removes them.
 	UnansweredSince string // ms
 	TraceID         string // of its last request
+	UnansweredTypes string // of the messages that it has sent since then, escaped, each followed by a comma; a workflow has none
 }
 
 // Gap is a half-open range of sequence numbers.
@@ -34,9 +35,12 @@ func ParseConversation(v string) (c Conversation, ok bool) {
 	if len(f) < 8 {
 		return c, false
 	}
-	c = Conversation{f[0], f[1], broker.State(f[2]), Int(f[3]), Int(f[4]), Int(f[5]), Int(f[6]), Int(f[7]), nil, "", ""}
+	c = Conversation{f[0], f[1], broker.State(f[2]), Int(f[3]), Int(f[4]), Int(f[5]), Int(f[6]), Int(f[7]), nil, "", "", ""}
 	if len(f) > 10 {
 		c.UnansweredSince, c.TraceID = f[9], f[10]
+	}
+	if len(f) > 11 {
+		c.UnansweredTypes = f[11]
 	}
 	if len(f) > 8 {
 		for gap := range strings.FieldsSeq(f[8]) {
@@ -63,6 +67,9 @@ func (c Conversation) String() string {
 	}
 	if hasRequest {
 		f = append(f, c.UnansweredSince, c.TraceID)
+	}
+	if c.UnansweredTypes != "" {
+		f = append(f, c.UnansweredTypes)
 	}
 	return strings.Join(f, "|")
 }

@@ -7,6 +7,7 @@
 --   and three of each sub-queue, as named below, '' for none; the blocked maintenance tasks, a line each (see lazy/tasks.lua);
 --   how many workflows wait, and when one last failed; since when a message has waited for a worker (ms, '' when none does);
 --   how many suspects of a crash wait to be admitted; the bytes that count towards max_size, 0 without one;
+--   how many messages were dropped at their TTL, and when one last was unconsumed (see count_dropped); the number of a stalled message (see postpone);
 --   then for each target of transmissions: its name, its record in txs, how many wait.
 local call, P = redis.call, string.sub(KEYS[1], 1, -5)
 local FIELDS = {'status', 'off', 'ready', 'locked', 'retrying', 'scheduled', 'tx', 'retained', 'bytes', 'lost', 'parked', 'nextdue', 'lanes', 'deferred', JOB_META.early_count}
@@ -63,7 +64,7 @@ for i = 1, #blocked, 2 do lines[#lines + 1] = blocked[i] .. '|' .. blocked[i + 1
 table.sort(lines)
 out[#out + 1] = table.concat(lines, '\n')
 out[#out + 1] = string.format('%d', call('ZCARD', P .. JOB_KEY.index .. JOB_INDEX.waiting))
-local rare = call('HMGET', KEYS[1], JOB_META.workflow_failed, 'maxsize', 'schb', JOB_META.early_bytes)
+local rare = call('HMGET', KEYS[1], JOB_META.workflow_failed, 'maxsize', 'schb', JOB_META.early_bytes, 'expired', 'unconsumed', 'tokens_committed', 'stalled')
 out[#out + 1] = rare[1] or ''
 local since = tonumber(meta[3] or 0) > 0 and waiting_since(P, 'sys,back,' .. meta[13], tonumber(now))
 out[#out + 1] = since and string.format('%d', since) or ''
@@ -74,6 +75,11 @@ if tonumber(rare[2] or 0) > 0 then -- as quota_used of lazy/gate.lua
   for _, sub in ipairs({'d:', 't:'}) do quota = quota + tonumber(call('HGET', P .. sub .. 'meta', 'bytes') or 0) end
 end
 out[#out + 1] = string.format('%d', quota)
+out[#out + 1] = rare[5] or ''
+local expired_at, committed_then = string.match(rare[6] or '', '^(%d+)|(%d*)')
+out[#out + 1] = committed_then == (rare[7] or '') and expired_at or ''
+local stalled, stalled_until = string.match(rare[8] or '', '^(%d+)|(%d+)')
+out[#out + 1] = stalled and tonumber(stalled_until) > tonumber(now) and stalled or ''
 local targets = call('HGETALL', P .. 'txs')
 for i = 1, #targets, 2 do
   out[#out + 1] = targets[i]

@@ -38,5 +38,6 @@ class HandlerTable:
         handler = self.by_type.get(message.type, self.by_type.get("*"))
         if handler is None:
             remedy = f"start a worker for it, or send one of these types: {', '.join(sorted(self.by_type))}"
-            raise Postpone(_handover_delay(message), f'no handler for the message type "{message.type}"; {remedy}')
+            cause = f'UnknownMessageType: no handler for the message type "{message.type}"'
+            raise Postpone(_handover_delay(message), f"{cause}; {remedy}")
         return handler

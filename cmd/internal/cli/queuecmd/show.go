@@ -237,6 +237,9 @@ func queueDetail(q *broker.QueueInfo, state *api.QueueState) []any {
 		"durable", term.DurableText(q.Durable), "forwards to", q.ForwardTo, "forwards dead letters to", q.ForwardDeadTo,
 		"retention", broker.OnOff(q.Retention), "archive", broker.OnOff(q.Archive),
 	)
+	if q.Expired > 0 {
+		pairs = append(pairs, "expired", english.Plural(q.Expired, "message")+" dropped")
+	}
 	if q.ArchiveRetention > 0 {
 		pairs = append(pairs, "archive retention", q.ArchiveRetention)
 	}

@@ -45,6 +45,8 @@ func order(w *flow.Workflow, kind string) (string, error) {
 		_, err = flow.Step(w, "mail", func(*flow.Context) (any, error) { return nil, sdk.RetryAfter(errors.New("not yet"), time.Hour) })
 	case kind == "waiting":
 		w.Sleep("trial period", week)
+	case kind == "reserved":
+		_, err = w.Dialog("stock", "Stock", flow.DialogOptions{}).Request("DEFAULT", "bolt", flow.Forever)
 	case kind == "signalled":
 		_, err = flow.Signal[bool](w, "go", flow.Forever)
 	}

@@ -150,6 +150,21 @@ local function end_session(c, now, h, g)
   setdue(c, now)
 end
 
+-- count_dropped counts a message that expires without a dead letter. If no consumer has failed or postponed it, meta.unconsumed gets the time and
+-- tokens_committed, so that overview can tell whether a receiver has been there since.
+local function count_dropped(c, now, last_error)
+  if not c.was.expired then
+    c.was.expired = tonumber(call('HGET', c.P .. 'meta', 'expired') or 0)
+    c.expired = c.was.expired
+  end
+  c.expired, c.dirty = c.expired + 1, true
+  local is_unconsumed = last_error == '' or find(last_error, '^LeaseLost') or find(last_error, '^HostCrash')
+  if is_unconsumed and not c.has_unconsumed then
+    c.has_unconsumed = true
+    call('HSET', c.P .. 'meta', 'unconsumed', int(now) .. '|' .. (call('HGET', c.P .. 'meta', 'tokens_committed') or ''))
+  end
+end
+
 -- expire drops or dead-letters one message whose time to live is over; the caller has consumed it.
 function expire(c, now, ref, h, b, d, p, last, g)
   if c.gate and sessions_expire(c) and byte(g, 1) == 115 and not with_session(c, h, g) then end_session(c, now, h, g) end
@@ -158,7 +173,10 @@ function expire(c, now, ref, h, b, d, p, last, g)
     if committed and committed == fields(h)[5] then return end
     bury(c, now, ref, h, b, 'TTLExpiredException', 'the message expired and was dead-lettered', d, p, last, g)
     note_buried(c, 'TTLExpiredException', h)
-  elseif c.swept and find(last, '^HostCrash') then -- a database may have committed its dead letter; see reclaim_expired
+    return
+  end
+  count_dropped(c, now, last)
+  if c.swept and find(last, '^HostCrash') then -- a database may have committed its dead letter; see reclaim_expired
     call('HSET', c.P .. 'expired:' .. ref, 'header', h, 'body', b)
     call('PEXPIRE', c.P .. 'expired:' .. ref, '3600000')
   end

@@ -1,6 +1,7 @@
 -- link: lazy
 -- dialog: conversation endpoints. cv: handle → group|lane|state|next send|next receive|in transmission|unsequenced waiting|
--- timer waiting|numbers that were lost on the way|unanswered since|trace id; it exists while this side has not ended. ep: handle → role|service|far service|far handle|contract|created|
+-- timer waiting|numbers that were lost on the way|unanswered since|trace id|unanswered types; it exists while this side has not ended.
+-- ep: handle → role|service|far service|far handle|contract|created|
 -- expires|lane (never altered)|skipped. ed: handle → DO or CD and when. dc: handle → how many sequenced messages are resolved.
 -- gr: group → service|conversations. A handle is <queue number>-xxxx-Rxxx-…: R is 4 at the initiator, 8 at the target; the
 -- rest is the conversation's, so each side computes the other's handle from its own.
@@ -256,6 +257,16 @@ local function refused_by(t, m)
   return 'bounce', '-8408', "Target service '" .. plain_text(m.to) .. "' does not support contract '" .. plain_text(m.contract) .. "'."
 end
 
+-- note_reply records in meta that a service replies to a message type. After messages of several types, it is unknown which of them it answers.
+local function note_reply(c, service, unanswered_types)
+  local message_type = string.match(unanswered_types, '^([^,]*),$')
+  if not message_type then return end
+  local field = 'replies:' .. service .. '|' .. message_type
+  if rawget(c, 'noted_reply') == field then return end
+  c.noted_reply = field
+  call('HSET', c.P .. 'meta', field, '1')
+end
+
 -- arrive stores what came from the far side of a conversation at t. m: from, role (of the sender), svc (the sender's), to
 -- (service here), toh (handle here when the sender is the target), contract, expires, seq, k, rest, body; code when the body was found
 -- invalid; anyway when what is missing before it will never come; system when no contract counts. Answers stored, known, dropped, refused
@@ -310,7 +321,8 @@ function arrive(t, now, m)
     conv.rcv = m.seq
   end
   conv.rcv = conv.rcv + 1
-  if conv.unanswered_since then conv.unanswered_since = nil end
+  if conv.unanswered_types and m.k == 'S' then note_reply(t, m.svc, conv.unanswered_types) end
+  if conv.unanswered_since then conv.unanswered_since, conv.unanswered_types = nil, nil end
   t.cvd[h] = true
   if m.k == 'D' and conv.st ~= 'ER' then conv.st = 'DI' end
   if t.jobs then return lazy.hear_reply(t, h, conv, m) end

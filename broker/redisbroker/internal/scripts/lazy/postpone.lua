@@ -5,6 +5,15 @@ local function postponement_of(changes)
   return tonumber(string.match(changes, 'parley%.postponements=(%d+)') or 0), tonumber(string.match(changes, 'parley%.postponed_since=(%d+)') or '')
 end
 
+-- When a message counts as stalled. Handlers postpone on purpose with the reason of an outage, so that one gets more time.
+local MISMATCH_MS, OUTAGE_MS, OUTAGE_POSTPONEMENTS = 60000, 900000, 10
+local STALL_LINGER_MS = 60000 -- after its backoff, for its next attempt
+
+local function is_stalled(why, times, waited, failures)
+  if find(why, '^RemoteUnavailable') then return times >= OUTAGE_POSTPONEMENTS and waited >= OUTAGE_MS end
+  return times > failures and waited >= MISMATCH_MS
+end
+
 -- postpone puts a unit back for pause ms. A message that was first postponed limit ms ago becomes a dead letter, unless others share its unit or
 -- limit is 0. So does one with max_unanswered attempts whose call got no response; that is nil unless this attempt is one of them.
 -- Returns 'postponed', or 'bury' when nothing is left of the unit.
@@ -12,6 +21,7 @@ function postpone(c, now, g, refs, why, pause, limit, max_unanswered)
   local description = 'the destination was unavailable for longer than max_postponement; with on_unavailable: fail, such attempts count as failures'
   local counts, errors = hmget(c.P .. 'att', refs, #refs), errors_of(c, refs)
   local keep, sets, gone_refs, dead, text = {}, {}, {}, {}, error_in(why)
+  local stalled
   if c.kind ~= 'q' then pause = math.max(pause, rest_dead(c, now, refs, -1)) end -- a dead letter keeps no count to back off by
   pause = asked_pause(pause, c.rm)
   for i, ref in ipairs(refs) do
@@ -37,6 +47,7 @@ function postpone(c, now, g, refs, why, pause, limit, max_unanswered)
     else
       if limited then pause = math.min(pause, since + limit - now) end -- the last attempt comes when the limit is reached
       keep[#keep + 1] = ref
+      if c.kind == 'q' and is_stalled(why, times + 1, now - since, deliveries) then stalled = ref end
       sets[#sets + 1] = ref; sets[#sets + 1] = att_value(deliveries, rollbacks, c.epoch, uncertain, changes)
       sets[#sets + 1] = 'e' .. ref; sets[#sets + 1] = history
     end
@@ -49,6 +60,7 @@ function postpone(c, now, g, refs, why, pause, limit, max_unanswered)
   keep = still_waiting(c, g, keep)
   if #keep == 0 then pause = 0 end
   if c.passing then pause = lazy.pause_of(c, g, pause) end
+  if stalled then call('HSET', c.P .. 'meta', 'stalled', int(seq_of(stalled)) .. '|' .. int(now + pause + STALL_LINGER_MS)) end
   requeue(c, now, g, keep, pause)
   return outcome
 end

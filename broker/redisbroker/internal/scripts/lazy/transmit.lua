@@ -27,6 +27,12 @@ local function note_request(conversation, now, rest)
   conversation.trace = before_trace and string.match(sub(rest, before_trace + 1, before_trace + 32), '^%x+$')
 end
 
+-- note_type adds to the types that an initiator has sent since it last heard from its target. Its contract bounds their number.
+local function note_type(conversation, rest)
+  local entry, noted = string.match(rest, '^[^|]*|([^|]*)') .. ',', conversation.unanswered_types or ''
+  if not find(',' .. noted, ',' .. entry, 1, true) then conversation.unanswered_types = noted .. entry end
+end
+
 -- send_on sends one message of conversation h (open, state checked by the caller) to its far side.
 function send_on(c, now, ns, direct, h, conv, k, rest, body, code, text)
   local ep = ep_get(c, h)
@@ -36,6 +42,7 @@ function send_on(c, now, ns, direct, h, conv, k, rest, body, code, text)
   if conv.st == 'SO' and k == 'S' then conv.st = 'CO' end
   local is_first_unanswered = k == 'S' and ep.role == 'I' and not conv.unanswered_since
   if is_first_unanswered then note_request(conv, now, rest) end
+  if k == 'S' and ep.role == 'I' and not c.jobs then note_type(conv, rest) end
   c.cvd[h] = true
   local status = ''
   if conv.txn == 0 then

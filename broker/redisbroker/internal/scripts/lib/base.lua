@@ -200,11 +200,12 @@ local function flush_locks(c)
   c.nlockd, c.dirty = 0, true
 end
 
--- conversation_text leaves out the last fields if they are empty. Older hosts drop the last two when they write the record, so these are never stale.
+-- conversation_text leaves out the last fields if they are empty. Older hosts drop the last three when they write the record, so these are never stale.
 local function conversation_text(side)
   local last_fields = side.lost and '|' .. side.lost or ''
   if side.unanswered_since or side.trace then
     last_fields = '|' .. (side.lost or '') .. '|' .. (side.unanswered_since or '') .. '|' .. (side.trace or '')
+    if side.unanswered_types then last_fields = last_fields .. '|' .. side.unanswered_types end
   end
   return side.g .. '|' .. side.lane .. '|' .. side.st .. '|' .. int(side.snd) .. '|' .. int(side.rcv) .. '|' .. int(side.txn) .. '|' .. int(side.w) ..
     '|' .. int(side.tp) .. last_fields

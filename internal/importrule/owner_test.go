@@ -69,7 +69,12 @@ var dependencies = []dependency{
 	{"github.com/coreos/go-oidc", []string{"server/console/internal/openid"}, []string{"server/console"}, "single sign-on"},
 	{"golang.org/x/oauth2", []string{"server/console/internal/openid"}, []string{"server/console"}, "single sign-on"},
 	{"github.com/aymanbagabas/go-udiff", []string{"server/console"}, nil, "the console shows an edit as a diff"},
-	{"github.com/klauspost/compress/", []string{"broker/redisbroker/internal/record", "broker/redisbroker/internal/backup"}, nil, "compression is part of the stored form of a message, and of an export"},
+	{
+		"github.com/klauspost/compress/",
+		[]string{"broker/redisbroker/internal/record", "broker/redisbroker/internal/backup", "host/guest/internal/compute"},
+		nil,
+		"compression is part of the stored form of a message, and of an export; only this inflater can resume from a guest's state",
+	},
 	{"github.com/go-logr/logr", []string{"tracing"}, nil, "OpenTelemetry says by it what it cannot use"},
 	{"github.com/cespare/xxhash/v2", []string{"tracing"}, nil, "it decides which traces are kept, alike on every host"},
 	{"google.golang.org/", []string{"tracing"}, []string{"cmd/internal/cli"}, "it carries OTLP and nothing else"},

@@ -60,6 +60,7 @@ var operations = map[string]operation{
 	"crc32":        {checksum, []string{"initial"}},
 	"compress":     {compress, []string{"format", "level", "more"}},
 	"decompress":   {decompress, []string{"format", "max_length"}},
+	"inflate":      {inflate, []string{"format", "state"}},
 	"time_zone":    {zoneOffset, []string{"at"}},
 	"idna":         {domainToASCII, nil},
 	"charset":      {encodingName, []string{"encoding"}},

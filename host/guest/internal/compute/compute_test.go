@@ -129,6 +129,7 @@ func TestLongInputsArePaidForInSteps(t *testing.T) {
 		{"compress", long, "format", "gzip"},
 		{"decompress", mustRun(t, "compress", long, "format", "deflate"), "format", "deflate"},
 		{"decompress", emptyBlocks, "format", "deflate-raw"},
+		{"inflate", emptyBlocks, "format", "deflate-raw"},
 	} {
 		var payments, total int
 		_, err := Run(newCaller(func(units int) { payments, total = payments+1, total+units }), c[0], listOf(c[2:]...), []byte(c[1]))
@@ -151,6 +152,7 @@ func FuzzRun(f *testing.F) {
 	}
 	add("decrypt", "0123456789abcdef", "cipher", "AES-CBC", "key", "0123456789abcdef", "iv", "0123456789abcdef")
 	add("decompress", mustRun(f, "compress", "data", "format", "gzip"), "format", "gzip")
+	add("inflate", mustRun(f, "compress", "data", "format", "gzip"), "format", "gzip")
 	f.Fuzz(func(t *testing.T, which uint8, params, input []byte) {
 		fuel := 100_000_000
 		defer func() {

@@ -23,6 +23,7 @@ type HTTPResponse struct {
 	// Offset counts the bytes before Body, which the handler has streamed and the host no longer keeps. It is 0 within limits.http_response.
 	Offset  int
 	Trailer http.Header // set when the body has ended
+	Encoded http.Header // the Content-Encoding and Content-Length that were removed from Header, if the body was decompressed
 }
 
 // HTTPTransport performs one request. It runs on a goroutine of its own and must return soon after ctx ends. Its errors wrap those of package outbound.

@@ -209,7 +209,7 @@ func httpRead(in *instance, mem api.Memory, stack []uint64) int64 {
 	switch {
 	case a.err != 0:
 		return int64(a.err)
-	case part > abi.PartTrailers:
+	case part > abi.PartEncoded:
 		return int64(abi.ErrField)
 	case ofStart && ofError:
 		return fill(in, buf, in.errorPart(part, in.startError))
@@ -220,6 +220,8 @@ func httpRead(in *instance, mem api.Memory, stack []uint64) int64 {
 		return fill(in, buf, in.http.Chunk(call, len(buf)))
 	case part == abi.PartHeaders && call.Head() != nil:
 		return fill(in, buf, in.headerList(call.Head().Header))
+	case part == abi.PartEncoded && call.Head() != nil:
+		return fill(in, buf, in.headerList(call.Head().Encoded))
 	}
 	resp, err := in.http.Poll(call)
 	switch {
@@ -229,6 +231,8 @@ func httpRead(in *instance, mem api.Memory, stack []uint64) int64 {
 		return int64(abi.ErrNotFound)
 	case part == abi.PartHeaders:
 		return fill(in, buf, in.headerList(resp.Header))
+	case part == abi.PartEncoded:
+		return fill(in, buf, in.headerList(resp.Encoded))
 	case part == abi.PartTrailers:
 		return fill(in, buf, in.headerList(resp.Trailer))
 	case part == abi.PartBody && resp.Offset > 0:

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"net/http/httptrace"
 	"slices"
@@ -135,6 +136,9 @@ func failure(err error, connected, responding, timedOut bool, allowed time.Durat
 	timeout := func(what string) error {
 		if allowed < rules.MaxTime {
 			limit += "; later tries wait up to " + rules.MaxTime.String()
+			if rules.isHandler {
+				limit += "; to wait longer at the first try, whatever the client's own timeout, set limits.http_time"
+			}
 		} else if rules.isHandler {
 			limit += "; if the server needs longer, " + limittext.Raise("http_time", 3*rules.Limits.Time)
 		}
@@ -171,6 +175,9 @@ func (c *Client) roundTrip(ctx context.Context, call *Call, req *host.HTTPReques
 	}
 	defer func() { _ = got.Body.Close() }()
 	resp := &host.HTTPResponse{Status: got.StatusCode, Header: got.Header}
+	if asksForGzip(req) {
+		resp.Encoded = gunzip(got)
+	}
 	call.timer.progressed()
 	limit := rules.Effective().Response
 	if got.StatusCode == http.StatusSwitchingProtocols { // its body is the raw connection, which no context ends
@@ -187,7 +194,7 @@ func (c *Client) roundTrip(ctx context.Context, call *Call, req *host.HTTPReques
 		return nil, tooLarge("http_response", "the response has %d bytes, and limits.http_response is %d; %s",
 			got.ContentLength, limit, limittext.RaiseSize("http_response", got.ContentLength))
 	}
-	body, err := decompressed(req, got)
+	body, err := decompressed(req, got, resp)
 	if err != nil {
 		return resp, err
 	}
@@ -226,6 +233,10 @@ func wireRequest(ctx context.Context, call *Call, req *host.HTTPRequest) *http.R
 	if user := req.URL.User; user != nil && wire.Header.Get("Authorization") == "" {
 		password, _ := user.Password()
 		wire.SetBasicAuth(user.Username(), password)
+	}
+	if asksForGzip(req) {
+		wire.Header = maps.Clone(wire.Header)
+		wire.Header.Set("Accept-Encoding", "gzip")
 	}
 	return wire
 }

@@ -2,11 +2,34 @@ package outbound
 
 import (
 	"bytes"
+	"compress/gzip"
 	"compress/zlib"
 	"errors"
 	"strconv"
 	"testing"
 )
+
+func TestGzipKeepsItsHeadersApart(t *testing.T) {
+	t.Parallel()
+	var packed bytes.Buffer
+	compressor := gzip.NewWriter(&packed)
+	_, _ = compressor.Write([]byte("aaa"))
+	_ = compressor.Close()
+	url := serve(t, func(w writer, r request) {
+		w.Header().Set("Content-Encoding", r.Header.Get("Accept-Encoding"))
+		_, _ = w.Write(packed.Bytes())
+	}).URL
+	x := newTester(t, Options{NoBreaker: true}, url)
+	for range 2 { // the second reuses a decompressor
+		resp, err := x.get(x.session(), url)
+		if err != nil || string(resp.Body) != "aaa" || resp.Header.Get("Content-Encoding")+resp.Header.Get("Content-Length") != "" {
+			t.Fatalf("got %+v, %v", resp, err)
+		}
+		if resp.Encoded.Get("Content-Encoding") != "gzip" || resp.Encoded.Get("Content-Length") != strconv.Itoa(packed.Len()) {
+			t.Errorf("the removed headers are %v", resp.Encoded)
+		}
+	}
+}
 
 func TestDeflateIsDecompressedWithinTheLimit(t *testing.T) {
 	t.Parallel()

@@ -49,6 +49,7 @@ const (
 	PartChunk    uint32 = 3 // the next bytes of the response body; reading it makes the call stream
 	PartLimit    uint32 = 4 // the key of the limit that made the call fail, such as LimitOpen
 	PartTrailers uint32 = 5 // the response trailers, like PartHeaders
+	PartEncoded  uint32 = 6 // the headers that decompression removed, like PartHeaders
 )
 
 // Pseudo-headers of http_start, for a request body that is written in pieces. Their values are decimal.

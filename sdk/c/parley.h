@@ -210,6 +210,7 @@ static inline parley_rows parley_query(parley_bytes text, parley_bytes params) {
 #define PARLEY_PART_CHUNK 3 // the next bytes of the response body; reading it makes the call stream
 #define PARLEY_PART_LIMIT 4 // the key of the limit that made the call fail, such as LimitOpen
 #define PARLEY_PART_TRAILERS 5 // the response trailers, like PartHeaders
+#define PARLEY_PART_ENCODED 6 // the headers that decompression removed, like PartHeaders
 #define PARLEY_FIELD_CONTENT_TYPE 20 // what the body is, such as application/json
 #define PARLEY_FIELD_CORRELATION_ID 21 // what the message belongs to: of an answer, the id of the question
 #define PARLEY_FIELD_PARTITION_KEY 22 // for other systems

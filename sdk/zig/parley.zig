@@ -177,6 +177,7 @@ pub const part_error: u32 = 2; // why the call failed
 pub const part_chunk: u32 = 3; // the next bytes of the response body; reading it makes the call stream
 pub const part_limit: u32 = 4; // the key of the limit that made the call fail, such as LimitOpen
 pub const part_trailers: u32 = 5; // the response trailers, like PartHeaders
+pub const part_encoded: u32 = 6; // the headers that decompression removed, like PartHeaders
 pub const field_content_type: u32 = 20; // what the body is, such as application/json
 pub const field_correlation_id: u32 = 21; // what the message belongs to: of an answer, the id of the question
 pub const field_partition_key: u32 = 22; // for other systems

@@ -217,6 +217,7 @@ export const PART_ERROR: u32 = 2; // why the call failed
 export const PART_CHUNK: u32 = 3; // the next bytes of the response body; reading it makes the call stream
 export const PART_LIMIT: u32 = 4; // the key of the limit that made the call fail, such as LimitOpen
 export const PART_TRAILERS: u32 = 5; // the response trailers, like PartHeaders
+export const PART_ENCODED: u32 = 6; // the headers that decompression removed, like PartHeaders
 export const FIELD_CONTENT_TYPE: u32 = 20; // what the body is, such as application/json
 export const FIELD_CORRELATION_ID: u32 = 21; // what the message belongs to: of an answer, the id of the question
 export const FIELD_PARTITION_KEY: u32 = 22; // for other systems

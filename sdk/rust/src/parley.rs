@@ -235,6 +235,7 @@ pub const PART_ERROR: u32 = 2; // why the call failed
 pub const PART_CHUNK: u32 = 3; // the next bytes of the response body; reading it makes the call stream
 pub const PART_LIMIT: u32 = 4; // the key of the limit that made the call fail, such as LimitOpen
 pub const PART_TRAILERS: u32 = 5; // the response trailers, like PartHeaders
+pub const PART_ENCODED: u32 = 6; // the headers that decompression removed, like PartHeaders
 pub const FIELD_CONTENT_TYPE: u32 = 20; // what the body is, such as application/json
 pub const FIELD_CORRELATION_ID: u32 = 21; // what the message belongs to: of an answer, the id of the question
 pub const FIELD_PARTITION_KEY: u32 = 22; // for other systems

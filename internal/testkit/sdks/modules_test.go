@@ -5,6 +5,7 @@ package sdks
 import (
 	"bytes"
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -64,6 +65,27 @@ func TestTypeScriptModuleHasOnlyWhatItUses(t *testing.T) {
 		if bytes.Contains(wasm, []byte("parley-typescript")) {
 			t.Errorf("%s: the module has the path of the toolchain, so its digest depends on the machine", c.script)
 		}
+	}
+}
+
+// TestTypeScriptReadsALargeBundleAtBuildTime also covers the compact forms of its source and its line table.
+func TestTypeScriptReadsALargeBundleAtBuildTime(t *testing.T) {
+	t.Parallel()
+	const lines = 20_000
+	wasm, err := compileScript(t, map[string]string{"handler.js": "export function unused(list) {\n" +
+		strings.Repeat("list.push(list.length * list.first + list.second);\n", lines) + `}
+		const twice = (n) => 2 * n, seed = Math.random(), leftToRead = globalThis[Symbol.for("parley")].host.readPart(0).length;
+		export default () => { throw new Error([twice, leftToRead, seed].join(" ")); };`})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if bytes.Count(wasm, []byte("list.second")) > lines/10 || len(wasm) > 2_600_000 {
+		t.Errorf("the module has %d bytes", len(wasm))
+	}
+	p := load(t, wasm, guest.Options{})
+	first, second := run(t, p, plain("", "")).Settlement.FailText, run(t, p, plain("", "")).Settlement.FailText
+	if want := fmt.Sprintf("Error at handler.js:%d: (n) => 2 * n 8 0.", lines+4); !strings.HasPrefix(first, want) || first == second {
+		t.Errorf("two instances gave %q and %q, want %q and numbers that differ", first, second, want)
 	}
 }
 
@@ -159,7 +181,7 @@ func TestTypeScriptSaysWhatIsMissing(t *testing.T) {
 	wasm, report, err := pluginbuild.CompileAndReport(t.Context(), dir)
 	for _, want := range []string{
 		"packages (lib) import Node modules that plugins do not have (net)", `Duplicate key "twice"`, "build of lib draws on a canvas",
-		"pino ignores the option redact", "pino prints no JSON",
+		"pino ignores the option redact", "pino prints no JSON", `code in lib uses createCipheriv, scryptSync of the Node module "crypto"`,
 	} {
 		if err != nil || !strings.Contains(report.Warning, want) {
 			t.Fatalf("error %v, warning %q, want %q in it", err, report.Warning, want)

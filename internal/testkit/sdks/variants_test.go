@@ -67,6 +67,25 @@ func TestTypeScriptChoosesTheBuildForNodeWhereItRuns(t *testing.T) {
 	}
 }
 
+// TestTypeScriptSharesTheStreamsThatThePluginImports: both programs give this result with 0.7.
+func TestTypeScriptSharesTheStreamsThatThePluginImports(t *testing.T) {
+	t.Parallel()
+	for _, streams := range []string{"node:stream", "stream-browserify"} {
+		wasm, err := compileScript(t, map[string]string{
+			"node_modules/stream-browserify/index.js": `exports.Readable = class {};`,
+			"node_modules/rows/package.json":          `{"browser": {"stream": "stream-browserify", "./index.js": "./browser.js"}}`,
+			"node_modules/rows/index.js":              `require("net");`,
+			"node_modules/rows/browser.js":            `module.exports = (input) => input instanceof require("stream").Readable;`,
+			"handler.js": `import accepts from "rows"; import { Readable } from "` + streams + `";
+				export default (_, unit) => unit.send("own", String(accepts(new Readable())));`,
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		wantSent(t, run(t, load(t, wasm, guest.Options{}), plain("", "")), "true")
+	}
+}
+
 func TestTypeScriptFailsOnlyTheFeatureThatLacksSomething(t *testing.T) {
 	t.Parallel()
 	files := map[string]string{

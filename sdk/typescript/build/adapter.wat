@@ -98,11 +98,25 @@
   (memory.init $payload (local.get $at) (i32.load (global.get $cell)) (global.get $length))
   (local.get $at))
 
-;; Runs a part that is bytecode. The result of a module is a promise.
-(func $evaluate (param $index i32) (result i64) (local $at i32) (local $code i64)
+;; Returns the code of a part that is bytecode. If preload.mjs has read it already, the part is the 8 bytes of the result.
+(func $readCode (export "readCode") (param $index i32) (result i64) (local $at i32) (local $code i64)
   (local.set $at (call $part (local.get $index)))
-  (local.set $code (call $orTrap (call $JS_ReadObject (global.get $ctx) (local.get $at) (global.get $length) (i32.const 1))))
+  (local.set $code (if (result i64) (i32.eq (global.get $length) (i32.const 8))
+    (then (i64.load (local.get $at)))
+    (else (call $orTrap (call $JS_ReadObject (global.get $ctx) (local.get $at) (global.get $length) (i32.const 1))))))
+  (memory.fill (local.get $at) (i32.const 0) (global.get $length)) ;; or a snapshot would keep the copy
   (call $free (local.get $at))
+  (local.get $code))
+
+;; Loading code makes few cycles, and a collection each time that the heap has grown by half would find only live objects. So the first
+;; one waits until the heap has grown by several times the size of the plugin's bytecode, which is the first part.
+(func $deferCollection (export "deferCollection")
+  (memory.init $payload (global.get $cell) (i32.const 4) (i32.const 4))
+  (call $JS_SetGCThreshold (global.get $rt) (i32.add (call $JS_GetGCThreshold (global.get $rt)) (i32.mul (i32.load (global.get $cell)) (i32.const 8)))))
+
+;; Runs a part that is bytecode. The result of a module is a promise.
+(func $evaluate (param $index i32) (result i64) (local $code i64)
+  (local.set $code (call $readCode (local.get $index)))
   (if (call $JS_ResolveModule (global.get $ctx) (local.get $code)) (then (return (global.get $EXCEPTION))))
   (call $JS_EvalFunction (global.get $ctx) (local.get $code)))
 
@@ -272,10 +286,7 @@
   (if (call $random_get (global.get $seeds) (i32.const 12)) (then (unreachable)))
   (i64.store (global.get $seeds) (i64.or (i64.load (global.get $seeds)) (i64.const 1))) ;; a state of 0 would stay 0
   (if (call $JS_AddPerformance (global.get $ctx)) (then (unreachable)))
-  ;; Loading code makes few cycles, and a collection each time that the heap has grown by half would find only live objects. So the first
-  ;; one waits until the heap has grown by several times the size of the plugin's bytecode, which is the first part.
-  (memory.init $payload (global.get $cell) (i32.const 4) (i32.const 4))
-  (call $JS_SetGCThreshold (global.get $rt) (i32.add (call $JS_GetGCThreshold (global.get $rt)) (i32.mul (i32.load (global.get $cell)) (i32.const 8))))
+  (call $deferCollection)
   (drop (call $callWith (global.get $onStart) (i32.const 0))))
 
 (func $handle (export "parley_handle") (result i32)
@@ -287,5 +298,5 @@
   (call $JS_SetGCThreshold (global.get $rt) (i32.const -1))
   (drop (call $callWith (global.get $onStop) (i32.const 0))))
 
-;; build.mjs fills it in. It must be the last segment.
+;; build.mjs fills it in. It must be the first segment.
 (data $payload "")

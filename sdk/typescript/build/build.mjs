@@ -9,7 +9,7 @@ import { needsMessaging, timerPrelude } from "./globals.mjs";
 import { listInputs } from "./inputs.mjs";
 import { localeData, needsIntl } from "./intl/index.mjs";
 import { namesParseArgs, usedMembers } from "./modules.mjs";
-import { withPayload } from "./payload.mjs";
+import { finishModule } from "./preload.mjs";
 import { functionSources } from "./sources.mjs";
 import { TELEMETRY_FUNCTIONS, usesOpenTelemetry } from "./telemetry.mjs";
 import { WORKFLOW_CALL } from "./workflow.mjs";
@@ -86,7 +86,7 @@ try {
   if (!hasFiles) omitted.push("files");
   const engine = await cached(["engine", ...omitted].join("-"), async () => buildEngine(await compileRuntime(), omitted));
   const { table, pages } = functionSources(prelude + code, FIRST_POLYFILL + ofSdk.length + assets.length);
-  writeFileSync(out, withPayload(engine, [bytecode, lines, files, table, ...ofSdk, ...assets, ...pages]));
+  writeFileSync(out, finishModule(engine, [bytecode, lines, files, table, ...ofSdk, ...assets, ...pages], polyfills));
 } catch (error) {
   if (!(error instanceof BuildError)) throw error;
   for (const line of error.message.split("\n")) console.error(`error: ${line}`);

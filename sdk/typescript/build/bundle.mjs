@@ -14,9 +14,9 @@ import { lacksHandler } from "./handlerexport.mjs";
 import { recordInputs } from "./inputs.mjs";
 import { checkLocale, LOCALE_MARK } from "./intl/index.mjs";
 import { LOCATION_MARKS, withLocation, withRootAsTarget } from "./locations.mjs";
-import { nodeModules } from "./modules.mjs";
+import { nodeModules, usedMembers } from "./modules.mjs";
 import { createdRequires, withNodeErrors } from "./requires.mjs";
-import { absentMember, browserWarnings, isOfNode, missingInPackages, stubsFor, USE_A_WORKER, warningsAbout } from "./stubs.mjs";
+import { absentMember, browserWarnings, cryptoWarnings, isOfNode, missingInPackages, stubsFor, USE_A_WORKER, warningsAbout } from "./stubs.mjs";
 import { openTelemetry } from "./telemetry.mjs";
 import { chooseBuilds, nodeVariants, surveyVariants } from "./variants.mjs";
 
@@ -158,7 +158,7 @@ export async function bundlePlugin(dir, entry) {
   const forNode = Object.keys(metafile.inputs).map((name) => resolve(dir, name)).filter((file) => surveys.node.has(file) && !surveys.browser.has(file));
   // The bundler warns only of the plugin's own code, as for a key that an object has twice.
   const lacking = warningsAbout(missing.filter(({ importer }) => !isOfClient(importer)), bundle);
-  const warning = [...warnings.slice(0, MAX_WARNINGS).map(explain), ...lacking, ...globalWarnings(bundle), ...browserWarnings(bundle, forNode)].join("; ");
+  const warning = [...warnings.slice(0, MAX_WARNINGS).map(explain), ...lacking, ...globalWarnings(bundle), ...cryptoWarnings(bundle, usedMembers(bundle).crypto), ...browserWarnings(bundle, forNode)].join("; ");
   const { code, map } = await prepareAwaits(bundle, bundleMap, BRIDGE);
   const { sources: files, mappings } = JSON.parse(map);
   return { code, bundle, environment, warning, files: Buffer.from(JSON.stringify(files)), lines: lineTable(mappings) };
@@ -166,17 +166,24 @@ export async function bundlePlugin(dir, entry) {
 
 /**
  * Flattens a source map into rows of four uint32 that runtime/stack.ts can search without decoding: bundle line, bundle column, file and
- * source line. Lines count from 1.
+ * source line. Lines count from 1. The file's number is doubled, and odd if both lines advance together until the next row.
  * @param {string} mappings
  */
 function lineTable(mappings) {
   /** @type {number[]} */
   const rows = [];
+  let hasLaterLines = false; // the last row
   decode(mappings).forEach((segments, bundleLine) => {
-    for (const [column, file, line] of segments) {
-      if (file === undefined || line === undefined || (rows.at(-2) === file && rows.at(-1) === line + 1)) continue;
-      rows.push(bundleLine + 1, rows.at(-4) === bundleLine + 1 ? column : 0, file, line + 1);
-    }
+    segments.forEach(([column, file, line], i) => {
+      if (file === undefined || line === undefined) return;
+      const last = rows.length - 4;
+      const [passed, advanced] = [bundleLine + 1 - rows[last], line + 1 - rows[last + 3]];
+      const isSameFile = rows[last + 2] >> 1 === file;
+      if (isSameFile && !hasLaterLines && passed > 0 && advanced === passed) rows[last + 2] |= 1;
+      const isImplied = last >= 0 && isSameFile && advanced === (rows[last + 2] & 1) * passed;
+      if (!isImplied) rows.push(bundleLine + 1, i === 0 ? 0 : column, 2 * file, line + 1);
+      hasLaterLines = isImplied && passed > 0;
+    });
   });
   return Buffer.from(Uint32Array.from(rows).buffer);
 }

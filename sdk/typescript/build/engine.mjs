@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { CompileFlags, EvalFlags, QuickJS } from "quickjs-wasi";
 import { bindingOf, importOf, placeholderOf } from "./bindings.mjs";
-import { withPayload } from "./payload.mjs";
+import { EMPTY_PASSIVE_SEGMENT, withPayload } from "./payload.mjs";
 import { takeSnapshot } from "./snapshot.mjs";
 import { wasiBindings } from "./wasi.mjs";
 import { activeSegment, leb128, Module, Reader, relocate, SECTION, sized, withStackCheck } from "./wasm.mjs";
@@ -19,7 +19,6 @@ export const nativeNames = [...abi.map((f) => f.Name), ...Array.from(adapter.mat
 
 /** @type {Record<number, string>} */
 const VALUE_TYPES = { 127: "i32", 126: "i64", 125: "f32", 124: "f64" };
-const EMPTY_PASSIVE_SEGMENT = Buffer.from([1, 0]);
 
 /** With fewer bytes of stack left, the interpreter calls $onDeepStack. */
 const LOW_STACK = 256 << 10;
@@ -45,6 +44,8 @@ function declarationsOf(engine) {
   };
 }
 
+export const findStackTop = () => declarationsOf(new Module(library)).stackTop;
+
 /** @typedef {import("./snapshot.mjs").Snapshot} Snapshot */
 
 const MUTABLE_GLOBAL = /^\(global \$(\w+) \(mut (i\d+)\) \(i\d+\.const 0\)\)/gm;
@@ -64,8 +65,7 @@ function adapterFor(snapshot) {
  * @param {string[]} omitted functions of the ABI that it must not import, and "files" for those of WASI's file system
  */
 export async function buildEngine(runtime, omitted) {
-  const { stackTop } = declarationsOf(new Module(library));
-  return link(omitted, takeSnapshot(withPayload(await link(omitted), [runtime]), stackTop));
+  return link(omitted, takeSnapshot(withPayload(await link(omitted), [runtime]), findStackTop()));
 }
 
 /**
@@ -107,8 +107,8 @@ async function link(omitted, snapshot) {
     `(elem (i32.const ${tableSize}) func ${nativeNames.map((name) => `$native.${name}`).join(" ")} $trackRejection)`,
     `(global $FIRST_NATIVE i32 (i32.const ${tableSize})) (global $NATIVES i32 (i32.const ${nativeNames.length}))`,
     `(global $STACK_TOP i32 (i32.const ${stackTop}))`,
-    '(data "")'.repeat(segmentCount),
     adapterFor(snapshot),
+    '(data "")'.repeat(segmentCount),
     ...abi.filter((f) => omitted.includes(f.Name)).map(placeholderOf),
     ...abi.map(bindingOf),
     wasi.dispatcher,
@@ -123,7 +123,7 @@ async function link(omitted, snapshot) {
   bodies.splice(0, functions.length, ...code.map((body) => relocate(body, renumber, growOrTrap)));
   bodies[interpreter] = withStackCheck(bodies[interpreter], INTERPRETER_PARAMS, LOW_STACK, growOrTrap + 1);
   linked.sections.set(SECTION.code, Buffer.concat([leb128(bodies.length), ...bodies.map(sized)]));
-  linked.sections.set(SECTION.data, Buffer.concat([leb128(segmentCount + 1), ...segments, EMPTY_PASSIVE_SEGMENT]));
+  linked.sections.set(SECTION.data, Buffer.concat([leb128(segmentCount + 1), EMPTY_PASSIVE_SEGMENT, ...segments]));
   return linked.toBuffer();
 }
 

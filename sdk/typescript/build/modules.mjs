@@ -90,8 +90,8 @@ export const nodeModules = {
       resolveDir: dirname(file),
     }));
 
-    // require returns the default export, which for events and stream is a function.
-    bundler.onLoad({ filter: /^/, namespace: `${NAMESPACE}-required` }, ({ path }) => ({ contents: `module.exports = require("${path}").default;` }));
+    // require returns the default export, which for events and stream is a function. With require here too, each start would copy all the others.
+    bundler.onLoad({ filter: /^/, namespace: `${NAMESPACE}-required` }, ({ path }) => ({ contents: `import members from "${path}"; module.exports = members;` }));
     bundler.onResolve({ filter: /^/, namespace: `${NAMESPACE}-required` }, ({ path }) => resolveModule(path, "import-statement"));
   },
 };

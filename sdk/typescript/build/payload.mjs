@@ -1,8 +1,10 @@
 // Writes the payload, which is all that differs between two plugins, into the linked engine.
-import { Module, SECTION, sized } from "./wasm.mjs";
+import { leb128, Module, SECTION, sized } from "./wasm.mjs";
+
+export const EMPTY_PASSIVE_SEGMENT = Buffer.from([1, 0]);
 
 /**
- * @param {Buffer} engine whose last data segment is empty
+ * @param {Buffer} engine whose first data segment is empty
  * @param {Buffer[]} parts numbered as in runtime/host.ts
  */
 export function withPayload(engine, parts) {
@@ -14,7 +16,9 @@ export function withPayload(engine, parts) {
     offset += part.length;
   });
   const module = new Module(engine);
-  const withoutLastLength = module.section(SECTION.data).rest().subarray(0, -1);
-  module.sections.set(SECTION.data, Buffer.concat([withoutLastLength, sized(Buffer.concat([directory, ...parts]))]));
+  const data = module.section(SECTION.data);
+  const count = data.number();
+  const payload = [EMPTY_PASSIVE_SEGMENT.subarray(0, 1), sized(Buffer.concat([directory, ...parts]))];
+  module.sections.set(SECTION.data, Buffer.concat([leb128(count), ...payload, data.rest().subarray(EMPTY_PASSIVE_SEGMENT.length)]));
   return module.toBuffer();
 }

@@ -2,7 +2,7 @@
 
 /** @typedef {{pages: number, segments: {at: number, bytes: Buffer}[], globals: Record<string, number | bigint>}} Snapshot */
 
-const PAGE_BYTES = 65536;
+export const PAGE_BYTES = 65536;
 const ENOSYS = 52;
 
 /** A shorter run of zeros stays inside a segment, because each segment costs an instance time and memory. */
@@ -16,7 +16,7 @@ const NOW_MICROSECONDS = 1_234_567_890_123_457n;
  * @param {Buffer} memory
  * @param {number} start
  */
-function segmentsOf(memory, start) {
+export function segmentsOf(memory, start) {
   /** @type {[number, number][]} */
   const ranges = [];
   for (let at = start; at < memory.length; at++) {
@@ -44,13 +44,8 @@ function findSeeds(memory) {
   return at;
 }
 
-/**
- * @param {Buffer} wasm a module that exports $prepare and its mutable globals, with the runtime as its payload
- * @param {number} stackTop the stack is below it, and is unused between calls
- * @returns {Snapshot}
- */
-export function takeSnapshot(wasm, stackTop) {
-  const module = new WebAssembly.Module(new Uint8Array(wasm));
+/** @param {WebAssembly.Module} module */
+export function rejectingImports(module) {
   /** @type {Record<string, Record<string, Function>>} */
   const imports = {};
   for (const { module: from, name } of WebAssembly.Module.imports(module)) {
@@ -59,6 +54,17 @@ export function takeSnapshot(wasm, stackTop) {
       throw new Error(`${name} was called before the snapshot, so all instances would share its result`);
     };
   }
+  return imports;
+}
+
+/**
+ * @param {Buffer} wasm a module that exports $prepare and its mutable globals, with the runtime as its payload
+ * @param {number} stackTop the stack is below it, and is unused between calls
+ * @returns {Snapshot}
+ */
+export function takeSnapshot(wasm, stackTop) {
+  const module = new WebAssembly.Module(new Uint8Array(wasm));
+  const imports = rejectingImports(module);
   imports.wasi_snapshot_preview1.clock_time_get = (/** @type {number} */ _clock, /** @type {bigint} */ _precision, /** @type {number} */ out) => {
     memory().writeBigUInt64LE(NOW_MICROSECONDS * 1000n, out);
     return 0;

@@ -1,8 +1,10 @@
 // Stores the source of a plugin's functions for runtime/sources.ts. The engine's own copies would more than double each instance's memory.
 import { parse } from "acorn";
 import { ancestor } from "acorn-walk";
+import { zlibSync } from "fflate"; // the bytes of node:zlib depend on the machine
 
-const PAGE_LENGTH = 32768;
+/** A function's whole page is read, and the AWS SDK asks for the source of a dozen functions in its first call. */
+const PAGE_LENGTH = 8192;
 
 /**
  * Returns the range of each function and class, with the offset that the engine reports as its position.
@@ -27,7 +29,7 @@ function findFunctions(code) {
 }
 
 /**
- * Returns the code in pages, and a table with four uint32 for each function: its line and column as the engine counts them, its start and its
+ * Returns the code in compressed pages, and a table with four uint32 for each function: its line and column as the engine counts them, its start and its
  * end. The first row has the first page's part and the length of a page.
  * @param {string} code
  * @param {number} firstPage the number that it will have in the payload
@@ -43,6 +45,6 @@ export function functionSources(code, firstPage) {
     table.push(line, column, start, end);
   }
   const pages = [];
-  for (let at = 0; at < code.length; at += PAGE_LENGTH) pages.push(Buffer.from(code.slice(at, at + PAGE_LENGTH)));
+  for (let at = 0; at < code.length; at += PAGE_LENGTH) pages.push(Buffer.from(zlibSync(Buffer.from(code.slice(at, at + PAGE_LENGTH)))));
   return { table: Buffer.from(Uint32Array.from(table).buffer), pages };
 }

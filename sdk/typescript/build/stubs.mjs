@@ -21,6 +21,8 @@ export const NEEDS = {
   "a socket": /\bnew WebSocket\(|ws does not work in the browser/,
 };
 
+export const ABSENT_OF_CRYPTO = /\b(?:create(?:Cipher|Decipher|ECDH|DiffieHellman)|diffieHellman|generateKey(?:Pair|Sync)|publicEncrypt|privateDecrypt|scrypt|X509Certificate)/;
+
 const SOCKET_MODULE = /^(?:dgram|dns|dns\/promises|http2|net|tls)$/;
 
 const NAMESPACE = "parley-stub";
@@ -72,6 +74,20 @@ export function warningsAbout(imports, bundle) {
 }
 
 /**
+ * Names the ciphers and key exchanges that code calls without testing for them.
+ * @param {string} bundle
+ * @param {string[]} used the members of node:crypto that the bundle uses
+ */
+export function cryptoWarnings(bundle, used = []) {
+  const absent = used.filter((member) => ABSENT_OF_CRYPTO.test(member));
+  if (absent.length === 0) return [];
+  const call = new RegExp(`\\b(?:${absent.join("|")})\\d*\\)?\\(`);
+  const files = bundle.split(/^\/\/ (?=\S+$)/m).filter((code) => call.test(code));
+  const users = list(files.map((code) => packageOf(code.split("\n", 1)[0])));
+  return [`code in ${users} uses ${list(absent)} of the Node module "crypto", which plugins do not have: if you need that feature, ${USE_A_WORKER}`];
+}
+
+/**
  * Names the packages whose build for browsers draws on a canvas without asking whether there is a page.
  * @param {string} bundle
  * @param {string[]} forNode the files that only builds for Node have
@@ -112,9 +128,10 @@ const nameOf = (file, dir) => relative(dir, file).replaceAll("\\", "/");
  */
 export function resolveStub(args, dir) {
   const [module, file] = [args.path.replace("node:", ""), nameOf(args.importer, dir)];
-  const stub = `require("stub").stubOf(...${JSON.stringify([module, file])})`;
-  const value = isSupplied(module) && !isWithheld(args) ? `require("stub").withFallback(require("${variantFor(args)}").default, ${stub})` : stub;
-  return { namespace: NAMESPACE, path: `${file}/${module}`, pluginData: `module.exports = ${value};` };
+  const stub = `stubOf(...${JSON.stringify([module, file])})`;
+  const isPartial = isSupplied(module) && !isWithheld(args);
+  const body = isPartial ? `import members from "${variantFor(args)}"; module.exports = withFallback(members, ${stub});` : `module.exports = ${stub};`;
+  return { namespace: NAMESPACE, path: `${file}/${module}`, pluginData: `import { stubOf, withFallback } from "stub"; ${body}` };
 }
 
 /**

@@ -8,14 +8,14 @@ import { memoized } from "./cache.mjs";
 import { isOfPackage, packageOf, rootOf } from "./chunks.mjs";
 import { manifestFor, manifestOf, reachable, survey } from "./graph.mjs";
 import { FS_MODULE, isSupplied, isWithheld, resolveModule, variantFor } from "./modules.mjs";
-import { isOfNode, NEEDS, resolveStub } from "./stubs.mjs";
+import { ABSENT_OF_CRYPTO, isOfNode, NEEDS, resolveStub } from "./stubs.mjs";
 
 /** A package's data files are not packed. Its build for browsers has them built in. The path of a script is for a thread or a process. */
 const READS_OWN_FILES = /(?<!typeof )\b__dirname\s*[+,};](?![^()\n]*\.js["'`]\))|\breadFile(?:Sync)?\(.*(?:import\.meta|require\.resolve)|fileURLToPath\(.*import\.meta/;
 
 /** @type {Record<string, RegExp | undefined>} What plugins lack of the modules that they have. */
 const ABSENT_MEMBERS = {
-  crypto: /\b(?:create(?:Cipher|Decipher|ECDH|DiffieHellman)|diffieHellman|generateKey(?:Pair|Sync)|publicEncrypt|privateDecrypt|scrypt|X509Certificate)/,
+  crypto: ABSENT_OF_CRYPTO,
   zlib: /(?:brotli|zstd)(?:de)?compress/i,
 };
 

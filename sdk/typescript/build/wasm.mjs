@@ -1,6 +1,6 @@
 // Reads and writes as much of the WebAssembly binary format as linking needs.
 
-export const SECTION = { type: 1, import: 2, function: 3, table: 4, memory: 5, global: 6, export: 7, element: 9, code: 10, data: 11 };
+export const SECTION = { type: 1, import: 2, function: 3, table: 4, memory: 5, global: 6, export: 7, element: 9, code: 10, data: 11, dataCount: 12 };
 
 const HEADER_BYTES = 8;
 

@@ -3,9 +3,16 @@
 import { host } from "./host";
 
 const LEAST_GARBAGE = 1 << 20;
+const PAGE_BYTES = 65536;
 
 /** The size of the heap after the last collection between attempts. */
 let liveBytes = 0;
+
+/** Spares the first attempt a collection of the whole heap, unless what the start has left could matter. An older host does not tell its limit. */
+export function assumeHeapIsLive(): void {
+  const used = host.memoryPages() * PAGE_BYTES;
+  if (used < Number(host.config(":memory")) / 4) liveBytes = used;
+}
 
 /** A collection takes time in proportion to the live heap, so a larger heap is allowed more garbage. */
 export function collectGarbage(): void {

@@ -6,7 +6,7 @@ import { currentAttempt, endAttempt } from "./attempt";
 import { replaceBuiltins, replacePerformance } from "./builtins";
 import { carryScopes, currentScope, runAsyncInScope, within } from "./context";
 import { exchange } from "./exchange";
-import { collectGarbage } from "./garbage";
+import { assumeHeapIsLive, collectGarbage } from "./garbage";
 import { defineLazily, installGlobals } from "./globals";
 import { host, PART_PLUGIN } from "./host";
 import { isStray, leftovers, runOverdue } from "./leftovers";
@@ -101,6 +101,7 @@ function start(): void {
   }
   endWork(false);
   cleanUp();
+  assumeHeapIsLive();
 }
 
 function refuseToStart(text: string): never {

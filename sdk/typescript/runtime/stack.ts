@@ -24,8 +24,9 @@ export function rowAt(table: Uint32Array, line: number, column: number): number 
 function sourceOf(line: number, column: number): string {
   lines ??= new Uint32Array(host.readPart(PART_LINES).buffer);
   files ??= JSON.parse(decode(host.readPart(PART_FILES))) as string[];
-  const row = rowAt(lines, line, column);
-  return `${files[lines[ROW * row + 2]]}:${lines[ROW * row + 3]}`;
+  const [firstLine, , file, sourceLine] = lines.subarray(ROW * rowAt(lines, line, column));
+  const advances = file & 1; // see lineTable in build/bundle.mjs
+  return `${files[file >> 1]}:${sourceLine + advances * Math.max(line - firstLine, 0)}`;
 }
 
 /** Rewrites every position in a text, such as a stack trace. */

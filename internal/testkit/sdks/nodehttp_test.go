@@ -3,6 +3,7 @@
 package sdks
 
 import (
+	"compress/gzip"
 	"context"
 	"crypto/ed25519"
 	"crypto/rand"
@@ -132,11 +133,58 @@ func TestTypeScriptWaitsAsLongAsItsOwnTimeout(t *testing.T) {
 			setTimeout(() => late.setTimeout(60000), 50);
 			const signal = AbortSignal.any([new AbortController().signal, AbortSignal.timeout(60000)]);
 			const calls = [status(http.get(url, { timeout: 60000 })), status(late), status(http.get(url, { signal })), fetch(url, { signal }).then((r) => r.status)];
-			unit.send("own", (await Promise.all([...calls, status(http.get(url))].map((call) => call.catch((error) => error.code)))).join());
+			unit.send("own", (await Promise.all([...calls, status(http.get(url))].map((call) => call.catch((error) => error.code + error.message.split(";").pop())))).join());
 		};`})
 	slow := func(_ http.ResponseWriter, r *http.Request) { answerLate(r, outbound.DefaultLimits.Time+2*time.Second) }
 	p, api := loadCaller(t, dir, http.HandlerFunc(slow), guest.Options{})
-	wantSent(t, run(t, p, plain("", api)), "200,200,200,200,ETIMEDOUT")
+	wantSent(t, run(t, p, plain("", api)), "200,200,200,200,ETIMEDOUT to wait longer at the first try, whatever the client's own timeout, set limits.http_time")
+}
+
+func TestTypeScriptNodeHTTPDecompressesAsTheBodyArrives(t *testing.T) {
+	t.Parallel()
+	dir := writeScript(t, map[string]string{"handler.js": `import http from "node:http"; import { once } from "node:events"; import { createGunzip } from "node:zlib";
+		export default async (message, unit) => {
+			const [response] = await once(http.get(message.text(), { headers: { "Accept-Encoding": "gzip" } }), "response");
+			let length = 0;
+			for await (const chunk of response.pipe(createGunzip())) {
+				length += chunk.length;
+				if (message.type === "first") break;
+				await new Promise(setImmediate);
+			}
+			unit.send("own", String(length));
+		};`})
+	mux := http.NewServeMux()
+	mux.HandleFunc("/gzip", writeStream)
+	mux.HandleFunc("/zeros", func(w http.ResponseWriter, _ *http.Request) {
+		compressor := gzip.NewWriter(w)
+		_, _ = compressor.Write(make([]byte, 48<<20))
+		_ = compressor.Close()
+	})
+	p, api := loadCaller(t, dir, mux, guest.Options{Limits: guest.Limits{Memory: 24 << 20}})
+	wantSent(t, run(t, p, plain("first", api+"/gzip")), "5") // this body never ends
+	wantSent(t, run(t, p, plain("all", api+"/zeros")), fmt.Sprint(48<<20))
+}
+
+func TestTypeScriptNamesTheCallsThatFailedBeforeAPackageThrew(t *testing.T) {
+	t.Parallel()
+	dir := writeScript(t, map[string]string{
+		"node_modules/client/index.js": `export default async (url) => { if (!(await fetch(url)).ok) throw new Error("rejected"); };`,
+		"handler.js": `import call from "client";
+			export default async (message) => {
+				if (message.type === "own") await fetch(message.text()).then(() => { throw new Error("mine"); });
+				await call(message.text());
+			};`,
+	})
+	reject := func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusUnauthorized) }
+	p, api := loadCaller(t, dir, http.HandlerFunc(reject), guest.Options{})
+	for kind, want := range map[string]string{
+		"own":     "Error at handler.js:3: mine",
+		"package": "Error at node_modules/client/index.js:1: rejected; failed HTTP calls: GET " + api + " (401)",
+	} {
+		if got := run(t, p, plain(kind, api+"/token?key=token")).Settlement.FailText; got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
 }
 
 func TestTypeScriptAgentForgetsTheCallsOfEarlierAttempts(t *testing.T) {

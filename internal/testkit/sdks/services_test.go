@@ -11,11 +11,13 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
 
 	"parley/host/guest"
+	"parley/host/outbound"
 )
 
 // serviceMock answers as the services of testdata/vendors/services do.
@@ -50,6 +52,7 @@ func serviceMock() http.Handler {
 		w.Header().Set("ETag", content+" "+r.Header.Get("X-Amz-Decoded-Content-Length"))
 	})
 	mux.HandleFunc("GET /shop/hang", func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() })
+	mux.HandleFunc("POST /slow", func(_ http.ResponseWriter, r *http.Request) { answerLate(r, outbound.DefaultLimits.Time+2*time.Second) })
 	mux.HandleFunc("GET /stream/", writeStream)
 	mux.HandleFunc("GET /reset", func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) })
 	mux.HandleFunc("GET /shop/packed", func(w http.ResponseWriter, _ *http.Request) {
@@ -108,10 +111,23 @@ func TestTypeScriptServices(t *testing.T) {
 func TestTypeScriptWebBodies(t *testing.T) {
 	dir := withPackages(t, "testdata/vendors/objects")
 	putFile(t, dir, "handler.ts", []byte(`export { default } from "./web.js";`))
-	p, api := loadCaller(t, dir, serviceMock(), guest.Options{Limits: guest.Limits{Memory: 64 << 20, Time: 2 * time.Minute}})
+	closed := httptest.NewServer(nil)
+	closed.Close()
+	p, api := loadCaller(t, dir, serviceMock(), guest.Options{
+		Limits: guest.Limits{Memory: 64 << 20, Time: 2 * time.Minute}, Capabilities: []guest.Capability{guest.ToHTTP + guest.Capability(closed.URL)},
+	})
+	t.Run("refusedForms", func(t *testing.T) {
+		wantSent(t, run(t, p, plain("refusedForms", closed.URL)), "ECONNREFUSED,ECONNREFUSED,ECONNREFUSED,ECONNREFUSED")
+	})
+	t.Run("uncaught", func(t *testing.T) {
+		want := regexp.MustCompile(`^AxiosError at web\.js:\d+: .* 404; failed HTTP calls: GET ` + api + ` \(404\)$`)
+		if got := run(t, p, plain("uncaught", api)).Settlement.FailText; !want.MatchString(got) {
+			t.Errorf("got %q, want %s", got, want)
+		}
+	})
 	for verb, want := range map[string]string{
 		"s3": "blob 4,stream 6,Grüße,Grüße,Grüße", "kinesis": "shard", "moreThanMemory": "80,80", "axios": "258,stream,blob", "forms": "a,b,b,c,d",
-		"compressed": "first,gzip 1f8b", "repeatedForms": "a,caught",
+		"compressed": "first,gzip 1f8b,true", "repeatedForms": "a,a,b,caught", "uploadTimeouts": "ECONNABORTED,200",
 	} {
 		t.Run(verb, func(t *testing.T) { wantSent(t, run(t, p, plain(verb, api)), want) })
 	}

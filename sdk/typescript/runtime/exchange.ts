@@ -5,6 +5,7 @@ import { Chunks, type Source } from "./chunks";
 import { concat } from "./concat";
 import type { SpanHandle } from "./context";
 import { ERR_FIELD, ERR_NO_UNIT, ERR_NOT_FOUND, ERR_TOO_LARGE, HostError, required } from "./errors";
+import { noteFailedCall } from "./failedcalls";
 import { type Bytes, host, type Input } from "./host";
 import { addCall, type Call, calls, paused, waiting } from "./loop";
 import { activate } from "./spans";
@@ -18,6 +19,7 @@ const PART_ERROR = 2;
 const PART_CHUNK = 3;
 const PART_LIMIT = 4;
 const PART_TRAILERS = 5;
+const PART_ENCODED = 6;
 
 /** The host waits this much longer than a script's own timeout, so that the script gets its own error. */
 const TIMEOUT_MARGIN = 1000;
@@ -52,6 +54,8 @@ export interface Outgoing {
   origin: Error;
   /** That was active there. */
   span: SpanHandle | undefined;
+  /** In milliseconds, of a client that keeps its own timer. */
+  timeout?: number;
   observer?: Observer;
 }
 
@@ -59,6 +63,8 @@ export interface Outgoing {
 export interface Observer {
   /** `allowTime` tells the host of a timeout in milliseconds, for as long as the call is open. */
   onStart(allowTime: (ms: number) => void): void;
+  /** Gets the headers that the host has removed from a response that it decompresses. */
+  onEncoded?(headers: Bytes): void;
   /** The host has all of the response, or the call has failed. */
   onEnd(trailers: Bytes | undefined): void;
 }
@@ -82,7 +88,8 @@ function hostFailure(request: Outgoing, call: number, code: number): TypeError {
   if (code === ERR_NO_UNIT) return failure(request, "it can be called only while a handler runs, not at the top level of a module");
   const cause = new HostError(code, "make the call");
   const text = host.http_read(call, PART_ERROR);
-  return failure(request, typeof text === "string" && text ? text : cause.message, cause);
+  const detail = typeof text === "string" && text ? text : cause.message;
+  return failure(request, detail, Object.defineProperty(cause, "detail", { value: detail })); // axios keeps only the cause
 }
 
 /** The host rejects a path with a % that begins no escape. */
@@ -132,7 +139,7 @@ class Exchange implements Call, Source {
       // Asking for a chunk makes the call stream. An older host rejects that, and returns the response whole.
       host.http_read(result, PART_CHUNK);
       calls.set(result, this);
-      const timeout = request.signal && Reflect.get(request.signal, TIMEOUT);
+      const timeout = request.timeout || (request.signal && Reflect.get(request.signal, TIMEOUT));
       if (timeout) this.allowTime(timeout);
       request.observer?.onStart((ms) => this.allowTime(ms));
       if (isUpload) this.upload(body).catch((reason) => this.failUnlessEnded(reason));
@@ -175,6 +182,10 @@ class Exchange implements Call, Source {
       return;
     }
     this.promise = undefined;
+    const { method, url, observer } = this.request;
+    if (status >= 400) noteFailedCall(method, url, status);
+    const encoded = observer?.onEncoded && host.http_read(this.call, PART_ENCODED, true);
+    if (typeof encoded === "object") observer?.onEncoded?.(encoded);
     const headers = readPart(this.call, PART_HEADERS);
     const whole = host.http_read(this.call, PART_BODY, true);
     if (typeof whole !== "number") {
@@ -234,6 +245,8 @@ class Exchange implements Call, Source {
 
   private fail(reason: unknown): void {
     this.failed = { reason };
+    const { method, url, signal } = this.request;
+    noteFailedCall(method, url, signal?.aborted ? "aborted" : "no complete response");
     this.promise?.reject(reason);
     this.end();
   }

@@ -12,6 +12,7 @@ import { helper } from "./parts";
 import { Request } from "./request";
 import { hasNoBody, isRedirect, Prepared, Response } from "./response";
 import { activeSpan } from "./spans";
+import { TIMEOUT } from "./timeout";
 import { unsupported } from "./unsupported";
 import { startReading, Upload } from "./upload";
 
@@ -127,6 +128,7 @@ export async function fetch(input: string | URL | Request, init?: RequestInit): 
     url: normalize(url),
     headers: flattenHeaders(options.headers, type, options.cache),
     signal: options.signal,
+    timeout: init && Reflect.get(init, TIMEOUT),
     origin: new Error(),
     span: activeSpan(),
     body: isPending(content) ? undefined : (content ?? undefined),

@@ -1,6 +1,7 @@
 // Reports to the host why an attempt failed.
 import { inspect } from "./console";
 import { DeadLetter, ERR_CONVERSATION_STATE, HostError, Postpone, RetryAfter } from "./errors";
+import { failedCallsBefore } from "./failedcalls";
 import { host, LEVEL_ERROR } from "./host";
 import { NotJson } from "./json";
 import { messageOf } from "../../../clients/node/src/shared/causes";
@@ -40,7 +41,7 @@ export function summaryOf(thrown: unknown): string {
 
 /** Sets the message's last error, which also reaches the span and the dead letter, and logs the stack trace. */
 function report(prefix: string, thrown: unknown): void {
-  host.fail(prefix + summaryOf(thrown));
+  host.fail(prefix + summaryOf(thrown) + failedCallsBefore(thrown));
   host.log(LEVEL_ERROR, prefix + inspect(thrown));
 }
 

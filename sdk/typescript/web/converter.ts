@@ -9,13 +9,14 @@ const GZIP_HEADER = Uint8Array.of(0x1f, 0x8b, 8, 0, 0, 0, 0, 0, 0, 3);
 /** Holds the input, and converts it when it has ended. Each method returns the output that is ready. */
 export class Converter {
   private readonly held: Uint8Array[] = [];
-  private heldBytes = 0;
+  protected heldBytes = 0;
+  /** Whether a write of nothing would return more output. */
+  hasMore = false;
 
   constructor(private readonly convert: (input: Uint8Array) => Uint8Array) {}
 
   write(chunk: Uint8Array): Uint8Array {
-    this.held.push(new Uint8Array(chunk)); // the writer may reuse its buffer
-    this.heldBytes += chunk.length;
+    this.hold(chunk);
     return this.heldBytes >= PIECE_BYTES ? this.flush() : new Uint8Array();
   }
 
@@ -25,6 +26,11 @@ export class Converter {
 
   end(): Uint8Array {
     return this.convert(this.take());
+  }
+
+  protected hold(chunk: Uint8Array): void {
+    this.held.push(new Uint8Array(chunk)); // the writer may reuse its buffer
+    this.heldBytes += chunk.length;
   }
 
   protected take(): Uint8Array {

@@ -1,6 +1,8 @@
 // Lets axios take and return the web's bodies, which only its fetch adapter knows.
 import { LENGTH } from "../../runtime/pieces";
+import { TIMEOUT } from "../../runtime/timeout";
 import { acceptsGzip, DECOMPRESSED } from "../http/encoding";
+import { fromFailure } from "../http/errors";
 import { toBuffer } from "../node/bytes";
 import { addWebMethods, isBlob, isWebForm, isWebStream, toNodeStream } from "./streams";
 
@@ -22,7 +24,37 @@ function needsFetch(config: Untyped): boolean {
 }
 
 function forFetch(config: Untyped): Untyped {
-  return isWithinLimit(config) ? { ...config, maxBodyLength: -1 } : config;
+  const timeout = Number(config.timeout);
+  return { ...config, ...(isWithinLimit(config) && { maxBodyLength: -1 }), ...(timeout > 0 && { fetchOptions: { ...config.fetchOptions, [TIMEOUT]: timeout } }) };
+}
+
+/** By the body that could not be sent. */
+const networkErrors = new WeakMap<object, Error>();
+
+/** Makes an error of the fetch adapter that of the http adapter. A retry with a body that can be read only once fails for the earlier reason. */
+function withNodeCode(error: Untyped, body: object): Untyped {
+  const { code, cause } = Object(error);
+  const earlier: Untyped = networkErrors.get(body);
+  if (code === "ERR_NETWORK" && cause?.detail) {
+    const failure: Untyped = fromFailure({ name: error.name, stack: error.stack, message: cause.detail, cause });
+    networkErrors.set(body, failure);
+    return Object.assign(error, { code: failure.code, message: failure.message });
+  }
+  if (code === "ETIMEDOUT" && !error.config?.transitional?.clarifyTimeoutError) return Object.assign(error, { code: "ECONNABORTED" });
+  return earlier && !code ? Object.assign(error, { code: earlier.code, message: `${earlier.message}; ${error.message}` }) : error;
+}
+
+/** axios adds the caller to an error's stack after an await, where only V8 still knows it. */
+function keepCallers({ prototype }: Untyped): void {
+  const name = prototype._request ? "_request" : "request"; // only the first sees calls such as axios(config)
+  const request = prototype[name];
+  prototype[name] = function (...args: unknown[]) {
+    const caller = new Error();
+    return request.apply(this, args).catch((error: Untyped) => {
+      if (error?.isAxiosError) Reflect.set(error, "stack", `${error.stack}\n${caller.stack}`.replaceAll("\n\n", "\n"));
+      throw error;
+    });
+  };
 }
 
 function forHttp(config: Untyped): Untyped {
@@ -36,7 +68,8 @@ function forHttp(config: Untyped): Untyped {
  * for the response type arraybuffer.
  */
 export function adapt(axios: Untyped, { usesFetch, wantsArrayBuffer }: Record<string, boolean>): void {
-  const { defaults } = axios;
+  const { defaults, Axios } = axios;
+  if (Axios) keepCallers(Axios);
   if (!Array.isArray(defaults?.adapter) || !defaults.adapter.includes("fetch")) return;
   const viaHttp = axios.getAdapter("http");
 
@@ -49,7 +82,8 @@ export function adapt(axios: Untyped, { usesFetch, wantsArrayBuffer }: Record<st
   defaults.adapter = (config: Untyped) => {
     const { responseType } = config;
     const viaFetch = () => axios.getAdapter("fetch", config)(forFetch(config));
-    const answer = usesFetch || needsFetch(config) ? viaFetch() : viaHttp(forHttp(config));
+    const asOnNode = (error: unknown) => Promise.reject(withNodeCode(error, Object(config.data)));
+    const answer = usesFetch ? viaFetch() : needsFetch(config) ? viaFetch().catch(asOnNode) : viaHttp(forHttp(config));
     if (responseType !== "stream" && responseType !== "arraybuffer") return answer;
     const convert = (response: Untyped) => {
       const body = response?.data;

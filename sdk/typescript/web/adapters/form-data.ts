@@ -11,7 +11,12 @@ export function adapt({ prototype }: Untyped): void {
   if (!prototype?.getBoundary || Symbol.asyncIterator in prototype) return;
   const { append } = prototype;
 
+  /** The arguments of each append. */
+  const partsOf = new WeakMap<object, Untyped[][]>();
+
   prototype.append = function (name: string, value: unknown, given?: string | object) {
+    if (!partsOf.has(this)) partsOf.set(this, []);
+    partsOf.get(this)?.push([name, value, given]);
     const options = typeof given === "string" ? { filename: given } : given;
     if (isBlob(value)) {
       const described = { filename: (value as File).name ?? "blob", contentType: value.type || undefined, knownLength: value.size };
@@ -22,19 +27,30 @@ export function adapt({ prototype }: Untyped): void {
   };
 
   const sent = new WeakSet<object>();
+  const lengths = new WeakMap<object, number | undefined>();
+
+  /** A second pipe of a form would never end, so a retry would hang. */
+  function copyOf(form: Untyped): Untyped {
+    const parts = partsOf.get(form) ?? [];
+    if (parts.some(([, value]) => value?.pipe)) throw new TypeError("this form has already been sent, and its stream can be read only once; make a new one for each try");
+    const copy = Object.assign(new prototype.constructor(), { getBoundary: () => form.getBoundary() });
+    for (const part of parts) copy.append(...part);
+    return copy;
+  }
 
   prototype[Symbol.asyncIterator] = function () {
-    // A second pipe would never end, so a retry would hang.
-    if (sent.has(this)) throw new TypeError("this form has already been sent, and can be read only once; make a new one for each try");
+    const form = sent.has(this) ? copyOf(this) : this;
     sent.add(this);
     const stream = new PassThrough();
-    this.on("error", (error: unknown) => stream.destroy(error));
-    return this.pipe(stream)[Symbol.asyncIterator]();
+    form.on("error", (error: unknown) => stream.destroy(error));
+    return form.pipe(stream)[Symbol.asyncIterator]();
   };
 
   Object.defineProperty(prototype, LENGTH, {
     get() {
-      return this.hasKnownLength() ? this.getLengthSync() : undefined;
+      // A form that has been read no longer counts its last boundary.
+      if (!sent.has(this)) lengths.set(this, this.hasKnownLength() ? this.getLengthSync() : undefined);
+      return lengths.get(this);
     },
   });
 }

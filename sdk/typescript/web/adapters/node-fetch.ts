@@ -1,5 +1,5 @@
 // Lets node-fetch take the global Request and the web's bodies, and gives its responses what those of the global fetch have.
-import { acceptsGzip, DECOMPRESSED } from "../http/encoding";
+import { acceptsGzip, DECOMPRESSED_AND_NAMED, FORMER_ENCODING } from "../http/encoding";
 import { addWebMethods, isBlob, isWebForm, isWebStream, toNodeStream } from "./streams";
 
 // biome-ignore lint/suspicious/noExplicitAny: the toolchain does not have the package, or its types
@@ -23,11 +23,17 @@ export function adapt(nodeFetch: Untyped, NodeResponse: Untyped, { usesFetch }: 
     return new NodeResponse(body && toNodeStream(body), { status, statusText, headers: [...headers], url, counter: Number(redirected) });
   }
 
-  function viaHttp(input: Untyped, init?: Untyped) {
+  async function viaHttp(input: Untyped, init?: Untyped) {
     const headers = new NodeHeaders(init?.headers ?? input?.headers);
     const decompresses = (init?.compress ?? input?.compress) !== false && acceptsGzip(headers.get("Accept-Encoding"));
-    if (decompresses) headers.set("Accept-Encoding", DECOMPRESSED);
-    return nodeFetch(input, decompresses ? { ...init, headers } : init);
+    if (decompresses) headers.set("Accept-Encoding", DECOMPRESSED_AND_NAMED);
+    const response = await nodeFetch(input, decompresses ? { ...init, headers } : init);
+    const encoding = response.headers.get(FORMER_ENCODING);
+    if (encoding) {
+      response.headers.delete(FORMER_ENCODING);
+      response.headers.set("Content-Encoding", encoding);
+    }
+    return response;
   }
 
   async function adapted(input: Untyped, init?: RequestInit) {

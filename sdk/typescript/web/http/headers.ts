@@ -2,7 +2,7 @@
 import type { Outgoing } from "../../runtime/exchange";
 import { isToken } from "../../runtime/fields";
 import { fromLatin1, toLatin1 } from "../../runtime/latin1";
-import { DECOMPRESSED } from "./encoding";
+import { DECOMPRESSED_AND_NAMED, FORMER_ENCODING, isLeftToHost } from "./encoding";
 import { coded } from "./errors";
 
 export type HeaderValue = string | number | readonly string[];
@@ -24,7 +24,7 @@ export function validateHeaderValue(name: string, value: unknown): void {
 
 /** Returns the Accept-Encoding for the host, or undefined to let it negotiate and decompress. A list loses what node:zlib cannot read. */
 function acceptedEncoding(offered = "identity"): string | undefined {
-  if (offered === DECOMPRESSED) return undefined;
+  if (isLeftToHost(offered)) return undefined;
   const readable = offered.split(",").filter((coding) => !/^\s*(?:br|zstd)\b/i.test(coding));
   return readable.join(",").trim() || offered || "identity";
 }
@@ -54,6 +54,15 @@ export function unpackHeaders(list: Uint8Array): string[] {
     items.push(text.slice(start, at));
   }
   return items;
+}
+
+/** Returns the names and values that a response gets back, of those that the host has removed to decompress it. */
+export function restoredHeaders(removed: Uint8Array, offered: unknown): string[] {
+  const items = unpackHeaders(removed);
+  return items.flatMap((name, i) => {
+    if (name === "Content-Length") return [name, items[i + 1]];
+    return name === "Content-Encoding" && offered === DECOMPRESSED_AND_NAMED ? [FORMER_ENCODING, items[i + 1]] : [];
+  });
 }
 
 /** Node keeps only the first of these. */

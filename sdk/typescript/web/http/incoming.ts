@@ -38,7 +38,7 @@ export class IncomingMessage extends Readable {
     super();
     this.statusCode = status;
     this.statusMessage = STATUS_CODES[status] ?? "";
-    this.rawHeaders = unpackHeaders(headerList);
+    this.rawHeaders = unpackHeaders(headerList).concat(req.restoredHeaders);
     this.headers = joinHeaders(this.rawHeaders);
     this.#body = body;
   }

@@ -9,8 +9,9 @@ import { bridge } from "../bridge";
 import { abortError } from "../fs/errors";
 import { Buffer } from "../node/buffer";
 import type { AnyAgent } from "./agent";
+import { isLeftToHost } from "./encoding";
 import { coded, connectionReset, fromFailure } from "./errors";
-import { headersForHost, validateHeaderName } from "./headers";
+import { headersForHost, restoredHeaders, validateHeaderName } from "./headers";
 import { IncomingMessage } from "./incoming";
 import { OutgoingMessage } from "./outgoing";
 import { type Options, Socket } from "./socket";
@@ -56,6 +57,8 @@ export class ClientRequest extends OutgoingMessage {
   onFree: (() => void) | undefined;
   /** A property list, once the host has all of the response. */
   receivedTrailers: Uint8Array | undefined;
+  /** See restoredHeaders. */
+  restoredHeaders: string[] = [];
   readonly #flush: Flush = { isDue: false };
   /** Made here, because an error that is made later has no frame of the plugin. */
   readonly #origin = new Error();
@@ -180,6 +183,12 @@ export class ClientRequest extends OutgoingMessage {
         this.#free();
       },
     };
+    const offered = this.fields["accept-encoding"]?.[1];
+    if (isLeftToHost(offered)) {
+      observer.onEncoded = (removed) => {
+        if (removed.length > 0) this.restoredHeaders = restoredHeaders(removed, offered);
+      };
+    }
     return bridge.exchange({ method: this.method, url, headers: headersForHost(this.fields), body, signal, observer, origin: this.#origin, span: this.#span } as Outgoing);
   }
 

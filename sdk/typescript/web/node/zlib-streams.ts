@@ -2,10 +2,11 @@
 import { concat } from "../../runtime/concat";
 import { CHUNK_BYTES } from "../../runtime/pieces";
 import { Converter, Deflater } from "../converter";
+import { canInflate, Inflater } from "../inflater";
 import { Buffer } from "./buffer";
 import { toBuffer } from "./bytes";
 import { Transform } from "./stream";
-import zlib, { checkCompression, checkOptions, constants, type Options } from "./zlib";
+import zlib, { acceptsTruncated, checkCompression, checkOptions, constants, formatOf, type Options } from "./zlib";
 
 export * from "./zlib";
 
@@ -16,9 +17,30 @@ type Done = (error?: unknown) => void;
 /** Written by flush, so that it takes its turn among the writes. */
 const FLUSH = Buffer.alloc(0);
 
+const NOTHING = new Uint8Array();
+
 function feed(converter: Converter, chunk: Uint8Array, flush: number): Uint8Array {
-  const output = converter.write(chunk);
-  return flush === constants.Z_NO_FLUSH ? output : concat([output, flush === constants.Z_FINISH ? converter.end() : converter.flush()]);
+  const output = [converter.write(chunk)];
+  while (converter.hasMore) output.push(converter.write(NOTHING));
+  if (flush !== constants.Z_NO_FLUSH) output.push(flush === constants.Z_FINISH ? converter.end() : converter.flush());
+  return concat(output);
+}
+
+/** Converts one write. A short one can have a huge output, so the next piece waits until the reader wants it. */
+function convert(stream: Stream, chunk: Uint8Array, done: Done): void {
+  let output: Uint8Array;
+  try {
+    output = toBuffer(chunk === FLUSH ? feed(stream._converter, chunk, constants.Z_FULL_FLUSH) : stream._converter.write(chunk));
+  } catch (error) {
+    done(error);
+    return;
+  }
+  let wantsMore = true;
+  for (let at = 0; at < output.length; at += CHUNK_BYTES) wantsMore = stream.push(output.subarray(at, at + CHUNK_BYTES));
+  const resume = () => stream.destroyed || convert(stream, NOTHING, done);
+  if (!stream._converter.hasMore) done();
+  else if (wantsMore) queueMicrotask(resume);
+  else stream._resume = resume;
 }
 
 /** Node's private interface for synchronous use, on which pngjs depends. */
@@ -45,9 +67,14 @@ function privateMembers(converter: Converter) {
 const methods = {
   _transform(this: Stream, chunk: Uint8Array, _: string, done: Done) {
     this.bytesWritten += chunk.length;
-    const output = feed(this._converter, chunk, chunk === FLUSH ? constants.Z_FULL_FLUSH : constants.Z_NO_FLUSH);
-    if (output.length > 0) this.push(toBuffer(output));
-    done();
+    convert(this, chunk, done);
+  },
+
+  _read(this: Stream) {
+    const resume = this._resume;
+    this._resume = undefined;
+    resume?.();
+    Transform.prototype._read.call(this);
   },
 
   _processChunk(this: Stream, chunk: Uint8Array, flush: number): Uint8Array {
@@ -97,10 +124,14 @@ function streamOf(converterFor: (options: Options) => Converter) {
 }
 
 const compressing = (format: string) => streamOf((options) => new Deflater(format, checkCompression(options).level));
-const decompressing = (convert: Convert) => streamOf((options) => new Converter((input) => convert(input, options)));
+const decompressing = ([format, whole]: [string, Convert]) =>
+  streamOf((options) => {
+    const isInPieces = !options?.maxOutputLength && canInflate();
+    return isInPieces ? new Inflater((input) => formatOf(format, input), acceptsTruncated(options)) : new Converter((input) => whole(input, options));
+  });
 
 export const [Deflate, DeflateRaw, Gzip] = ["deflate", "deflate-raw", "gzip"].map(compressing);
-export const [Inflate, InflateRaw, Gunzip, Unzip] = [zlib.inflateSync, zlib.inflateRawSync, zlib.gunzipSync, zlib.unzipSync].map(decompressing);
+export const [Inflate, InflateRaw, Gunzip, Unzip] = Object.entries({ deflate: zlib.inflateSync, "deflate-raw": zlib.inflateRawSync, gzip: zlib.gunzipSync, unzip: zlib.unzipSync }).map(decompressing);
 export const [createDeflate, createDeflateRaw, createGzip] = [Deflate, DeflateRaw, Gzip];
 export const [createInflate, createInflateRaw, createGunzip, createUnzip] = [Inflate, InflateRaw, Gunzip, Unzip];
 

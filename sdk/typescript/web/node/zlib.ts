@@ -7,6 +7,10 @@ export type Options = { level?: number; maxOutputLength?: number; windowBits?: n
 
 const GZIP_OR_ZLIB = "unzip";
 
+export const formatOf = (given: string, input: Uint8Array) => (given !== GZIP_OR_ZLIB ? given : input[0] === 0x1f ? "gzip" : "deflate");
+
+export const acceptsTruncated = (options: Options) => (options?.finishFlush ?? constants.Z_FINISH) !== constants.Z_FINISH;
+
 /** Options such as strategy and memLevel only tune zlib's own algorithm. */
 export function checkOptions(options: Options) {
   const { level = -1, maxOutputLength, dictionary, info } = options ?? {};
@@ -32,9 +36,8 @@ const compress = (format: string) => (data: unknown, options?: Options) => {
 
 const decompress = (given: string) => (data: unknown, options?: Options) => {
   const input = bytesOf(data);
-  const format = given !== GZIP_OR_ZLIB ? given : input[0] === 0x1f ? "gzip" : "deflate";
-  const acceptsTruncated = (options?.finishFlush ?? constants.Z_FINISH) !== constants.Z_FINISH;
-  const rejectInput: typeof reject = (text, isTooLarge) => (acceptsTruncated && !isTooLarge ? unsupported(`Reading incomplete data (${text})`, "use the package pako") : reject(text, isTooLarge));
+  const format = formatOf(given, input);
+  const rejectInput: typeof reject = (text, isTooLarge) => (acceptsTruncated(options) && !isTooLarge ? unsupported(`Reading incomplete data (${text})`, "use the package pako") : reject(text, isTooLarge));
   return toBuffer(compute("decompress", { format, max_length: checkOptions(options).limit }, input, rejectInput));
 };
 

@@ -9,6 +9,17 @@ const clientOf = (endpoint, Client = S3Client) => new Client({ endpoint, region:
 const streamOf = (text) => new Blob([text]).stream();
 const firstChunk = async (stream) => (await stream.pipeThrough(new TextDecoderStream()).getReader().read()).value;
 
+async function postFormsTwice(api, onError) {
+  const results = [];
+  for (const content of [Buffer.from("a"), Readable.from([Buffer.from("b")])]) {
+    const form = new NodeFormData();
+    form.append("file", content, "a.txt");
+    const post = () => axios.post(`${api}/form`, form).then(({ data }) => data, onError);
+    results.push(await post(), await post());
+  }
+  return results;
+}
+
 const verbs = {
   async s3(api) {
     const s3 = clientOf(api);
@@ -33,7 +44,9 @@ const verbs = {
   async compressed(api) {
     const { data } = await axios.get(`${api}/stream/gzip`, { responseType: "stream" });
     const raw = await axios.get(`${api}/shop/packed`, { responseType: "arraybuffer", decompress: false });
-    return [await firstChunk(data), `${raw.headers["content-encoding"]} ${Buffer.from(raw.data).toString("hex", 0, 2)}`];
+    const { headers } = await axios.get(`${api}/shop/packed`);
+    const hasLengthAsSent = headers["content-length"] === raw.headers["content-length"];
+    return [await firstChunk(data), `${raw.headers["content-encoding"]} ${Buffer.from(raw.data).toString("hex", 0, 2)}`, hasLengthAsSent];
   },
   async forms(api) {
     const formOf = (Form, ...file) => {
@@ -49,13 +62,12 @@ const verbs = {
       await (await fetch(`${api}/form`, { method: "POST", body: formOf(NodeFormData, Buffer.from("d"), "d.txt") })).text(),
     ];
   },
-  /** A library that retries sends the same form again. It can be read only once, so that must fail and not hang. */
-  async repeatedForms(api) {
-    const form = new NodeFormData();
-    form.append("file", Buffer.from("a"), "a.txt");
-    const post = async () => (await axios.post(`${api}/form`, form).catch(() => ({ data: "caught" }))).data;
-    return [await post(), await post()];
-  },
+  /** A library that retries sends the same form again. A stream can be read only once, so that must fail and not hang. */
+  repeatedForms: (api) => postFormsTwice(api, () => "caught"),
+  refusedForms: (api) => postFormsTwice(api, (error) => error.code),
+  /** The answer takes longer than the host waits by default. */
+  uploadTimeouts: (api) => Promise.all([100, 60000].map((timeout) => axios.post(`${api}/slow`, new Blob(["a"]), { timeout }).then(({ status }) => status, ({ code }) => code))),
+  uncaught: async (api) => (await axios(`${api}/missing`)).data,
 };
 
 export default async (message, unit) => unit.send("own", String(await verbs[message.type](message.text())));

@@ -146,13 +146,24 @@ func (d *rollout) awaitStable(ctx context.Context, before string) (api.Rollout, 
 	}
 	if before == d.version.Digest {
 		result, err := d.awaitDeployed(ctx, deployed, d.req.Wait, d.progress)
-		result.Warnings = append(d.unrecordedNoteWarnings(ctx), result.Warnings...)
+		result.Warnings = slices.Concat(d.emptyTargetWarnings(ctx), d.unrecordedNoteWarnings(ctx), result.Warnings)
 		return result, err
 	}
 	deployed.Status = api.RolloutDeployed
 	result, err := d.awaitDeployed(ctx, deployed, d.req.Wait, d.progress)
-	result.Warnings = append(d.nameWarnings(ctx), result.Warnings...)
+	result.Warnings = slices.Concat(d.emptyTargetWarnings(ctx), d.nameWarnings(ctx), result.Warnings)
 	return result, err
+}
+
+// emptyTargetWarnings is for a deploy that has probably missed its namespace. A right one has its queues even before its first host starts.
+func (d *rollout) emptyTargetWarnings(ctx context.Context) []string {
+	if len(d.hosts) > 0 {
+		return nil
+	}
+	if defined, err := d.broker.Defined(ctx); err != nil || len(defined.Queues) > 0 {
+		return nil
+	}
+	return []string{"namespace " + d.broker.Namespace() + " has no queue and no host, so nothing runs this version; check that it is the right one"}
 }
 
 // store makes the version the stable one, unless it already is. It returns the digest that was deployed, or ran everywhere, before.

@@ -227,6 +227,7 @@ func TestCapabilitiesWithoutAList(t *testing.T) {
 func TestCapabilitiesWithoutAHost(t *testing.T) {
 	t.Parallel()
 	d := &deployment{cli: newCLI(t), dir: t.TempDir()}
+	d.must("apply", "-f", writeFile(t, "f.yaml", "queues: [{name: q}]"))
 	deploy := func(args ...string) []string { return append([]string{"plugin", "deploy", "shop", "--file"}, args...) }
 	first, bare := d.asks("first", "[state, clock]"), handlerModule(1, "parley_handle")
 	d.refused(2, deploy(first), "no host is up", "--allow")
@@ -239,6 +240,17 @@ func TestCapabilitiesWithoutAHost(t *testing.T) {
 }
 
 // TestNewCapabilities: a version that may do more than the one that runs is refused without --allow, and what is new and what has gone is told.
+func TestADeployToAnEmptyNamespaceWarns(t *testing.T) {
+	t.Parallel()
+	const warning = "has no queue and no host"
+	s, module := newCLI(t), writeFile(t, "shop.wasm", string(moody(t)))
+	wantContains(t, s.run("plugin", "deploy", "shop", "--file", module, "--allow").err, warning)
+	s.must("apply", "-f", writeFile(t, "f.yaml", "queues: [{name: q}]"))
+	if r := s.run("plugin", "deploy", "shop", "--file", module, "--allow"); r.code != 0 || strings.Contains(r.err, warning) {
+		t.Errorf("after apply: %+v", r)
+	}
+}
+
 func TestNewCapabilities(t *testing.T) {
 	t.Parallel()
 	d := deployments(t)

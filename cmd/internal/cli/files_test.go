@@ -74,5 +74,6 @@ func TestARaisedMemoryLimitHoldsForEveryCommand(t *testing.T) {
 	s.must("plugin", "build", folder, "--out", built)
 	s.must("plugin", "inspect", built)
 	s.must("plugin", "test", built, "--cases", writeFile(t, "a.yaml", "cases: [{name: runs, steps: [{messages: [{body: x}]}]}]"))
+	s.must("apply", "-f", writeFile(t, "queues.yaml", "queues: [{name: q}]"))
 	s.must("plugin", "deploy", "p", "--file", built, "--allow")
 }

@@ -112,6 +112,7 @@ func TestErrors(t *testing.T) {
 		{"a file", "build.go", "it is no folder"},
 		{"no Go files", files(t, map[string]string{"README.md": "x"}), "holds no Go files"},
 		{"compiler error", files(t, map[string]string{"main.go": source}), "undefined: extra"},
+		{"a module that go.mod lacks", files(t, map[string]string{"main.go": "package main\n\nimport _ \"example.com/api\"\n\nfunc main() {}\n"}), "ignores go.work"},
 		{"an endless go.mod", endless, "it is no go.mod"},
 	} {
 		out := filepath.Join(t.TempDir(), "out.wasm")

@@ -30,6 +30,8 @@ func (t *toolchain) run(ctx context.Context, dir string, args ...string) ([]byte
 		return nil, ErrNoToolchain
 	case ctx.Err() != nil:
 		return nil, ctx.Err()
+	case bytes.Contains(stderr.Bytes(), []byte("no required module provides package")):
+		return nil, errors.New(firstLines(stderr.String(), err) + "; a plugin's build ignores go.work, so a local module needs a require and a replace in go.mod")
 	}
 	return nil, errors.New(firstLines(stderr.String(), err))
 }

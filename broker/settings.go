@@ -315,6 +315,7 @@ type QueueInfo struct {
 	ExpiredAt time.Time
 
 	StalledMessage int64 // the sequence number of the latest one that is postponed again and again; 0: none. It may have left since
+	AwaitsNoReply  bool  // its Open endpoints are few, and none has sent a message since it last received one
 }
 
 // LongestWait is the time since WaitingSince, or 0 if no message waits for a worker.

@@ -5,6 +5,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"go.yaml.in/yaml/v3"
 
@@ -16,7 +17,9 @@ type Environment string
 
 const environmentsKey = "environments"
 
-var environmentName = regexp.MustCompile(`^[\pL\pN][\pL\pN._-]{0,63}$`)
+var environmentName = regexp.MustCompile(`^[\pL\pN][\pL\pN._-]*$`) // a count would take megabytes to compile, in every command
+
+const maxEnvironmentName = 64 // characters
 
 // selectEnvironment replaces f's document with the merge of its top level and f.Environment. It merges nodes, so that errors keep their lines.
 // The keys and types of every environment are checked, so that a typo for production already fails in development.
@@ -85,7 +88,7 @@ func (d *decoder) checkTypes(n *yaml.Node, key string) error {
 
 // environment returns top with the overrides of e.
 func (d *decoder) environment(top *yaml.Node, e pair) (*yaml.Node, error) {
-	if !environmentName.MatchString(e.name) {
+	if !environmentName.MatchString(e.name) || utf8.RuneCountInString(e.name) > maxEnvironmentName {
 		return nil, d.wrong(e.key, "the name of an environment has up to 64 letters, digits, dots, dashes and underscores, got %q", e.name)
 	}
 	if nested := child(e.value, environmentsKey); nested != nil {

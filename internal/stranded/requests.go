@@ -54,7 +54,7 @@ type scan struct {
 // Find returns the unanswered requests of the initiators on q. After the deadline it returns what it last found, so that thousands of queues and
 // millions of conversations are searched over several calls.
 func (f *RequestFinder) Find(ctx context.Context, store Store, q *broker.QueueInfo, deadline time.Time) (_ Requests, err error) {
-	if q.Open == 0 || q.At.Sub(q.Created) < replyTimeout {
+	if q.Open == 0 || q.AwaitsNoReply || q.At.Sub(q.Created) < replyTimeout {
 		return Requests{}, nil
 	}
 	f.mu.Lock()

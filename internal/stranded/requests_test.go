@@ -166,6 +166,26 @@ func TestOnlyATypeThatItsServiceHasRepliedToIsARequest(t *testing.T) {
 	expect("after a note that follows a reply", 2)
 }
 
+func TestAFewConversationsThatAwaitNothingAreNotScanned(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	expect := func(when string, isScanned bool) {
+		t.Helper()
+		q, err := s.Queue(t.Context(), "front")
+		s.ok(err)
+		q.At, s.steps = q.At.Add(time.Hour), 0
+		if _, err = new(RequestFinder).Find(t.Context(), s, &q, time.Now().Add(time.Hour)); err != nil || (s.steps > 0) != isScanned {
+			t.Errorf("%s: %d steps, %v", when, s.steps, err)
+		}
+	}
+	e := s.ask(toStock)
+	expect("after a request", true)
+	s.send(e.FarHandle)
+	expect("after its reply", false)
+	s.send(e.Handle)
+	expect("after a second request", true)
+}
+
 func TestAResumedScanFindsOneUnansweredRequestAmongMany(t *testing.T) {
 	t.Parallel()
 	s := newShop(t)

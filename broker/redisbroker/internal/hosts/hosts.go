@@ -3,9 +3,11 @@ package hosts
 import (
 	"context"
 	"encoding/json"
+	"maps"
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/redis/go-redis/v9"
@@ -22,6 +24,7 @@ type Hosts struct {
 
 	hostSweep sometimes
 	workers   pendingWorkers
+	decoded   atomic.Value // map[string]*broker.MonitorReport: those of the last ListHosts by their JSON, since few change and decoding is most of its cost
 }
 
 // New returns the hosts of the namespace of conn.
@@ -157,21 +160,28 @@ func (hs *Hosts) ListHosts(ctx context.Context) ([]broker.HostReport, error) {
 		return nil, err
 	}
 	var hosts []broker.HostReport
+	known, _ := hs.decoded.Load().(map[string]*broker.MonitorReport)
+	decoded := make(map[string]*broker.MonitorReport, len(known))
 	for i, n := range names {
 		if len(found[i]) == 0 {
 			continue
 		}
 		h := broker.HostReport{Name: n}
-		for queue, v := range found[i] {
-			var m broker.MonitorReport
-			if err := json.Unmarshal([]byte(v), &m); err != nil {
-				return nil, broker.ErrCorrupt.With("monitor of queue %q, host %s: %v", queue, n, err)
+		h.Monitors = make([]broker.MonitorReport, 0, len(found[i]))
+		for _, queue := range slices.Sorted(maps.Keys(found[i])) {
+			text := found[i][queue]
+			m := known[text]
+			if m == nil {
+				m = new(broker.MonitorReport)
+				if err := json.Unmarshal([]byte(text), m); err != nil {
+					return nil, broker.ErrCorrupt.With("monitor of queue %q, host %s: %v", queue, n, err)
+				}
 			}
-			h.Monitors = append(h.Monitors, m)
+			decoded[text], h.Monitors = m, append(h.Monitors, *m)
 		}
-		slices.SortFunc(h.Monitors, func(a, b broker.MonitorReport) int { return strings.Compare(a.Queue, b.Queue) })
 		hosts = append(hosts, h)
 	}
+	hs.decoded.Store(decoded)
 	pluginless, err := hs.listPluginless(ctx)
 	for _, name := range pluginless {
 		at, listed := slices.BinarySearchFunc(hosts, name, func(h broker.HostReport, name string) int { return strings.Compare(h.Name, name) })

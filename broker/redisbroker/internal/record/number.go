@@ -7,6 +7,9 @@ import (
 
 // Int parses a number. It returns 0 for malformed input, as for an absent field.
 func Int(s string) int64 {
+	if s == "" { // many fields are absent, and an error would be allocated
+		return 0
+	}
 	n, err := strconv.ParseInt(s, 10, 64)
 	if err != nil {
 		return 0

@@ -8,7 +8,7 @@
 --   how many workflows wait, and when one last failed; since when a message has waited for a worker (ms, '' when none does);
 --   how many suspects of a crash wait to be admitted; the bytes that count towards max_size, 0 without one;
 --   how many messages were dropped at their TTL, and when one last was unconsumed (see count_dropped); the number of a stalled message (see postpone);
---   then for each target of transmissions: its name, its record in txs, how many wait.
+--   1 if it has conversations, and none awaits a reply, '' if some may; then for each target of transmissions: its name, its record in txs, how many wait.
 local call, P = redis.call, string.sub(KEYS[1], 1, -5)
 local FIELDS = {'status', 'off', 'ready', 'locked', 'retrying', 'scheduled', 'tx', 'retained', 'bytes', 'lost', 'parked', 'nextdue', 'lanes', 'deferred', JOB_META.early_count}
 local SUB = {'ready', 'locked', 'retrying'}
@@ -49,11 +49,24 @@ if tonumber(meta[3] or 0) + tonumber(meta[4] or 0) + tonumber(meta[5] or 0) > 0 
     if at and (not oldest or at < oldest) then oldest = at end
   end
 end
-local slots = 0
+
+-- awaits_no_reply spares a search for unanswered requests (scanUnanswered in package dialog) on a queue with few conversations.
+local FEW_CONVERSATIONS = 32
+local function awaits_no_reply(open_count)
+  if open_count == 0 or open_count > FEW_CONVERSATIONS then return false end
+  local sides = call('HGETALL', P .. 'cv')
+  for i = 2, #sides, 2 do
+    local sent, received, rest = string.match(sides[i], '^[^|]*|[^|]*|CO|(%d+)|(%d+)|[^|]*|[^|]*|[^|]*(.*)')
+    if sent and (sent ~= '0' and received == '0' or string.find(rest, '^|[^|]*|%d')) then return false end
+  end
+  return true
+end
+
+local open_count, slots = call('HLEN', P .. 'cv'), 0
 local readers = call('HGETALL', P .. 'sl')
 for i = 2, #readers, 2 do slots = slots + tonumber(readers[i]) end
 local out = {now, meta[12] or '0', oldest and string.format('%d', oldest) or '', string.format('%d', slots),
-  string.format('%d', call('HLEN', P .. 'cv')), string.format('%d', call('HLEN', P .. 'ed'))}
+  string.format('%d', open_count), string.format('%d', call('HLEN', P .. 'ed'))}
 for i = 1, #FIELDS do out[#out + 1] = meta[i] or '' end
 for _, sub in ipairs({'d:', 't:'}) do
   local v = call('HMGET', P .. sub .. 'meta', unpack(SUB))
@@ -80,6 +93,7 @@ local expired_at, committed_then = string.match(rare[6] or '', '^(%d+)|(%d*)')
 out[#out + 1] = committed_then == (rare[7] or '') and expired_at or ''
 local stalled, stalled_until = string.match(rare[8] or '', '^(%d+)|(%d+)')
 out[#out + 1] = stalled and tonumber(stalled_until) > tonumber(now) and stalled or ''
+out[#out + 1] = awaits_no_reply(open_count) and '1' or ''
 local targets = call('HGETALL', P .. 'txs')
 for i = 1, #targets, 2 do
   out[#out + 1] = targets[i]

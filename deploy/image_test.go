@@ -12,6 +12,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"sync"
 	"syscall"
 	"testing"
 	"time"
@@ -21,6 +22,9 @@ import (
 	"github.com/google/go-containerregistry/pkg/v1/mutate"
 	"github.com/google/go-containerregistry/pkg/v1/tarball"
 )
+
+// givenAddrs has the results of freeAddr, whose server may have yet to start.
+var givenAddrs sync.Map
 
 // image is what docker build makes of the Dockerfile.
 func image(t *testing.T) v1.Image {
@@ -157,6 +161,9 @@ func freeAddr(t *testing.T) string {
 		t.Fatal(err)
 	}
 	defer func() { _ = l.Close() }()
+	if _, isGiven := givenAddrs.LoadOrStore(l.Addr().String(), true); isGiven {
+		return freeAddr(t)
+	}
 	return l.Addr().String()
 }
 

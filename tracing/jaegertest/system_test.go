@@ -154,6 +154,9 @@ func (o *output) String() string {
 	return o.text.String()
 }
 
+// givenAddresses has those whose server may have yet to start.
+var givenAddresses sync.Map
+
 // address is one that nobody listens at.
 func address(t *testing.T) string {
 	t.Helper()
@@ -162,6 +165,9 @@ func address(t *testing.T) string {
 		t.Fatal(err)
 	}
 	defer l.Close()
+	if _, isGiven := givenAddresses.LoadOrStore(l.Addr().String(), true); isGiven {
+		return address(t)
+	}
 	return l.Addr().String()
 }
 

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"net"
+	"sync/atomic"
 )
 
 // Ports are taken below the range that the kernel gives to outgoing
@@ -14,11 +15,19 @@ const (
 	highestPort = 32000
 )
 
+// portStride has no factor in common with the range, so a process gets each port once before it gets any again.
+const portStride = 7919
+
+var (
+	firstPort  = rand.Int64N(highestPort - lowestPort)
+	portsTried atomic.Int64
+)
+
 // FreePort is a port that nobody listens on now. Another process may still take
 // it first: callers try again.
 func FreePort() (int, error) {
 	for range 100 {
-		port := lowestPort + rand.IntN(highestPort-lowestPort)
+		port := lowestPort + int((firstPort+portsTried.Add(1)*portStride)%(highestPort-lowestPort))
 		l, err := net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", port))
 		if err != nil {
 			continue

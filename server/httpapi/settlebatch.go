@@ -77,7 +77,7 @@ func (h *Handler) settleBatch(ctx context.Context, c *call, in *body[settleBatch
 		stacks.add(r.LockToken, r.Settlement.Cause)
 	}
 	defer h.keepStacks(ctx, c, stacks)()
-	results, failures := h.admin.SettleMany(ctx, requests)
+	results, failures := h.admin.SettleMany(c.worker(false).acting(ctx), requests)
 	for k, i := range places {
 		settled[i], errs[i] = results[k], failures[k]
 	}

@@ -90,7 +90,7 @@ func (h taskRoutes) reply(ctx context.Context, c *call, in *body[workflow.TaskRe
 		}
 	}
 	defer h.keepStacks(ctx, c, stacks)()
-	task, err := h.tasks.Reply(ctx, c.entity(), c.param("lock_token"), &in.Body, func(queue string) error {
+	task, err := h.tasks.Reply(c.worker(false).acting(ctx), c.entity(), c.param("lock_token"), &in.Body, func(queue string) error {
 		return h.admin.AuthorizeEnqueue(ctx, c.principal, api.PermissionListen, queue)
 	})
 	worker := c.worker(true)

@@ -52,12 +52,17 @@ func (c *call) worker(pollsLikeWorker bool) worker {
 
 func workerText(s string) string { return strings.ToValidUTF8(s[:min(len(s), maxWorkerText)], "") }
 
-// polling returns the context for the worker's receive. Its locks get the name under which it is listed, beside the token, which vouches for it.
-func (w worker) polling(ctx context.Context) context.Context {
-	if w.name != "" {
-		ctx = broker.WithActor(ctx, w.name+" ("+broker.Actor(ctx)+")")
+// acting returns a context in which locks and attempts get the name under which the worker is listed, beside its token, which vouches for it.
+func (w worker) acting(ctx context.Context) context.Context {
+	if w.name == "" {
+		return ctx
 	}
-	return workernote.ForProcess(ctx, w.process)
+	return broker.WithActor(ctx, w.name+" ("+broker.Actor(ctx)+")")
+}
+
+// polling returns the context for the worker's receive.
+func (w worker) polling(ctx context.Context) context.Context {
+	return workernote.ForProcess(w.acting(ctx), w.process)
 }
 
 // waits lists the worker during a long poll. Without a wait, polled is soon enough, and knows that the queue exists.

@@ -189,6 +189,18 @@ func TestWorkersAreListedWithTheirQueues(t *testing.T) {
 	x.equal("health", x.want(200, "GET /v1/queues/ordered", "").get("health"), "healthy")
 }
 
+func TestLocksAndAttemptsNameTheirWorker(t *testing.T) {
+	t.Parallel()
+	x := newRig(t, httpapi.Options{})
+	x.want(200, "POST /v1/apply", workerEntities)
+	x.want(201, "POST /v1/queues/reports/messages", "", "Parley-Message-Id: a")
+	const worker, name = "X-Parley-Worker: name=vm:7", "vm:7 (token:root)"
+	token := x.want(200, "POST /v1/queues/reports/receive?one_per_group=true", "", worker).get("items", 0, "lock_token")
+	x.equal("holder", x.want(200, "GET /v1/queues/reports", "").get("holders", 0, "name"), name)
+	x.want(200, "POST /v1/queues/reports/settle", `{"items":[{"lock_token":"`+token+`","action":"postpone"}]}`, worker)
+	x.equal("attempt", x.want(200, "GET /v1/queues/reports/jobs/a", "").get("attempt_history", 0, "host"), name)
+}
+
 func TestAWorkerThatHasDiedOrLeft(t *testing.T) {
 	t.Parallel()
 	x := newRig(t, httpapi.Options{})

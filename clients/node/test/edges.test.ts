@@ -40,6 +40,7 @@ test("workers share a queue, each for its own types", async (t) => {
   let error: string | undefined;
   while (!error) error = (await jobs[0]?.state())?.error?.message;
   assert.match(error, /no handler for the message type "constructor".*: double/);
+  assert.equal((await jobs[0]?.state())?.error?.code, "UnknownMessageType");
   workers.push(parley.work("one-try", { constructor: ({ body }: Message) => body }));
   assert.deepEqual(
     await Promise.all(jobs.map((job) => job.result())),

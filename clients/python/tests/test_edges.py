@@ -83,6 +83,9 @@ class Edges(unittest.TestCase):
         with ThreadPoolExecutor() as pool:
             pool.submit(lambda: parley.work("one-try", {"double": lambda message: 2 * message.body}, stop=stop, handle_signals=False))
             try:
+                while not (error := jobs[0].state()["error"]):
+                    pass
+                self.assertEqual(error["code"], "UnknownMessageType")
                 self.assertEqual(asyncio.run(results()), [2 * i if i % 2 else -i for i in range(40)])
             finally:
                 stop.set()

@@ -81,7 +81,8 @@ local rare = call('HMGET', KEYS[1], JOB_META.workflow_failed, 'maxsize', 'schb',
 out[#out + 1] = rare[1] or ''
 local since = tonumber(meta[3] or 0) > 0 and waiting_since(P, 'sys,back,' .. meta[13], tonumber(now))
 out[#out + 1] = since and string.format('%d', since) or ''
-out[#out + 1] = string.format('%d', math.min(call('ZCOUNT', P .. 'suspects', now, '+inf'), tonumber(meta[5] or 0)))
+local retrying = tonumber(meta[5] or 0)
+out[#out + 1] = retrying > 0 and string.format('%d', math.min(call('ZCOUNT', P .. 'suspects', now, '+inf'), retrying)) or '0'
 local quota = 0
 if tonumber(rare[2] or 0) > 0 then -- as quota_used of lazy/gate.lua
   quota = tonumber(meta[9] or 0) + tonumber(rare[3] or 0) + tonumber(rare[4] or 0) + tonumber(call('HGET', P .. JOB_KEY.quota, QUOTA.total) or 0)
@@ -89,9 +90,10 @@ if tonumber(rare[2] or 0) > 0 then -- as quota_used of lazy/gate.lua
 end
 out[#out + 1] = string.format('%d', quota)
 out[#out + 1] = rare[5] or ''
-local expired_at, committed_then = string.match(rare[6] or '', '^(%d+)|(%d*)')
+local expired_at, committed_then, stalled, stalled_until
+if rare[6] then expired_at, committed_then = string.match(rare[6], '^(%d+)|(%d*)') end
+if rare[8] then stalled, stalled_until = string.match(rare[8], '^(%d+)|(%d+)') end
 out[#out + 1] = committed_then == (rare[7] or '') and expired_at or ''
-local stalled, stalled_until = string.match(rare[8] or '', '^(%d+)|(%d+)')
 out[#out + 1] = stalled and tonumber(stalled_until) > tonumber(now) and stalled or ''
 out[#out + 1] = awaits_no_reply(open_count) and '1' or ''
 local targets = call('HGETALL', P .. 'txs')

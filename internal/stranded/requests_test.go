@@ -38,10 +38,11 @@ func newShop(t *testing.T) *shop {
 		MessageTypes: []broker.MessageType{{Name: "note"}},
 		Contracts: []broker.Contract{
 			{Name: "Notes", Messages: map[string]broker.Direction{broker.TypeDefault: broker.ByInitiator}},
+			{Name: "Calls", Messages: map[string]broker.Direction{broker.TypeDefault: broker.ByInitiator, "note": broker.ByTarget}},
 			{Name: "Mixed", Messages: map[string]broker.Direction{broker.TypeDefault: broker.ByAny, "note": broker.ByInitiator}},
 		},
 		Services: []broker.Service{
-			{Name: "Front", Queue: "front", Contracts: []string{broker.ContractDefault}}, {Name: "Stock", Queue: "stock", Contracts: []string{broker.ContractDefault, "Notes", "Mixed"}},
+			{Name: "Front", Queue: "front", Contracts: []string{broker.ContractDefault}}, {Name: "Stock", Queue: "stock", Contracts: []string{broker.ContractDefault, "Notes", "Calls", "Mixed"}},
 		},
 	}, false)
 	s.ok(err)
@@ -126,6 +127,18 @@ func TestOnlyARequestThatNothingWillAnswerIsStranded(t *testing.T) {
 				t.Errorf("%s, after %v: %+v, %v", c.name, age, found, err)
 			}
 		}
+	}
+}
+
+func TestAContractOfRequestAndReplyNeedsNoEarlierReply(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	call := s.ask(broker.Dialog{From: "Front", To: "Stock", Contract: "Calls"})
+	s.ask(toStock)
+	s.consume()
+	found, err := new(RequestFinder).Find(t.Context(), s, after(time.Hour), time.Now().Add(time.Hour))
+	if err != nil || len(found.Initiators) != 1 || found.Initiators[0].Handle != call.Handle {
+		t.Errorf("found %+v, %v", found, err)
 	}
 }
 

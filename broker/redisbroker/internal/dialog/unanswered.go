@@ -89,8 +89,18 @@ func (ds *Dialogs) onlySends(ctx context.Context, e *broker.Endpoint) bool {
 	return isOneWay || e.NextSend-e.NextReceive > maxRequests
 }
 
-// usuallyAnswered returns the initiators that have sent a message of a type to which their target's service has replied before. Without that, nothing
-// tells a request from a notification.
+// isRequestAndReply reports whether a contract has one type for the initiator, and all others for the target.
+func (ds *Dialogs) isRequestAndReply(ctx context.Context, name string) bool {
+	contract, _, _ := ds.dir.Contract(ctx, name) // an outage fails the next read too
+	types := map[broker.Direction]int{}
+	for _, sender := range contract.Messages {
+		types[sender]++
+	}
+	return types[broker.ByInitiator] == 1 && types[broker.ByTarget] > 0 && types[broker.ByAny] == 0
+}
+
+// usuallyAnswered returns the initiators whose contract is one of request and reply, or that have sent a message of a type to which their target's
+// service has replied before. Without either, nothing tells a request from a notification.
 func (ds *Dialogs) usuallyAnswered(ctx context.Context, queue string, initiators []broker.Endpoint) ([]broker.Endpoint, error) {
 	if len(initiators) == 0 {
 		return nil, nil
@@ -109,15 +119,15 @@ func (ds *Dialogs) usuallyAnswered(ctx context.Context, queue string, initiators
 			}
 		}
 	}
-	if err != nil || len(fields) == 0 {
-		return nil, err
+	var replies []any
+	if err == nil && len(fields) > 0 {
+		replies, err = ds.conn.Redis().HMGet(ctx, prefix+"meta", fields...).Result()
 	}
-	replies, err := ds.conn.Redis().HMGet(ctx, prefix+"meta", fields...).Result()
 	awaitsReply := map[string]bool{}
 	for i, reply := range replies {
 		awaitsReply[askers[i]] = awaitsReply[askers[i]] || reply != nil
 	}
-	return slices.DeleteFunc(initiators, func(e broker.Endpoint) bool { return !awaitsReply[e.Handle] }), err
+	return slices.DeleteFunc(initiators, func(e broker.Endpoint) bool { return !awaitsReply[e.Handle] && !ds.isRequestAndReply(ctx, e.Contract) }), err
 }
 
 // awaitedByTheirJobs returns those endpoints of workflows on which the job waits for a message. The others have sent one, and gone on.

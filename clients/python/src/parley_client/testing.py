@@ -91,7 +91,7 @@ class Dev(Client):
         self._raise_failure()
 
     def deliver_webhook(self, name: str, body: object, *, id: str = "", event: str = "") -> None:
-        """Signs a delivery for a webhook of the config file, and posts it. A str or its bytes are sent as they are, and any other body as JSON."""
+        """Signs a delivery for a webhook of the config file, and posts it. A body other than str or bytes is sent as JSON."""
         given = body.decode() if isinstance(body, bytes) else body
         text = given if isinstance(given, str) else json.dumps(given)
         self._request("deliver " + json.dumps({"webhook": name, "body": text, "id": id, "event": event}))

@@ -135,7 +135,9 @@ export async function startDev<Queues extends object = Record<string, unknown>>(
     async deliverWebhook(webhook: string, body: unknown, { id, event, ...rest }: { id?: string; event?: string } = {}) {
       rejectUnknown(rest);
       const given = body instanceof Uint8Array ? new TextDecoder("utf-8", { fatal: true, ignoreBOM: true }).decode(body) : body;
-      await dev.request(`deliver ${JSON.stringify({ webhook, body: typeof given === "string" ? given : JSON.stringify(given), id, event })}`);
+      await dev.request(
+        `deliver ${JSON.stringify({ webhook, body: typeof given === "string" ? given : JSON.stringify(given), id, event })}`,
+      );
     },
     async peek(queue: string) {
       await advance(0);

@@ -55,10 +55,12 @@ func serviceMock() http.Handler {
 	mux.HandleFunc("POST /slow", func(_ http.ResponseWriter, r *http.Request) { answerLate(r, outbound.DefaultLimits.Time+2*time.Second) })
 	mux.HandleFunc("GET /stream/", writeStream)
 	mux.HandleFunc("GET /reset", func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) })
-	mux.HandleFunc("GET /shop/packed", func(w http.ResponseWriter, _ *http.Request) {
+	packed := func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Encoding", "gzip")
 		_ = gzip.NewWriter(w).Close()
-	})
+	}
+	mux.HandleFunc("GET /shop/packed", packed)
+	mux.HandleFunc("POST /packed", packed)
 	mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("ETag", "1")
 		if strings.HasSuffix(r.URL.Path, "/missing") {
@@ -127,7 +129,7 @@ func TestTypeScriptWebBodies(t *testing.T) {
 	})
 	for verb, want := range map[string]string{
 		"s3": "blob 4,stream 6,Grüße,Grüße,Grüße", "kinesis": "shard", "moreThanMemory": "80,80", "axios": "258,stream,blob", "forms": "a,b,b,c,d",
-		"compressed": "first,gzip 1f8b,true", "repeatedForms": "a,a,b,caught", "uploadTimeouts": "ECONNABORTED,200",
+		"compressed": "first,gzip 1f8b,true,true", "repeatedForms": "a,a,b,caught", "uploadTimeouts": "ECONNABORTED,200",
 	} {
 		t.Run(verb, func(t *testing.T) { wantSent(t, run(t, p, plain(verb, api)), want) })
 	}

@@ -7,6 +7,7 @@ import { exchange, failure, type Outgoing, type Received } from "./exchange";
 import { fieldName, fieldValue, joinValues, pairsOf } from "./fields";
 import { host } from "./host";
 import { fromLatin1, toLatin1 } from "./latin1";
+import { OBSERVER } from "./observer";
 import { checkOptions, methodOf } from "./options";
 import { helper } from "./parts";
 import { Request } from "./request";
@@ -129,6 +130,7 @@ export async function fetch(input: string | URL | Request, init?: RequestInit): 
     headers: flattenHeaders(options.headers, type, options.cache),
     signal: options.signal,
     timeout: init && Reflect.get(init, TIMEOUT),
+    observer: init && Reflect.get(init, OBSERVER),
     origin: new Error(),
     span: activeSpan(),
     body: isPending(content) ? undefined : (content ?? undefined),

@@ -1,8 +1,11 @@
 // Lets axios take and return the web's bodies, which only its fetch adapter knows.
+import type { Observer } from "../../runtime/exchange";
+import { OBSERVER } from "../../runtime/observer";
 import { LENGTH } from "../../runtime/pieces";
 import { TIMEOUT } from "../../runtime/timeout";
 import { acceptsGzip, DECOMPRESSED } from "../http/encoding";
 import { fromFailure } from "../http/errors";
+import { restoredHeaders } from "../http/headers";
 import { toBuffer } from "../node/bytes";
 import { addWebMethods, isBlob, isWebForm, isWebStream, toNodeStream } from "./streams";
 
@@ -44,6 +47,28 @@ function withNodeCode(error: Untyped, body: object): Untyped {
   return earlier && !code ? Object.assign(error, { code: earlier.code, message: `${earlier.message}; ${error.message}` }) : error;
 }
 
+/** Makes a call with the fetch adapter end as with the http adapter, which keeps the Content-Length of a compressed response. */
+async function asOnNode(viaFetch: (config: Untyped) => Promise<Untyped>, config: Untyped): Promise<Untyped> {
+  let restored: string[] = [];
+  const observer: Observer = {
+    onStart() {},
+    onEnd() {},
+    onEncoded(removed) {
+      restored = restoredHeaders(removed, DECOMPRESSED);
+    },
+  };
+  const restore = (response: Untyped) => {
+    if (restored.length > 0) response?.headers?.set("content-length", restored[1]);
+    return response;
+  };
+  try {
+    return restore(await viaFetch({ ...config, fetchOptions: { ...config.fetchOptions, [OBSERVER]: observer } }));
+  } catch (error) {
+    restore(Object(error).response);
+    throw withNodeCode(error, Object(config.data));
+  }
+}
+
 /** axios adds the caller to an error's stack after an await, where only V8 still knows it. */
 function keepCallers({ prototype }: Untyped): void {
   const name = prototype._request ? "_request" : "request"; // only the first sees calls such as axios(config)
@@ -81,9 +106,8 @@ export function adapt(axios: Untyped, { usesFetch, wantsArrayBuffer }: Record<st
 
   defaults.adapter = (config: Untyped) => {
     const { responseType } = config;
-    const viaFetch = () => axios.getAdapter("fetch", config)(forFetch(config));
-    const asOnNode = (error: unknown) => Promise.reject(withNodeCode(error, Object(config.data)));
-    const answer = usesFetch ? viaFetch() : needsFetch(config) ? viaFetch().catch(asOnNode) : viaHttp(forHttp(config));
+    const viaFetch = (given: Untyped) => axios.getAdapter("fetch", given)(forFetch(given));
+    const answer = usesFetch ? viaFetch(config) : needsFetch(config) ? asOnNode(viaFetch, config) : viaHttp(forHttp(config));
     if (responseType !== "stream" && responseType !== "arraybuffer") return answer;
     const convert = (response: Untyped) => {
       const body = response?.data;

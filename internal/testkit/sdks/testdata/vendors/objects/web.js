@@ -44,8 +44,8 @@ const verbs = {
   async compressed(api) {
     const { data } = await axios.get(`${api}/stream/gzip`, { responseType: "stream" });
     const raw = await axios.get(`${api}/shop/packed`, { responseType: "arraybuffer", decompress: false });
-    const { headers } = await axios.get(`${api}/shop/packed`);
-    const hasLengthAsSent = headers["content-length"] === raw.headers["content-length"];
+    const responses = [await axios.get(`${api}/shop/packed`), await axios.post(`${api}/packed`, streamOf("an upload"))];
+    const hasLengthAsSent = responses.map(({ headers }) => headers["content-length"] === raw.headers["content-length"]);
     return [await firstChunk(data), `${raw.headers["content-encoding"]} ${Buffer.from(raw.data).toString("hex", 0, 2)}`, hasLengthAsSent];
   },
   async forms(api) {

@@ -7,7 +7,7 @@
 --   and three of each sub-queue, as named below, '' for none; the blocked maintenance tasks, a line each (see lazy/tasks.lua);
 --   how many workflows wait, and when one last failed; since when a message has waited for a worker (ms, '' when none does);
 --   how many suspects of a crash wait to be admitted; the bytes that count towards max_size, 0 without one;
---   how many messages were dropped at their TTL, and when one last was unconsumed (see count_dropped); the number of a stalled message (see postpone);
+--   how many messages have expired without a dead letter, and when one last was unconsumed (see count_dropped); the number of a stalled message (see postpone);
 --   1 if it has conversations, and none awaits a reply, '' if some may; then for each target of transmissions: its name, its record in txs, how many wait.
 local call, P = redis.call, string.sub(KEYS[1], 1, -5)
 local FIELDS = {'status', 'off', 'ready', 'locked', 'retrying', 'scheduled', 'tx', 'retained', 'bytes', 'lost', 'parked', 'nextdue', 'lanes', 'deferred', JOB_META.early_count}

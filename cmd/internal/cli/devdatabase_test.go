@@ -93,6 +93,7 @@ func TestDevWithPostgreSQL(t *testing.T) {
 		"PgBouncer":                                    fixturesWorkThroughPgBouncer,
 		"after a kill":                                 fixtureDropsWhatIsAbandoned,
 		"a role without CREATE":                        restrictedRoleWorksInPlace,
+		"a slow first sweep":                           fixtureAwaitsItsFirstSweep,
 		"dev migrates, and keeps":                      devMigrates,
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -212,6 +213,26 @@ func restrictedRoleWorksInPlace(s testedShop) {
 	s.admin(insertOrder)
 	s.wantCompleted(f)
 	wantContains(s.T, f.stderr.String(), "GRANT CREATE ON DATABASE "+s.Database.Name)
+}
+
+// A role without CREATE uses the schema parley, where the test can delay the sweep.
+func fixtureAwaitsItsFirstSweep(s testedShop) {
+	s.admin("REVOKE CREATE ON DATABASE " + s.Database.Name + " FROM " + s.Database.Name)
+	cli{s.T, "", "shop"}.must("database", "migrate", "-f", writeFile(s.T, "shop.yaml", s.config(s.URL)), "--owner-url", s.OwnerURL)
+	blocker := pgtest.Connect(s.T, s.OwnerURL)
+	if _, err := blocker.Exec(s.Context(), "BEGIN; LOCK parley.sweepers"); err != nil {
+		s.Fatal(err)
+	}
+	config, ready := s.config(s.URL), make(chan *devFixture, 1)
+	go func() { ready <- startDevFixture(s.T, config) }()
+	const delayed = `SELECT count(*) > 0 FROM pg_locks JOIN pg_database ON oid = database
+		WHERE datname = current_database() AND waitstart < now() - interval '1 second'`
+	redistest.Eventually(s.T, "the sweep to wait", func() bool { return strings.HasPrefix(pgtest.Exec(s.T, s.OwnerURL, delayed), "t") })
+	if len(ready) > 0 {
+		s.Error("the fixture is ready behind the fence")
+	}
+	_ = blocker.Close(s.Context())
+	s.order(<-ready)
 }
 
 func devMigrates(s testedShop) {

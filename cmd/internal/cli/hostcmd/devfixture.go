@@ -10,11 +10,13 @@ import (
 	"io"
 	"os"
 	"os/signal"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
 
 	"parley/api"
+	"parley/broker"
 	"parley/cmd/internal/cli/cmdutil"
 	"parley/cmd/internal/cli/term"
 	"parley/host/config"
@@ -75,15 +77,17 @@ func (d *developer) readAdvances(ctx context.Context, stdin io.Reader, atEnd fun
 }
 
 // awaitFirstSweep waits for the recovery fence, which a starting host raises on the embedded server. On a busy machine it can outlast the
-// patience of the test's first call. Only a fresh database is known to be up, so that the sweep will end.
+// patience of the test's first call. A database that reports an error is not awaited, since many tests need none.
 func (d *developer) awaitFirstSweep(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, advanceTimeout)
 	defer cancel()
-	for isRaised := d.freshDatabases; isRaised && sleep(ctx, 10*busyClockPoll); {
+	for isAwaited := len(d.databases.URLs()) > 0; isAwaited && sleep(ctx, 10*busyClockPoll); {
 		holds, _ := d.client.Broker().Fences().Holds(ctx) // the test's first call reports a broker that fails
-		isRaised = false
+		reports, _ := d.client.Broker().Databases(ctx)
+		isAwaited = false
 		for _, hold := range holds {
-			isRaised = isRaised || hold.IsRaised
+			isDown := slices.ContainsFunc(reports, func(r broker.DatabaseReport) bool { return r.Name == hold.Database && r.Error != "" })
+			isAwaited = isAwaited || hold.IsRaised && !isDown
 		}
 	}
 }

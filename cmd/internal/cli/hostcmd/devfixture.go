@@ -84,7 +84,7 @@ func (d *developer) awaitFirstSweep(ctx context.Context) {
 	for isAwaited := len(d.databases.URLs()) > 0; isAwaited && sleep(ctx, 10*busyClockPoll); {
 		holds, _ := d.client.Broker().Fences().Holds(ctx) // the test's first call reports a broker that fails
 		reports, _ := d.client.Broker().Databases(ctx)
-		isAwaited = false
+		isAwaited = len(reports) < len(d.databases.URLs()) // each sweep ends with one, and before the first the fence may have yet to rise
 		for _, hold := range holds {
 			isDown := slices.ContainsFunc(reports, func(r broker.DatabaseReport) bool { return r.Name == hold.Database && r.Error != "" })
 			isAwaited = isAwaited || hold.IsRaised && !isDown

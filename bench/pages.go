@@ -121,7 +121,8 @@ func (r report) losses() (lost []comparison) {
 		if c.Kind == measure.Latency {
 			behind = c.Ours > c.Theirs
 		}
-		if behind && c.Ratios != nil && peerName(c.Against) != "" {
+		isParleyAgainstPeer := peerName(c.Parley) == "" && peerName(c.Against) != ""
+		if behind && c.Ratios != nil && isParleyAgainstPeer {
 			lost = append(lost, c)
 		}
 	}

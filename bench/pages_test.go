@@ -78,6 +78,15 @@ func TestPagesShowTheSavedReport(t *testing.T) {
 	}
 }
 
+func TestAPeerThatIsComparedWithItselfIsNoLoss(t *testing.T) {
+	lost := comparison{Parley: "parley-go-pooled-failing-1", Against: "asynq-failing-1", Ours: 1, Theirs: 2, Ratios: []float64{0.5}}
+	own := lost
+	own.Parley, own.Against = "asynq-failing-1", "asynq-failing-0"
+	if got := (report{Rows: []comparison{own, lost}}).losses(); len(got) != 1 || got[0].Parley != lost.Parley {
+		t.Errorf("the losses are %+v, want only the plugin's", got)
+	}
+}
+
 func TestPagesRejectAReportThatLacksAFigure(t *testing.T) {
 	read, err := renderSaved(t, map[string]float64{contenders.RiverEmpty: -1})
 	if err == nil || !strings.Contains(err.Error(), "no result of river-empty") || read("README.md") != readmeBefore {

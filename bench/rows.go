@@ -201,20 +201,27 @@ func needed(rows []row) map[string]bool {
 	return names
 }
 
-// failureRows compare each contender's CPU time with failures to that without, and the rate of warm plugins to their peers.
+// failureRows compare each contender's CPU time with failures to that without, and the rate of plugins to their peers.
 func failureRows() (rows []row) {
-	peerOfWarm := map[string]string{contenders.ParleyGoWarm: contenders.Asynq, contenders.ParleyTSWarm: contenders.BullMQDrain}
-	for _, name := range []string{
-		contenders.ParleyGoWarm, contenders.ParleyGoPooled, contenders.Asynq, contenders.ParleyTSWarm, contenders.ParleyTSPooled, contenders.BullMQDrain,
+	for _, c := range []struct {
+		name, label, peer string
+		costLimit         float64 // with 1 % failing
+	}{
+		{contenders.ParleyGoWarm, "warm plugin in Go", contenders.Asynq, 1.5},
+		{contenders.ParleyGoPooled, "default plugin in Go", contenders.Asynq, 0},
+		{contenders.Asynq, "asynq", "", 0},
+		{contenders.ParleyTSWarm, "warm plugin in TypeScript", contenders.BullMQDrain, 1.5},
+		{contenders.ParleyTSPooled, "default plugin in TypeScript", contenders.BullMQDrain, 0},
+		{contenders.BullMQDrain, "BullMQ", "", 0},
 	} {
 		for _, percent := range contenders.FailurePercents {
-			work, ours := fmt.Sprintf("%s, %d %% failing", name, percent), contenders.Failing(name, percent)
-			cost := row{flag: "failures", work: work + ", host CPU", ours: ours, theirs: contenders.Failing(name, 0), hostCPU: true, upper: true}
-			if peer, isWarm := peerOfWarm[name]; isWarm {
-				rows = append(rows, row{flag: "failures", work: work, ours: ours, theirs: contenders.Failing(peer, percent)})
-				if percent == 1 {
-					cost.limit = 1.5
-				}
+			work, ours := fmt.Sprintf("%d %% of first attempts fail, %s", percent, c.label), contenders.Failing(c.name, percent)
+			if c.peer != "" {
+				rows = append(rows, row{flag: "failures", work: work, ours: ours, theirs: contenders.Failing(c.peer, percent)})
+			}
+			cost := row{flag: "failures", work: work + ", host CPU", ours: ours, theirs: contenders.Failing(c.name, 0), hostCPU: true, upper: true}
+			if percent == 1 {
+				cost.limit = c.costLimit
 			}
 			if percent > 0 {
 				rows = append(rows, cost)

@@ -10,6 +10,7 @@ import (
 
 	"parley/broker"
 	"parley/host"
+	"parley/internal/testkit/tier"
 )
 
 func typed(kinds ...string) (all []broker.Message) {
@@ -61,6 +62,7 @@ func TestMessagesAreCountedByTypeAndDestination(t *testing.T) {
 }
 
 func TestAMillionMessageTypesLeaveMemoryFlat(t *testing.T) {
+	tier.Slow(t)
 	b := setup(t, func(o *Options) { o.Exporter, o.Prometheus = nil, "127.0.0.1:0" })
 	told := host.Attempt{Queue: "orders", Number: 1, Unit: &broker.Unit{Messages: typed("")}, Start: epoch}
 	heapAfter := func(from, to int) int64 {

@@ -11,10 +11,12 @@ import (
 
 	"parley/broker"
 	"parley/host"
+	"parley/internal/testkit/tier"
 )
 
 // TestBatchesAreCutByBytes sends spans that are together far above what a collector takes in one request, which is 4 MiB by default.
 func TestBatchesAreCutByBytes(t *testing.T) {
+	tier.Slow(t)
 	r := &receiver{}
 	b := setup(t, func(o *Options) { o.OTLP, o.Exporter = r.serveGRPC(t), nil })
 	const attempts = 40

@@ -12,6 +12,7 @@ import (
 	"github.com/yuin/gopher-lua/parse"
 
 	"parley/broker/redisbroker/internal/scripts"
+	"parley/internal/testkit/tier"
 )
 
 // scriptHeader is the contract in the first lines of a script.
@@ -215,6 +216,7 @@ func compileLua(t *testing.T, name, src string) *lua.FunctionProto {
 // TestNoScriptTouchesAGlobal compiles every script as it is loaded: a global that neither Lua nor Redis has is a name that is
 // misspelt, or of a part that is missing or stands too late.
 func TestNoScriptTouchesAGlobal(t *testing.T) {
+	tier.Slow(t)
 	for _, name := range scripts.Names {
 		src, err := scripts.Source(name)
 		if err != nil {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/testkit/tier"
 )
 
 const (
@@ -67,6 +68,7 @@ func (x *rig) sendSessions(prefix string, sessions, each int, interleaved bool) 
 }
 
 func TestAQuietSessionIsServedWithinTwoTurnsOfEachBusyOne(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	consumers := map[string]struct {
 		open       rotationConsumer

@@ -12,6 +12,7 @@ import (
 	"parley/broker"
 	"parley/host"
 	"parley/internal/testkit/redistest"
+	"parley/internal/testkit/tier"
 )
 
 // budgetFor returns a budget in which that many bytes of instances fit, whatever else the test process holds.
@@ -66,6 +67,7 @@ func budgeted(t *testing.T, b *Budget) *Plugin {
 }
 
 func TestABudgetBoundsInstancesAndMovesThemBetweenPlugins(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	const room = 120 << 20
 	b := budgetFor(room)

@@ -13,6 +13,7 @@ import (
 	"parley/broker"
 	"parley/host"
 	"parley/internal/cputime"
+	"parley/internal/testkit/tier"
 )
 
 // of returns the lines of one stream.
@@ -115,6 +116,7 @@ func TestInvalidBytes(t *testing.T) {
 
 // TestLogFlood: lines logged through the ABI are bounded by bytes, by number, and by the limit on host calls.
 func TestLogFlood(t *testing.T) {
+	tier.Slow(t)
 	p := load(t, wat(t, "trouble"), Options{})
 	r := attemptOf(t, p, "k")
 	wantRollback(t, r, broker.ReasonHostCallLimit, "")

@@ -8,6 +8,7 @@ import (
 
 	"parley/broker"
 	"parley/host"
+	"parley/internal/testkit/tier"
 )
 
 const lastAttempt = 10
@@ -80,6 +81,7 @@ func TestAnInstanceThatHasFailedMakesNoDeadLetter(t *testing.T) {
 }
 
 func TestTheDefaultDiscardsAFailedInstanceAndSaysWhatThatCosts(t *testing.T) {
+	tier.Slow(t)
 	p, run := statefulPlugin(t, "")
 	for range fewestReplaced {
 		if warning := p.Inspect().Warning; warning != "" {

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"parley/broker"
+	"parley/internal/testkit/tier"
 	"parley/internal/workflow"
 )
 
@@ -41,6 +42,7 @@ func simulate(seed uint64, share float64, failureRate map[string]float64) map[Ve
 }
 
 func TestAHealthyCanaryOfWorkflowsIsKeptAndABadOneAborted(t *testing.T) {
+	tier.Slow(t)
 	const seeds = 100
 	for _, share := range []float64{0.1, 0.5} {
 		for _, rate := range []float64{0, 0.1} {

@@ -8,6 +8,7 @@ import (
 	"parley/broker"
 	"parley/broker/redisbroker"
 	"parley/internal/testkit/redistest"
+	"parley/internal/testkit/tier"
 )
 
 // shop has conversations from the queue front to the queue stock.
@@ -200,6 +201,7 @@ func TestAFewConversationsThatAwaitNothingAreNotScanned(t *testing.T) {
 }
 
 func TestAResumedScanFindsOneUnansweredRequestAmongMany(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	s := newShop(t)
 	s.answerOnce()

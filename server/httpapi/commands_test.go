@@ -14,6 +14,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/internal/remote"
+	"parley/internal/testkit/tier"
 	"parley/server/httpapi"
 )
 
@@ -126,6 +127,7 @@ func TestEveryCommandEnforcesRolesAndScopes(t *testing.T) {
 
 // The routes of the API check the ranges of their parameters, and these have only the checks of their use cases.
 func TestNoNumberMakesACommandPanic(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	x := newRig(t, httpapi.Options{})
 	x.want(200, "POST /v1/apply", "{name: jobs, queues: [{name: shop-jobs, jobs: {}}]}")

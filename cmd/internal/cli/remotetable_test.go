@@ -18,6 +18,7 @@ import (
 	"parley/api"
 	"parley/client"
 	"parley/internal/testkit/redistest"
+	"parley/internal/testkit/tier"
 )
 
 // sameEverywhere runs in order on two equal namespaces: on one through Redis, and on the other through a host. Each row has its exit code first.
@@ -303,6 +304,7 @@ func (h *remoteHost) openAdmin() *admin.Admin {
 }
 
 func TestCommandsDoTheSameOnRedisAndThroughAHost(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	direct, viaHost := newRemoteHost(t), newRemoteHost(t)
 	for _, h := range []*remoteHost{direct, viaHost} {

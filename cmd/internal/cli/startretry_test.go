@@ -9,6 +9,7 @@ import (
 
 	"parley/host/manifest"
 	"parley/internal/testkit/redistest"
+	"parley/internal/testkit/tier"
 )
 
 // withManifest embeds the text of a plugin.yaml in a module.
@@ -26,6 +27,7 @@ func withManifest(t *testing.T, code []byte, text string) []byte {
 
 // TestAHostRecoversFromALateStartFailure: the plugin is reported as plugin_fault until a retry succeeds or another version is deployed.
 func TestAHostRecoversFromALateStartFailure(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	for _, remedy := range []string{"new secret", "deploy"} {
 		t.Run(remedy, func(t *testing.T) {

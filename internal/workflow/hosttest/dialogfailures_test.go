@@ -9,6 +9,7 @@ import (
 
 	"parley"
 	"parley/broker"
+	"parley/internal/testkit/tier"
 	"parley/sdk/flow"
 )
 
@@ -51,6 +52,7 @@ func (x *rig) skippedByService() (skipped int64) {
 }
 
 func TestADeadLetterFailsBothSidesOfADialog(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	for name, c := range map[string]struct {
 		policy, ending string

@@ -11,6 +11,7 @@ import (
 	"parley/admin"
 	"parley/api"
 	"parley/broker"
+	"parley/internal/testkit/tier"
 	"parley/sdk/flow"
 )
 
@@ -37,6 +38,7 @@ func (x *rig) sendAndEnd(w *flow.Workflow, input string) (string, error) {
 const awaitsFlush = `waiting: the service of dialog "stock" to handle its messages`
 
 func TestAWorkflowEndsOnlyOnceItsSendsAreHandled(t *testing.T) {
+	tier.Slow(t)
 	onBothTopologies(t, func(x *rig) {
 		x.config = warehouseConfig
 		x.host(parley.Workflow(x.sendAndEnd))

@@ -13,6 +13,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/internal/testkit/redistest"
+	"parley/internal/testkit/tier"
 	"parley/internal/workflow"
 	"parley/internal/workflow/journal"
 	"parley/sdk/abi"
@@ -99,6 +100,7 @@ func (x *rig) shown(id string) api.Job {
 }
 
 func TestADialogEndsWithItsJob(t *testing.T) {
+	tier.Slow(t)
 	test := func(x *rig) {
 		x.hostWithWarehouse(x.order)
 		for _, ending := range []struct {
@@ -161,6 +163,7 @@ func TestEndingAPoisonedRequestUndoesItsJob(t *testing.T) {
 }
 
 func TestAFailedDialogThrows(t *testing.T) {
+	tier.Slow(t)
 	onBothTopologies(t, func(x *rig) {
 		x.hostWithWarehouse(func(w *flow.Workflow, request string) (string, error) {
 			options, messageType := flow.DialogOptions{Contract: "Stock"}, ""

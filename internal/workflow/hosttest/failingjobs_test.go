@@ -8,10 +8,12 @@ import (
 
 	"parley"
 	"parley/admin"
+	"parley/internal/testkit/tier"
 	"parley/sdk/flow"
 )
 
 func TestLateFailuresAreAnIncidentAndDeclinedOrdersAreNot(t *testing.T) {
+	tier.Slow(t)
 	onBothTopologies(t, func(x *rig) {
 		x.host(parley.Workflow(func(w *flow.Workflow, input string) (string, error) {
 			x.undo(w, "undo")

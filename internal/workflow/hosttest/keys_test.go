@@ -10,6 +10,7 @@ import (
 	"parley"
 	"parley/broker"
 	"parley/internal/testkit/redistest"
+	"parley/internal/testkit/tier"
 	"parley/internal/workflow"
 )
 
@@ -99,6 +100,7 @@ func (x *lossRig) run(s script, order ...work) map[work]string {
 }
 
 func TestKeysAfterALossDoNotDependOnTheOrderOfBranches(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	list := strings.Fields
 	for name, c := range map[string]struct {

@@ -44,14 +44,16 @@ type family[T any] struct {
 	name, what string
 	create     func(attribute.Set) T
 
-	mu  sync.Mutex // guards all
-	all map[attribute.Distinct]series[T]
+	mu   sync.Mutex // guards the rest
+	all  map[attribute.Distinct]series[T]
+	uses int64 // calls of ofVersion
 }
 
 // series is one series of a metric.
 type series[T any] struct {
-	set   attribute.Set
-	value T
+	set     attribute.Set
+	value   T
+	lastUse int64 // see ofVersion
 }
 
 // of returns the series with these attributes, creating it on first use.
@@ -61,7 +63,7 @@ func (f *family[T]) of(attributes ...attribute.KeyValue) T {
 	defer f.mu.Unlock()
 	s, ok := f.all[set.Equivalent()]
 	if !ok {
-		s = series[T]{set, f.create(set)}
+		s = series[T]{set: set, value: f.create(set)}
 		f.all[set.Equivalent()] = s
 	}
 	return s.value

@@ -1,7 +1,11 @@
 package tracing
 
 import (
+	"cmp"
 	"maps"
+	"slices"
+
+	"go.opentelemetry.io/otel/attribute"
 
 	"parley/broker"
 )
@@ -46,6 +50,36 @@ func (f *family[T]) forget(isDeleted func(queue string) bool) {
 		if queue, _ := s.set.Value(attr.Destination); isDeleted(queue.AsString()) {
 			delete(f.all, key)
 		}
+	}
+}
+
+// ofVersion is of for a family to which each deploy adds a series. A queue keeps the maxKnownVersions that were used last.
+func (f *family[T]) ofVersion(attributes ...attribute.KeyValue) T {
+	set := attribute.NewSet(attributes...)
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	s, ok := f.all[set.Equivalent()]
+	if !ok {
+		queue, _ := set.Value(attr.Destination)
+		f.makeRoomIn(queue)
+		s = series[T]{set: set, value: f.create(set)}
+	}
+	f.uses++
+	s.lastUse = f.uses
+	f.all[set.Equivalent()] = s
+	return s.value
+}
+
+func (f *family[T]) makeRoomIn(queue attribute.Value) {
+	var own []series[T]
+	for _, s := range f.all {
+		if other, _ := s.set.Value(attr.Destination); other.AsString() == queue.AsString() {
+			own = append(own, s)
+		}
+	}
+	if len(own) >= maxKnownVersions {
+		stalest := slices.MinFunc(own, func(a, b series[T]) int { return cmp.Compare(a.lastUse, b.lastUse) })
+		delete(f.all, stalest.set.Equivalent())
 	}
 }
 

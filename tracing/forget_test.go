@@ -8,6 +8,7 @@ import (
 	"go.opentelemetry.io/otel/attribute"
 
 	"parley/broker"
+	"parley/host"
 )
 
 func TestTheSeriesOfDeletedQueuesGo(t *testing.T) {
@@ -39,4 +40,21 @@ func TestTheSeriesOfDeletedQueuesGo(t *testing.T) {
 	count("deleted")
 	count("kept")
 	wantSeries("deleted 1", "kept 2", "kept/$DeadLetterQueue 1")
+}
+
+func TestDeploysDoNotAddSeriesOfFailedJobsWithoutEnd(t *testing.T) {
+	b := setup(t, func(o *Options) { o.Prometheus = "127.0.0.1:0" })
+	fail := func(queue, digest string) {
+		result := failed(broker.ReasonTrap, "unreachable")
+		s := b.Observer().Attempt(&host.Attempt{Queue: queue, Plugin: "stock", Digest: digest, Number: 1, Unit: &broker.Unit{Messages: jobMessage("a")}, Start: epoch})
+		s.Ran(&result)
+		s.Settled(host.Settled{Consequence: broker.DeadLettered})
+	}
+	fail("quiet", "v0")
+	for version := range 20 {
+		fail("orders", "pinned")
+		fail("orders", fmt.Sprint("v", version))
+	}
+	wantSamples(t, b, "^parley_jobs_failed_total", "destination_name|parley_plugin_digest", "orders pinned 20",
+		"orders v13 1", "orders v14 1", "orders v15 1", "orders v16 1", "orders v17 1", "orders v18 1", "orders v19 1", "quiet v0 1")
 }

@@ -103,7 +103,7 @@ func (m *metrics) attempt(at *attempt) {
 	m.jobEnded(jobKey{at.queue, at.jobStatus()}, began, span)
 	if isJob := !began.IsZero(); isJob && at.jobStatus() == broker.JobFailed {
 		version := attr.PluginDigest.String(at.digest)
-		m.failedJobs.of(present(attr.Destination.String(label(at.queue)), attr.Plugin.String(label(at.plugin)), version)...).Add(1)
+		m.failedJobs.ofVersion(present(attr.Destination.String(label(at.queue)), attr.Plugin.String(label(at.plugin)), version)...).Add(1)
 	}
 }
 

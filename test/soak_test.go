@@ -17,6 +17,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/redis/go-redis/v9"
+
 	"parley/broker"
 	"parley/broker/redisbroker"
 	"parley/internal/testkit/compiled"
@@ -67,6 +69,9 @@ func TestSoak(t *testing.T) {
 		s.run("plugin", "deploy", "plain", "--file", s.build(fmt.Sprint("version ", round), "next.wasm"))
 		s.run("plugin", "deploy", "orders", "--file", s.build(fmt.Sprint("workflow ", round%workflowVersions), "next.wasm"))
 		s.finishWork(round)
+		if round == 1 {
+			s.fillTrail()
+		}
 		s.replaceTemporaryQueue(round)
 		s.ageCache()
 		<-pace
@@ -186,6 +191,23 @@ func (s *soak) finishWork(round int) {
 			s.t.Fatalf("job %s is %s: %v\nthe host's log ends:\n%s", id, job.Status, cmp.Or[any](err, job.Error), s.host.LastLines())
 		}
 	}
+}
+
+// fillTrail repeats a failed step until the trail is at its limit, which the rounds would take an hour to reach. Then they must trim it.
+func (s *soak) fillTrail() {
+	ctx := s.t.Context()
+	var failures []redis.XMessage
+	redistest.Eventually(s.t, "a failed step", func() bool {
+		failures = must(s.raw.XRangeN(ctx, "{soak/plain}:failures", "-", "+", 1).Result())
+		return len(failures) > 0
+	})
+	pipe := s.raw.Pipeline()
+	for range broker.KeptSteps {
+		for _, stream := range []string{"{soak/plain}:trail", "{soak/plain}:failures"} {
+			pipe.XAdd(ctx, &redis.XAddArgs{Stream: stream, Values: failures[0].Values})
+		}
+	}
+	must(pipe.Exec(ctx))
 }
 
 // ageCache lets a day pass for the disk cache, which keeps unused modules and code for a week.

@@ -22,7 +22,7 @@ func TestParseDefaultsLeaveOutWhatTakesMinutes(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, row := range allRows {
-		asked := slices.Contains([]string{"backlog", "idle", "late", "timers", "beside", "postgres", "triage-ts", "http-ts", "durable", "traces", "http", "cluster", "sweep", "fair", "limits", "fair-costs", "zstd", "jobs", "node", "workflow", "workflow-node", "workflow-always", "workflow-latency", "e2e-16", "instances", "call", "network", "tls", "dialogs", "sandbox"}, row.flag)
+		asked := slices.Contains([]string{"backlog", "idle", "late", "timers", "beside", "postgres", "triage-ts", "http-ts", "durable", "traces", "http", "cluster", "sweep", "fair", "limits", "fair-costs", "zstd", "jobs", "node", "workflow", "workflow-node", "workflow-always", "workflow-latency", "e2e-16", "instances", "call", "network", "tls", "dialogs", "sandbox", "failures"}, row.flag)
 		if slices.Contains(got.rows, row) == asked {
 			t.Errorf("row %q of %s runs by default: %t", row.work, row.flag, asked)
 		}

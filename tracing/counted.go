@@ -61,12 +61,17 @@ func (f *family[T]) of(attributes ...attribute.KeyValue) T {
 	set := attribute.NewSet(attributes...)
 	f.mu.Lock()
 	defer f.mu.Unlock()
+	return f.seriesOf(set).value
+}
+
+// seriesOf adds the series if it is new. The caller holds f.mu.
+func (f *family[T]) seriesOf(set attribute.Set) series[T] {
 	s, ok := f.all[set.Equivalent()]
 	if !ok {
 		s = series[T]{set: set, value: f.create(set)}
 		f.all[set.Equivalent()] = s
 	}
-	return s.value
+	return s
 }
 
 func newFamily[T any](name, what string, create func(attribute.Set) T) family[T] {

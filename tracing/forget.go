@@ -53,17 +53,18 @@ func (f *family[T]) forget(isDeleted func(queue string) bool) {
 	}
 }
 
-// ofVersion is of for a family to which each deploy adds a series. A queue keeps the maxKnownVersions that were used last.
+const maxVersionsPerQueue = 8
+
+// ofVersion is of for a family to which each deploy adds a series. A queue keeps those that were used last.
 func (f *family[T]) ofVersion(attributes ...attribute.KeyValue) T {
 	set := attribute.NewSet(attributes...)
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	s, ok := f.all[set.Equivalent()]
-	if !ok {
+	if _, isKnown := f.all[set.Equivalent()]; !isKnown {
 		queue, _ := set.Value(attr.Destination)
 		f.makeRoomIn(queue)
-		s = series[T]{set: set, value: f.create(set)}
 	}
+	s := f.seriesOf(set)
 	f.uses++
 	s.lastUse = f.uses
 	f.all[set.Equivalent()] = s
@@ -77,7 +78,7 @@ func (f *family[T]) makeRoomIn(queue attribute.Value) {
 			own = append(own, s)
 		}
 	}
-	if len(own) >= maxKnownVersions {
+	if len(own) >= maxVersionsPerQueue {
 		stalest := slices.MinFunc(own, func(a, b series[T]) int { return cmp.Compare(a.lastUse, b.lastUse) })
 		delete(f.all, stalest.set.Equivalent())
 	}

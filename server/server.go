@@ -150,6 +150,7 @@ func (s *Server) announce(ctx context.Context) error {
 	s.telemetry.Watch(s.plugins.Monitors)
 	s.telemetry.WatchPools(s.pools)
 	s.publishSettings(ctx, s.opt.Config)
+	s.callRoll()
 	s.tasks = append(s.tasks, s.renewSettings)
 	s.host.Heartbeat(ctx)
 	s.onClose(func(ctx context.Context) {

@@ -23,6 +23,8 @@ const (
 type publishedSettings struct {
 	mu     sync.Mutex // also held while report is sent, so that a renewal cannot overwrite a reload's
 	report hostsettings.Report
+
+	heardInRollCall func() []string
 }
 
 // checkEnvironment keeps a host from applying its file to the namespace of another environment, and from taking its messages.
@@ -89,11 +91,23 @@ func (s *Server) renewSettings(ctx context.Context) {
 	}
 }
 
-// notePeers runs when the hosts that had died before this one started are no longer listed.
+// callRoll finds out which hosts run beside this one.
+func (s *Server) callRoll() {
+	if !s.opt.NoHeartbeat {
+		s.settings.heardInRollCall = s.broker.RollCall(s.life, s.opt.Name)
+	}
+}
+
+// notePeers runs when the hosts that had died before this one started are no longer listed. The list adds older hosts, which answer no roll call.
 func (s *Server) notePeers(ctx context.Context) {
-	live, _ := s.broker.HostSettings(ctx) // without them, this host passes for a replacement
+	if s.opt.NoHeartbeat {
+		return
+	}
+	live, _ := s.broker.HostSettings(ctx) // those that have answered remain
 	delete(live, s.opt.Name)
+	peers := slices.AppendSeq(s.settings.heardInRollCall(), maps.Keys(live))
+	slices.Sort(peers)
 	s.settings.mu.Lock()
 	defer s.settings.mu.Unlock()
-	s.settings.report.Peers = slices.Sorted(maps.Keys(live))
+	s.settings.report.Peers = slices.Compact(peers)
 }

@@ -58,6 +58,12 @@ func (b *Broker) HostSettings(ctx context.Context) (map[string]string, error) {
 	return b.hosts.Settings(ctx)
 }
 
+// RollCall asks the running hosts for their names, for package server, and answers their roll calls until ctx ends. A list of hosts cannot tell
+// that, since it keeps a dead one until its heartbeat expires. heard returns the names of the first minute.
+func (b *Broker) RollCall(ctx context.Context, host string) (heard func() []string) {
+	return b.hub.RollCall(ctx, host)
+}
+
 // ForgetHost implements broker.Hosts.
 func (b *Broker) ForgetHost(ctx context.Context, name string) error {
 	return b.hosts.ForgetHost(ctx, name)

@@ -28,7 +28,7 @@ type Report struct {
 	ReloadFailed bool `json:"reload_failed,omitempty"`
 
 	Started     time.Time `json:"started,omitzero"`       // by the host's clock
-	Peers       []string  `json:"peers,omitempty"`        // the hosts that have sent a heartbeat since it started, and so were not replaced by it
+	Peers       []string  `json:"peers,omitempty"`        // the hosts that were alive after it started, and so were not replaced by it
 	ExportFails bool      `json:"export_fails,omitempty"` // its latest request to the OTLP collector has failed
 
 	// Sections has the stated keys by section, such as "host" or "plugin worker". It is nil for a host that publishes none.

@@ -258,11 +258,6 @@ plugins: [{name: shop, queue: images, SHOP, capabilities: ["http:API_URL"], max_
 		s.apiStatus.Store(0)
 		s.send("mail", 1, broker.Outgoing{})
 		s.serve(s.config)
-		uptime := func() float64 {
-			return s.scrape()[`process_uptime_seconds{job="parley",instance="host1",service_namespace="default"}`]
-		}
-		ready := uptime()
-		s.await(noticeTimeout, pageInterval, func() bool { return uptime() > ready+7 }) // until the first host has sent a heartbeat
 		s.send("mail", 8, broker.Outgoing{})
 		s.awaitCalls(4)
 		s.stop(s.hosts[0], syscall.SIGKILL)

@@ -26,6 +26,7 @@ type Hub struct {
 	wakes  map[int]func(prefix string)
 	plugs  map[int]func(plugin string)
 	notes  map[int]func(prefix string) // of dead letters without an attempt
+	hosts  map[int]func(words string)  // of a roll call
 	jobs   map[jobName][]chan struct{}
 	news   map[int]func() // called when an event was written, or may have been
 	newsN  uint64         // number of event notifications so far
@@ -48,7 +49,7 @@ type Hooks struct {
 
 // New returns a hub that subscribes when somebody first listens.
 func New(conn *conn.Client, on Hooks) *Hub {
-	return &Hub{conn: conn, on: on, chans: map[chan struct{}]string{}, wakes: map[int]func(string){}, news: map[int]func(){}, jobs: map[jobName][]chan struct{}{}, plugs: map[int]func(string){}, notes: map[int]func(string){}, stop: make(chan struct{}), polled: make(chan struct{})}
+	return &Hub{conn: conn, on: on, chans: map[chan struct{}]string{}, wakes: map[int]func(string){}, news: map[int]func(){}, jobs: map[jobName][]chan struct{}{}, plugs: map[int]func(string){}, notes: map[int]func(string){}, hosts: map[int]func(string){}, stop: make(chan struct{}), polled: make(chan struct{})}
 }
 
 // Watch returns a channel that is signalled by each wake-up for prefix, and a function that unregisters it.
@@ -219,6 +220,8 @@ func (h *Hub) message(p string) {
 		h.tellPlugin(rest)
 	case "u":
 		h.tellUnattempted(rest)
+	case "h":
+		h.tellHosts(rest)
 	}
 }
 
@@ -262,6 +265,7 @@ func (h *Hub) tell(prefix string) {
 		h.tellPlugin("")
 		h.tellAllJobs()
 		h.tellUnattempted("")
+		h.tellHosts("")
 	}
 	h.mu.Lock()
 	defer h.mu.Unlock()

@@ -69,3 +69,10 @@ type Endpoint struct {
 	UnansweredSince time.Time // when a conversing initiator sent its first message after the last one that it got; zero if it has sent none
 	TraceID         string    // of an open initiator's latest such message, or ""
 }
+
+// UnansweredRequest is an initiator that awaits a reply, although its target has consumed every message and has no timer.
+type UnansweredRequest struct {
+	Initiator   Endpoint
+	FarQueue    string
+	SharedGroup string // the target's group, if that has other conversations: one of them may still lead to the reply
+}

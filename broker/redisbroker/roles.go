@@ -143,11 +143,15 @@ func (b *Broker) Endpoints(ctx context.Context, queue, state string, yield func(
 	return b.dialogs.Endpoints(ctx, queue, state, yield)
 }
 
-// UnansweredRequests is one step of a scan over the conversations of a queue, which starts and ends with the cursor 0. It also examines the
-// known handles. It returns the initiators that have awaited a reply since before that time, although their target has consumed all messages,
-// and has neither a timer nor a request of its own. Initiators with a timer, and those that only send, are left out.
-func (b *Broker) UnansweredRequests(ctx context.Context, queue string, before time.Time, cursor uint64, known []string) (found []broker.Endpoint, next uint64, err error) {
-	return b.dialogs.UnansweredRequests(ctx, queue, before, cursor, known)
+// UnansweredRequests is one step of a scan over the conversations of a queue, which starts and ends with the cursor 0. Given handles, it examines
+// only those. It returns the requests from before that time. Initiators with a timer, and those that only send, are left out.
+func (b *Broker) UnansweredRequests(ctx context.Context, queue string, before time.Time, cursor uint64, handles []string) (found []broker.UnansweredRequest, next uint64, err error) {
+	return b.dialogs.UnansweredRequests(ctx, queue, before, cursor, handles)
+}
+
+// BusyGroups is one step of such a scan too. Of the wanted groups, it returns those in which a conversation awaits a reply, or has a message or a timer.
+func (b *Broker) BusyGroups(ctx context.Context, queue string, cursor uint64, isWanted func(group string) bool) (busy []string, next uint64, err error) {
+	return b.dialogs.BusyGroups(ctx, queue, cursor, isWanted)
 }
 
 // OpenReader implements broker.Readers.

@@ -5,7 +5,6 @@ package stranded
 import (
 	"context"
 	"maps"
-	"slices"
 	"sync"
 	"time"
 
@@ -15,7 +14,9 @@ import (
 // Store is the part of the broker that is read.
 type Store interface {
 	// UnansweredRequests is one step of a scan, as in package redisbroker.
-	UnansweredRequests(ctx context.Context, queue string, before time.Time, cursor uint64, known []string) (found []broker.Endpoint, next uint64, err error)
+	UnansweredRequests(ctx context.Context, queue string, before time.Time, cursor uint64, handles []string) (found []broker.UnansweredRequest, next uint64, err error)
+	// BusyGroups is one step of a scan too.
+	BusyGroups(ctx context.Context, queue string, cursor uint64, isWanted func(group string) bool) (busy []string, next uint64, err error)
 	// HeldVersions returns the versions that workflows are pinned to.
 	HeldVersions(ctx context.Context) ([]broker.HeldVersion, error)
 	// Deployment returns the versions of a plugin.
@@ -40,14 +41,15 @@ type Requests struct {
 // RequestFinder scans the conversations of each queue, and resumes where a deadline has stopped it. The zero value is ready for concurrent use.
 type RequestFinder struct {
 	mu    sync.Mutex
-	scans map[string]scan // by queue
+	scans map[string]*pacedScan // by queue
 	swept time.Time
 }
 
-type scan struct {
-	found      []broker.Endpoint
-	cursor     uint64
-	hasReadAll bool // in an earlier pass
+type pacedScan struct {
+	lastUse time.Time // guarded by RequestFinder.mu
+
+	mu sync.Mutex // guards the rest
+	scan
 	pausesTill time.Time
 }
 
@@ -57,50 +59,35 @@ func (f *RequestFinder) Find(ctx context.Context, store Store, q *broker.QueueIn
 	if q.Open == 0 || q.AwaitsNoReply || q.At.Sub(q.Created) < replyTimeout {
 		return Requests{}, nil
 	}
-	f.mu.Lock()
-	s := f.scans[q.Name]
-	f.mu.Unlock()
+	s := f.scanOf(q.Name)
+	s.mu.Lock()
+	defer s.mu.Unlock()
 	if began := time.Now(); began.After(s.pausesTill) && began.Before(deadline) {
 		if err = s.resume(ctx, store, q, deadline); err == nil {
 			s.pausesTill = began.Add(min(max(freshFor, idleFactor*time.Since(began)), replyTimeout))
-			f.keep(q.Name, s)
 		}
 	}
-	return Requests{s.found, !s.hasReadAll}, err
-}
-
-// resume checks again what was found earlier, so that a repair shows before the scan has come round.
-func (s *scan) resume(ctx context.Context, store Store, q *broker.QueueInfo, deadline time.Time) error {
-	for {
-		known := make([]string, len(s.found))
-		for i := range s.found {
-			known[i] = s.found[i].Handle
-		}
-		found, next, err := store.UnansweredRequests(ctx, q.Name, q.At.Add(-replyTimeout), s.cursor, known)
-		if err != nil {
-			return err
-		}
-		slices.SortFunc(found, func(a, b broker.Endpoint) int { return a.UnansweredSince.Compare(b.UnansweredSince) })
-		if len(found) > maxFound { // the next scan starts over, to find those that are left out
-			*s = scan{found: slices.Clone(found[:maxFound])}
-			return nil
-		}
-		s.found, s.cursor, s.hasReadAll = found, next, s.hasReadAll || next == 0
-		if next == 0 || time.Now().After(deadline) {
-			return nil
-		}
+	found := Requests{IsPartial: !s.hasReadAll}
+	for i := range s.found {
+		found.Initiators = append(found.Initiators, s.found[i].Initiator)
 	}
+	return found, err
 }
 
-func (f *RequestFinder) keep(queue string, s scan) {
+func (f *RequestFinder) scanOf(queue string) *pacedScan {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.scans == nil {
-		f.scans = map[string]scan{}
+		f.scans = map[string]*pacedScan{}
 	}
-	if now := time.Now(); now.Sub(f.swept) > freshFor { // queues get deleted
-		maps.DeleteFunc(f.scans, func(_ string, old scan) bool { return now.Sub(old.pausesTill) > time.Hour })
+	now := time.Now()
+	if now.Sub(f.swept) > freshFor { // queues get deleted
+		maps.DeleteFunc(f.scans, func(_ string, old *pacedScan) bool { return now.Sub(old.lastUse) > time.Hour })
 		f.swept = now
 	}
-	f.scans[queue] = s
+	if f.scans[queue] == nil {
+		f.scans[queue] = new(pacedScan)
+	}
+	f.scans[queue].lastUse = now
+	return f.scans[queue]
 }

@@ -18,9 +18,23 @@ type shop struct {
 	steps int // of scans
 }
 
-func (s *shop) UnansweredRequests(ctx context.Context, queue string, before time.Time, cursor uint64, known []string) ([]broker.Endpoint, uint64, error) {
+func (s *shop) UnansweredRequests(ctx context.Context, queue string, before time.Time, cursor uint64, handles []string) ([]broker.UnansweredRequest, uint64, error) {
+	if len(handles) == 0 {
+		s.steps++
+	}
+	return s.Broker.UnansweredRequests(ctx, queue, before, cursor, handles)
+}
+
+func (s *shop) BusyGroups(ctx context.Context, queue string, cursor uint64, isWanted func(string) bool) ([]string, uint64, error) {
 	s.steps++
-	return s.Broker.UnansweredRequests(ctx, queue, before, cursor, known)
+	return s.Broker.BusyGroups(ctx, queue, cursor, isWanted)
+}
+
+// delegate has the target of e ask another service, in its own group.
+func (s *shop) delegate(e broker.Endpoint) broker.Endpoint {
+	target, err := s.Endpoint(s.Context(), e.FarHandle)
+	s.ok(err)
+	return s.ask(broker.Dialog{From: "Stock", To: "Front", Group: target.Group})
 }
 
 func (s *shop) ok(err error) {
@@ -92,11 +106,6 @@ func after(d time.Duration) *broker.QueueInfo {
 
 func TestOnlyARequestThatNothingWillAnswerIsStranded(t *testing.T) {
 	t.Parallel()
-	delegate := func(s *shop, e broker.Endpoint) broker.Endpoint {
-		target, err := s.Endpoint(s.Context(), e.FarHandle)
-		s.ok(err)
-		return s.ask(broker.Dialog{From: "Stock", To: "Front", Group: target.Group})
-	}
 	for _, c := range []struct {
 		name       string
 		isStranded bool
@@ -113,8 +122,9 @@ func TestOnlyARequestThatNothingWillAnswerIsStranded(t *testing.T) {
 		}},
 		{"the caller has a timer", false, func(s *shop, e broker.Endpoint) { s.ok(s.Timer(s.Context(), e.Handle, time.Hour, "", "", 0)) }},
 		{"the service has a timer", false, func(s *shop, e broker.Endpoint) { s.ok(s.Timer(s.Context(), e.FarHandle, time.Hour, "", "", 0)) }},
-		{"the service has asked another", false, func(s *shop, e broker.Endpoint) { delegate(s, e) }},
-		{"the other has answered", true, func(s *shop, e broker.Endpoint) { s.send(delegate(s, e).FarHandle); s.consume() }},
+		{"the service has asked another", false, func(s *shop, e broker.Endpoint) { s.delegate(e) }},
+		{"the other's answer waits in a backlog", false, func(s *shop, e broker.Endpoint) { s.send(s.delegate(e).FarHandle) }},
+		{"the other has answered", true, func(s *shop, e broker.Endpoint) { s.send(s.delegate(e).FarHandle); s.consume() }},
 	} {
 		s := newShop(t)
 		s.answerOnce()
@@ -221,7 +231,7 @@ func TestAResumedScanFindsOneUnansweredRequestAmongMany(t *testing.T) {
 	for !last.hasReadAll {
 		step()
 	}
-	if step(); s.steps < 5 || len(last.found) != 1 || last.found[0].Handle != e.Handle {
+	if step(); s.steps < 5 || len(last.found) != 1 || last.found[0].Initiator.Handle != e.Handle {
 		t.Fatalf("found %+v in %d steps", last.found, s.steps)
 	}
 	s.send(e.FarHandle)
@@ -230,5 +240,38 @@ func TestAResumedScanFindsOneUnansweredRequestAmongMany(t *testing.T) {
 	}
 	if found, err := new(RequestFinder).Find(t.Context(), s, after(time.Hour), time.Time{}); err != nil || !found.IsPartial {
 		t.Errorf("a scan that never began returned %+v, %v", found, err)
+	}
+}
+
+func TestOnALargeQueueARelatedConversationExcusesOnlyWhileItIsBusy(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
+	s := newShop(t)
+	s.answerOnce()
+	forgotten, delegated := s.ask(toStock), s.ask(toStock)
+	s.consume()
+	finished := s.delegate(forgotten)
+	s.send(finished.FarHandle)
+	s.delegate(delegated)
+	s.consume()
+	for range 2000 {
+		_, err := s.Begin(t.Context(), broker.Dialog{From: "Stock", To: "Front"})
+		s.ok(err)
+	}
+	var last scan
+	pass := func() {
+		for last.hasReadAll, s.steps = false, 0; !last.hasReadAll; {
+			before := s.steps
+			if s.ok(last.resume(t.Context(), s, after(time.Hour), time.Time{})); s.steps != before+1 || s.steps > 100 {
+				t.Fatalf("a scan without time went from step %d to %d", before, s.steps)
+			}
+		}
+	}
+	if pass(); s.steps < 4 || len(last.found) != 1 || last.found[0].Initiator.Handle != forgotten.Handle {
+		t.Fatalf("found %+v in %d steps", last.found, s.steps)
+	}
+	s.send(finished.Handle)
+	if pass(); len(last.found) > 0 {
+		t.Errorf("found %+v after the service has asked again", last.found)
 	}
 }

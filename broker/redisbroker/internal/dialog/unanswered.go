@@ -20,16 +20,17 @@ import (
 const maxRequests = 3
 
 // UnansweredRequests is redisbroker.Broker.UnansweredRequests.
-func (ds *Dialogs) UnansweredRequests(ctx context.Context, queue string, before time.Time, cursor uint64, known []string) (found []broker.Endpoint, next uint64, err error) {
+func (ds *Dialogs) UnansweredRequests(ctx context.Context, queue string, before time.Time, cursor uint64, handles []string) (found []broker.UnansweredRequest, next uint64, err error) {
 	defer func() { err = ds.conn.Fault("look for unanswered requests of queue "+queue, err) }()
-	open, next, err := ds.scanUnanswered(ctx, queue, cursor)
-	if err != nil {
-		return nil, 0, err
-	}
-	handles := slices.Clone(known)
-	for handle, c := range open {
-		if record.Time(c.UnansweredSince).Before(before) && !slices.Contains(known, handle) {
-			handles = append(handles, handle)
+	if len(handles) == 0 {
+		var open map[string]record.Conversation
+		if open, next, err = ds.scanOpen(ctx, queue, cursor); err != nil {
+			return nil, 0, err
+		}
+		for handle, c := range open {
+			if awaitsReply(&c) && record.Time(c.UnansweredSince).Before(before) {
+				handles = append(handles, handle)
+			}
 		}
 	}
 	q, _ := ds.dir.Now().Queue(queue)
@@ -60,25 +61,29 @@ func (ds *Dialogs) UnansweredRequests(ctx context.Context, queue string, before 
 		}
 	}
 	for farQueue, waiting := range byFarQueue {
-		if waiting, err = ds.withIdleTargets(ctx, farQueue, waiting); err != nil {
+		requests, err := ds.withIdleTargets(ctx, farQueue, waiting)
+		if err != nil {
 			return nil, 0, err
 		}
-		found = append(found, waiting...)
+		found = append(found, requests...)
 	}
 	return found, next, nil
 }
 
-// scanUnanswered is one step of HSCAN. It returns, by handle, the open sides that have received nothing since they sent.
-func (ds *Dialogs) scanUnanswered(ctx context.Context, queue string, cursor uint64) (map[string]record.Conversation, uint64, error) {
+// scanOpen is one step of HSCAN. It returns the open sides by handle.
+func (ds *Dialogs) scanOpen(ctx context.Context, queue string, cursor uint64) (map[string]record.Conversation, uint64, error) {
 	fields, next, err := ds.conn.Redis().HScan(ctx, ds.conn.Keys().Prefix(queue)+"cv", cursor, "", scanCount).Result()
-	found := map[string]record.Conversation{}
+	open := make(map[string]record.Conversation, len(fields)/2)
 	for pair := range slices.Chunk(fields, 2) {
-		c, _ := record.ParseConversation(pair[1])
-		if wasSentByOlderHost := c.NextReceive == 0 && c.NextSend > 0; c.State == broker.StateConversing && (c.UnansweredSince != "" || wasSentByOlderHost) {
-			found[pair[0]] = c
-		}
+		open[pair[0]], _ = record.ParseConversation(pair[1])
 	}
-	return found, next, err
+	return open, next, err
+}
+
+// awaitsReply reports whether a side has received nothing since it sent.
+func awaitsReply(c *record.Conversation) bool {
+	wasSentByOlderHost := c.NextReceive == 0 && c.NextSend > 0
+	return c.State == broker.StateConversing && (c.UnansweredSince != "" || wasSentByOlderHost)
 }
 
 // onlySends reports whether an initiator streams, or has a contract without replies. Unlike a workflow, it does not record what it awaits.
@@ -123,11 +128,11 @@ func (ds *Dialogs) usuallyAnswered(ctx context.Context, queue string, initiators
 	if err == nil && len(fields) > 0 {
 		replies, err = ds.conn.Redis().HMGet(ctx, prefix+"meta", fields...).Result()
 	}
-	awaitsReply := map[string]bool{}
+	hasAsked := map[string]bool{}
 	for i, reply := range replies {
-		awaitsReply[askers[i]] = awaitsReply[askers[i]] || reply != nil
+		hasAsked[askers[i]] = hasAsked[askers[i]] || reply != nil
 	}
-	return slices.DeleteFunc(initiators, func(e broker.Endpoint) bool { return !awaitsReply[e.Handle] && !ds.isRequestAndReply(ctx, e.Contract) }), err
+	return slices.DeleteFunc(initiators, func(e broker.Endpoint) bool { return !hasAsked[e.Handle] && !ds.isRequestAndReply(ctx, e.Contract) }), err
 }
 
 // awaitedByTheirJobs returns those endpoints of workflows on which the job waits for a message. The others have sent one, and gone on.
@@ -158,49 +163,56 @@ func (ds *Dialogs) awaitedByTheirJobs(ctx context.Context, queue string, handles
 	return awaited, nil
 }
 
-// withIdleTargets returns the initiators whose target has consumed everything, and has done nothing that could lead to a reply.
-func (ds *Dialogs) withIdleTargets(ctx context.Context, farQueue string, initiators []broker.Endpoint) ([]broker.Endpoint, error) {
-	var handles, groups []string
-	for i := range initiators {
-		handles = append(handles, initiators[i].FarHandle)
+func isBusy(e *broker.Endpoint) bool { return e.Waiting+e.InTransmission > 0 || !e.TimerDue.IsZero() }
+
+// withIdleTargets returns the requests of those initiators whose target has nothing left to do.
+func (ds *Dialogs) withIdleTargets(ctx context.Context, farQueue string, initiators []broker.Endpoint) (found []broker.UnansweredRequest, _ error) {
+	byTarget := map[string]broker.Endpoint{}
+	for _, e := range initiators {
+		byTarget[e.FarHandle] = e
 	}
-	targets, err := ds.lookupMany(ctx, farQueue, handles)
-	targets = slices.DeleteFunc(targets, func(e broker.Endpoint) bool {
-		return e.State != broker.StateConversing || e.Waiting+e.InTransmission > 0 || !e.TimerDue.IsZero()
-	})
+	targets, err := ds.lookupMany(ctx, farQueue, slices.Collect(maps.Keys(byTarget)))
+	targets = slices.DeleteFunc(targets, func(e broker.Endpoint) bool { return e.State != broker.StateConversing || isBusy(&e) })
 	if err != nil || len(targets) == 0 {
 		return nil, err
 	}
+	var groups []string
 	for i := range targets {
 		groups = append(groups, record.DialogGroup(targets[i].Group))
 	}
-	delegating, err := ds.delegatingGroups(ctx, farQueue, groups)
-	isIdle := map[string]bool{}
-	for i := range targets {
-		isIdle[targets[i].Handle] = !delegating[groups[i]]
+	sizes, err := ds.conn.Redis().HMGet(ctx, ds.conn.Keys().Prefix(farQueue)+"gr", groups...).Result()
+	for i, size := range conn.ToStrings(sizes) {
+		request := broker.UnansweredRequest{Initiator: byTarget[targets[i].Handle], FarQueue: farQueue}
+		if !strings.HasSuffix(size, "|1") {
+			request.SharedGroup = targets[i].Group
+		}
+		found = append(found, request)
 	}
-	return slices.DeleteFunc(initiators, func(e broker.Endpoint) bool { return !isIdle[e.FarHandle] }), err
+	return found, err
 }
 
-// delegatingGroups marks the groups in which a service awaits an answer itself. Nothing lists the conversations of a group, so on a queue with
-// more than one step of a scan reads, any other conversation in the group counts.
-func (ds *Dialogs) delegatingGroups(ctx context.Context, queue string, groups []string) (map[string]bool, error) {
-	sizes, err := ds.conn.Redis().HMGet(ctx, ds.conn.Keys().Prefix(queue)+"gr", groups...).Result()
-	marked := map[string]bool{}
-	for i, size := range conn.ToStrings(sizes) {
-		if !strings.HasSuffix(size, "|1") {
-			marked[groups[i]] = true
+// BusyGroups is redisbroker.Broker.BusyGroups. It scans because nothing lists the conversations of a group.
+func (ds *Dialogs) BusyGroups(ctx context.Context, queue string, cursor uint64, isWanted func(group string) bool) (busy []string, next uint64, err error) {
+	defer func() { err = ds.conn.Fault("read the conversations of queue "+queue, err) }()
+	open, next, err := ds.scanOpen(ctx, queue, cursor)
+	if err != nil {
+		return nil, 0, err
+	}
+	var others []string
+	for handle, c := range open {
+		switch _, group := record.SplitGroup(c.Lock); {
+		case !isWanted(group):
+		case awaitsReply(&c):
+			busy = append(busy, group)
+		default:
+			others = append(others, handle)
 		}
 	}
-	if err != nil || len(marked) == 0 {
-		return marked, err
+	endpoints, err := ds.lookupMany(ctx, queue, others)
+	for i := range endpoints {
+		if isBusy(&endpoints[i]) {
+			busy = append(busy, endpoints[i].Group)
+		}
 	}
-	own, next, err := ds.scanUnanswered(ctx, queue, 0)
-	if next == 0 {
-		clear(marked)
-	}
-	for _, c := range own {
-		marked[c.Lock] = true
-	}
-	return marked, err
+	return busy, next, err
 }

@@ -100,6 +100,7 @@ func (s Settlement) Broker(path string) (broker.Settlement, error) {
 		}
 		if s.Delay != nil {
 			postpone.Pause = *s.Delay
+			postpone.IsSnooze = postpone.Pause > 0 && postpone.FailReason != reasonNoHandler
 		}
 		return postpone, nil
 	case ActionDefer:

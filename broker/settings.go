@@ -315,6 +315,7 @@ type QueueInfo struct {
 	ExpiredAt time.Time
 
 	StalledMessage int64 // the sequence number of the latest one that is postponed again and again; 0: none. It may have left since
+	SnoozedMessage int64 // the same for one whose handler chooses the delay, until it has used half of its max_postponement
 	AwaitsNoReply  bool  // its Open endpoints are few, and none has sent a message since it last received one
 }
 

@@ -87,6 +87,8 @@ type Settlement struct {
 	MaxPostponement time.Duration
 	// MaxUnanswered is set on a VerdictPostpone whose call got no response. The message becomes a dead letter when it has had that many of these.
 	MaxUnanswered int
+	// IsSnooze is set on a VerdictPostpone whose handler has chosen the pause, and so may be waiting on purpose.
+	IsSnooze bool
 	// Refund returns the unit's rate-limit tokens, because its attempt reached no remote service. It counts with
 	// VerdictPostpone and VerdictRelease.
 	Refund bool

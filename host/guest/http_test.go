@@ -142,6 +142,9 @@ func TestWhichAttemptsArePostponed(t *testing.T) {
 			if c.verb == "postpone" && s.Pause != 90*time.Second {
 				t.Errorf("pause %v", s.Pause)
 			}
+			if s.IsSnooze != (c.verb == "postpone") {
+				t.Errorf("IsSnooze is %v", s.IsSnooze)
+			}
 		})
 	}
 }

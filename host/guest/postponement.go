@@ -19,6 +19,7 @@ func (in *instance) postponeReturned(res *host.Result) bool {
 	}
 	if in.postponed {
 		s.Verdict, s.FailReason, s.FailText = broker.VerdictPostpone, broker.ReasonRemoteUnavailable, cmp.Or(in.failText, "the handler asked to be postponed")
+		s.IsSnooze = in.pause > 0
 	}
 	return in.postponed
 }

@@ -72,7 +72,7 @@ func TestOutcomes(t *testing.T) {
 		},
 		"postpone": {
 			returns(native.Postpone(time.Hour)),
-			broker.Settlement{Verdict: broker.VerdictPostpone, FailReason: broker.ReasonRemoteUnavailable, FailText: "the handler asked to be postponed", Pause: time.Hour},
+			broker.Settlement{Verdict: broker.VerdictPostpone, FailReason: broker.ReasonRemoteUnavailable, FailText: "the handler asked to be postponed", Pause: time.Hour, IsSnooze: true},
 		},
 		"panic":  {func(context.Context, *native.Message) error { panic("boom") }, rollback(broker.ReasonHandlerError, "panic: boom", -1)},
 		"Goexit": {func(context.Context, *native.Message) error { runtime.Goexit(); return nil }, rollback(broker.ReasonHandlerError, "the handler called runtime.Goexit", -1)},

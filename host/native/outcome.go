@@ -72,7 +72,7 @@ func (r *Runner) fail(res *host.Result, a *attempt, err error, interrupted, time
 		a.messages[0].Logger().Error("a handler crashed; its attempt is rolled back", slog.String("error", s.FailText), slog.String("stack", crashed.stack))
 	case asked != nil && asked.postponed:
 		rollback(broker.ReasonRemoteUnavailable, asked.text)
-		s.Verdict, s.Pause = broker.VerdictPostpone, asked.pause
+		s.Verdict, s.Pause, s.IsSnooze = broker.VerdictPostpone, asked.pause, asked.pause > 0
 	case timedOut || asked == nil:
 		limit := r.opts.Timeout
 		if a.step != nil {

@@ -21,6 +21,8 @@ type WorkStore interface {
 	ListJobs(ctx context.Context, queue string, status broker.JobStatus, cursor string, limit int) (broker.JobPage, error)
 	// Peek returns messages from a sequence number on.
 	Peek(ctx context.Context, path string, from int64, limit int) ([]broker.Message, error)
+	// ReadHistory returns the recent traffic.
+	ReadHistory(ctx context.Context, r broker.HistoryResolution, queues ...string) (broker.TrafficHistory, error)
 }
 
 // attemptTime is how long an attempt may show no progress.
@@ -31,7 +33,21 @@ func oldestAge(q *broker.QueueInfo) time.Duration { return q.At.Sub(cmp.Or(q.Old
 // MayStall reports whether the counts of a queue give a reason to call Postponed or LongAttempt.
 func MayStall(q *broker.QueueInfo) bool { return mayBePostponed(q) || mayRunLong(q) }
 
-func mayBePostponed(q *broker.QueueInfo) bool { return q.StalledMessage > 0 && !q.Oldest.IsZero() }
+// A handler may snooze to poll, or because an API is down. An outage stops several messages, and lets none finish.
+const (
+	outageMessages = 5
+	outageMinutes  = 15
+)
+
+func mayBePostponed(q *broker.QueueInfo) bool {
+	mayBeAnOutage := q.SnoozedMessage > 0 && q.Counts.Retrying+q.Counts.Locked >= outageMessages
+	return (q.StalledMessage > 0 || mayBeAnOutage) && !q.Oldest.IsZero()
+}
+
+func hasCommittedLately(ctx context.Context, store WorkStore, queue string) (bool, error) {
+	recent, err := store.ReadHistory(ctx, broker.HistoryResolution{Step: time.Minute, Points: outageMinutes}, queue)
+	return slices.ContainsFunc(recent.Queues[queue], func(t broker.Traffic) bool { return t.Committed > 0 }), err
+}
 
 func mayRunLong(q *broker.QueueInfo) bool {
 	return q.Counts.Locked > 0 && oldestAge(q) >= attemptTime
@@ -43,18 +59,24 @@ type Postponement struct {
 	Since   time.Time
 }
 
-// Postponed returns the queue's StalledMessage, or nil if that has left or moved on.
+// Postponed returns the queue's StalledMessage, or in an outage its SnoozedMessage. It returns nil if that has left or moved on.
 func Postponed(ctx context.Context, store WorkStore, q *broker.QueueInfo) (*Postponement, error) {
 	if !mayBePostponed(q) {
 		return nil, nil
 	}
-	found, err := store.Peek(ctx, q.Name, q.StalledMessage, 1)
+	if q.StalledMessage == 0 {
+		if isMoving, err := hasCommittedLately(ctx, store, q.Name); isMoving || err != nil {
+			return nil, err
+		}
+	}
+	number := cmp.Or(q.StalledMessage, q.SnoozedMessage)
+	found, err := store.Peek(ctx, q.Name, number, 1)
 	if err != nil || len(found) == 0 {
 		return nil, err
 	}
 	m := found[0]
 	since, err := strconv.ParseInt(m.Properties[broker.PropertyPostponedSince], 10, 64)
-	if err != nil || m.SequenceNumber != q.StalledMessage || m.Status == broker.StatusScheduled || m.Status == broker.StatusDeferred {
+	if err != nil || m.SequenceNumber != number || m.Status == broker.StatusScheduled || m.Status == broker.StatusDeferred {
 		return nil, nil
 	}
 	return &Postponement{m, time.UnixMilli(since)}, nil

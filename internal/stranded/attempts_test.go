@@ -1,6 +1,7 @@
 package stranded
 
 import (
+	"context"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -14,7 +15,14 @@ import (
 // workshop has the queue "jobs" with one message, a worker, and a clock that the test moves.
 type workshop struct {
 	shop
-	now atomic.Int64
+	now       atomic.Int64
+	committed int64 // lately
+}
+
+func (w *workshop) ReadHistory(ctx context.Context, r broker.HistoryResolution, queues ...string) (broker.TrafficHistory, error) {
+	history, err := w.Broker.ReadHistory(ctx, r, queues...)
+	history.Queues = map[string][]broker.Traffic{"jobs": {{}, {Committed: w.committed}}} // samples follow the real clock
+	return history, err
 }
 
 func newWorkshop(t *testing.T, hasJobs bool) *workshop {
@@ -84,6 +92,44 @@ func TestAMessageThatIsPostponedAgainAndAgainIsStalled(t *testing.T) {
 			_, err = w.Settle(t.Context(), "jobs", token, broker.Settlement{Verdict: broker.VerdictCommit})
 			w.ok(err)
 			expect("its commit", false)
+		}
+	}
+}
+
+func TestAHandlerThatNamesItsDelayIsStalledOnlyInAnOutageOrNearItsLimit(t *testing.T) {
+	t.Parallel()
+	const delay = 2 * time.Minute
+	for _, c := range []struct {
+		name            string
+		messages        int
+		committed       int64
+		maxPostponement time.Duration
+		want            time.Duration // 0: never
+	}{
+		{name: "one polls", messages: 1},
+		{name: "several poll, and others finish", messages: 5, committed: 1},
+		{name: "several wait, and none finishes", messages: 5, want: 18 * time.Minute},
+		{name: "one nears its limit", messages: 1, committed: 1, maxPostponement: 48 * time.Minute, want: 24 * time.Minute},
+	} {
+		w := newWorkshop(t, false)
+		w.committed = c.committed
+		for range c.messages - 1 {
+			_, err := w.Send(t.Context(), "jobs", broker.Outgoing{})
+			w.ok(err)
+		}
+		snooze, err := api.Settlement{Action: api.ActionPostpone, Delay: new(delay - time.Second)}.Broker("jobs")
+		w.ok(err)
+		snooze.MaxPostponement = c.maxPostponement
+		for elapsed := time.Duration(0); elapsed <= 30*time.Minute; elapsed += delay {
+			for range c.messages {
+				_, err := w.Settle(t.Context(), "jobs", w.receive(), snooze)
+				w.ok(err)
+			}
+			isStalled := c.want > 0 && elapsed >= c.want
+			if found, err := Postponed(t.Context(), w, w.queue()); err != nil || (found != nil) != isStalled {
+				t.Fatalf("%s, after %v: %+v, %v", c.name, elapsed, found, err)
+			}
+			w.now.Add(delay.Milliseconds())
 		}
 	}
 }

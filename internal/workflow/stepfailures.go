@@ -90,7 +90,7 @@ func (t *taskRound) recordFailure(r *TaskResult, own *backoff) {
 	attempt.Reason, attempt.Error, attempt.Postponed, attempt.LastTry = reason, f.Message, isPostponed, isLastTry
 	t.rollback = &broker.Settlement{Verdict: broker.VerdictRollback, FailReason: reason, FailText: fmt.Sprintf("%s: %s", &step, f.Message), Cause: cause}
 	if isPostponed {
-		t.rollback.Verdict = broker.VerdictPostpone
+		t.rollback.Verdict, t.rollback.IsSnooze = broker.VerdictPostpone, t.delay(f) > 0
 		return
 	}
 	// The queue's limits apply only while the message's count is the step's.

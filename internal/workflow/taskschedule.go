@@ -194,6 +194,7 @@ func (t *taskRound) settleFailure(f *TaskFailure) *broker.Settlement {
 	s := broker.Settlement{Verdict: broker.VerdictPostpone, FailReason: broker.ReasonRemoteUnavailable, FailText: f.Message, Pause: t.delay(f)}
 	switch place := t.call().place(); f.Kind {
 	case failedPostponed:
+		s.IsSnooze = s.Pause > 0
 	case failedMismatch:
 		s = t.settleMismatch(f)
 	case failedDead:

@@ -122,7 +122,7 @@ func (qs *Queues) readOverview(ctx context.Context, name string, a conn.AnswerOf
 
 // parseOverview reads a reply of overview; ok is false when there is no such queue.
 func parseOverview(f []string) (q broker.QueueInfo, ok bool) {
-	if len(f) < 37 {
+	if len(f) < 38 {
 		return q, false
 	}
 	q.At, q.Oldest, q.Readers, q.Open, q.Ended = record.Time(f[0]), record.Time(f[2]), int(record.Int(f[3])), record.Int(f[4]), record.Int(f[5])
@@ -142,8 +142,8 @@ func parseOverview(f []string) (q broker.QueueInfo, ok bool) {
 	q.WaitingWorkflows, q.WorkflowFailedAt = record.Int(f[28]), record.Time(f[29])
 	q.WaitingSince, q.WaitingSuspects, q.QuotaBytes = record.Time(f[30]), record.Int(f[31]), record.Int(f[32])
 	q.Expired, q.ExpiredAt, q.StalledMessage = record.Int(f[33]), record.Time(f[34]), record.Int(f[35])
-	q.AwaitsNoReply = f[36] != ""
-	for t := range slices.Chunk(f[37:], 3) {
+	q.SnoozedMessage, q.AwaitsNoReply = record.Int(f[36]), f[37] != ""
+	for t := range slices.Chunk(f[38:], 3) {
 		i := broker.TransmitInfo{Target: record.Unescape(t[0]), Waiting: record.Int(t[2])}
 		i.NextTry, i.Status = record.ParseTransmission(t[1])
 		q.Transmit = append(q.Transmit, i)

@@ -7,13 +7,16 @@
 --   and three of each sub-queue, as named below, '' for none; the blocked maintenance tasks, a line each (see lazy/tasks.lua);
 --   how many workflows wait, and when one last failed; since when a message has waited for a worker (ms, '' when none does);
 --   how many suspects of a crash wait to be admitted; the bytes that count towards max_size, 0 without one;
---   how many messages have expired without a dead letter, and when one last was unconsumed (see count_dropped); the number of a stalled message (see postpone);
+--   how many messages have expired without a dead letter, and when one last was unconsumed (see count_dropped); the numbers of a stalled and a snoozed message (see postpone);
 --   1 if it has conversations, and none awaits a reply, '' if some may; then for each target of transmissions: its name, its record in txs, how many wait.
 local call, P = redis.call, string.sub(KEYS[1], 1, -5)
-local FIELDS = {'status', 'off', 'ready', 'locked', 'retrying', 'scheduled', 'tx', 'retained', 'bytes', 'lost', 'parked', 'nextdue', 'lanes', 'deferred', JOB_META.early_count}
 local SUB = {'ready', 'locked', 'retrying'}
-local meta = call('HMGET', KEYS[1], unpack(FIELDS))
-meta[1] = meta[1] or call('HGET', KEYS[1], 'state')
+local FIELDS_IN_REPLY = 15
+local meta = call('HMGET', KEYS[1],
+  'status', 'off', 'ready', 'locked', 'retrying', 'scheduled', 'tx', 'retained', 'bytes', 'lost', 'parked', 'nextdue', 'lanes', 'deferred', JOB_META.early_count,
+  'state', JOB_META.workflow_failed, 'maxsize', 'schb', JOB_META.early_bytes, 'expired', 'unconsumed', 'tokens_committed', 'stalled', 'snoozed')
+local state, workflow_failed, max_size, scheduled_bytes, early_bytes, expired_count, unconsumed, committed, stalled, snoozed = unpack(meta, FIELDS_IN_REPLY + 1)
+meta[1] = meta[1] or state
 if not meta[1] then return 'NOENT' end
 local now = ARGV[1]
 if now == '' then
@@ -50,7 +53,7 @@ if tonumber(meta[3] or 0) + tonumber(meta[4] or 0) + tonumber(meta[5] or 0) > 0 
   end
 end
 
--- awaits_no_reply spares a search for unanswered requests (scanUnanswered in package dialog) on a queue with few conversations.
+-- awaits_no_reply spares a search for unanswered requests (awaitsReply in package dialog) on a queue with few conversations.
 local FEW_CONVERSATIONS = 32
 local function awaits_no_reply(open_count)
   if open_count == 0 or open_count > FEW_CONVERSATIONS then return false end
@@ -62,41 +65,53 @@ local function awaits_no_reply(open_count)
   return true
 end
 
+-- stalled_number reads a field that postpone has written.
+local function stalled_number(field)
+  if not field then return '' end
+  local number, valid_until = string.match(field, '^(%d+)|(%d+)')
+  return tonumber(valid_until) > tonumber(now) and number or ''
+end
+
 local open_count, slots = call('HLEN', P .. 'cv'), 0
 local readers = call('HGETALL', P .. 'sl')
 for i = 2, #readers, 2 do slots = slots + tonumber(readers[i]) end
 local out = {now, meta[12] or '0', oldest and string.format('%d', oldest) or '', string.format('%d', slots),
   string.format('%d', open_count), string.format('%d', call('HLEN', P .. 'ed'))}
-for i = 1, #FIELDS do out[#out + 1] = meta[i] or '' end
+for i = 1, FIELDS_IN_REPLY do out[#out + 1] = meta[i] or '' end
 for _, sub in ipairs({'d:', 't:'}) do
   local v = call('HMGET', P .. sub .. 'meta', unpack(SUB))
   for i = 1, #SUB do out[#out + 1] = v[i] or '' end
 end
-local blocked, lines = call('HGETALL', P .. 'blocked'), {}
-for i = 1, #blocked, 2 do lines[#lines + 1] = blocked[i] .. '|' .. blocked[i + 1] end
-table.sort(lines)
-out[#out + 1] = table.concat(lines, '\n')
-out[#out + 1] = string.format('%d', call('ZCARD', P .. JOB_KEY.index .. JOB_INDEX.waiting))
-local rare = call('HMGET', KEYS[1], JOB_META.workflow_failed, 'maxsize', 'schb', JOB_META.early_bytes, 'expired', 'unconsumed', 'tokens_committed', 'stalled')
-out[#out + 1] = rare[1] or ''
+
+-- Most queues have none of these keys, and commands are most of this script's cost.
+local blocked_key, waiting_key, targets_key = P .. 'blocked', P .. JOB_KEY.index .. JOB_INDEX.waiting, P .. 'txs'
+local blocked_tasks, waiting_workflows, targets = '', '0', {}
+if call('EXISTS', blocked_key, waiting_key, targets_key) > 0 then
+  local blocked, lines = call('HGETALL', blocked_key), {}
+  for i = 1, #blocked, 2 do lines[#lines + 1] = blocked[i] .. '|' .. blocked[i + 1] end
+  table.sort(lines)
+  blocked_tasks, waiting_workflows, targets = table.concat(lines, '\n'), string.format('%d', call('ZCARD', waiting_key)), call('HGETALL', targets_key)
+end
+out[#out + 1] = blocked_tasks
+out[#out + 1] = waiting_workflows
+out[#out + 1] = workflow_failed or ''
 local since = tonumber(meta[3] or 0) > 0 and waiting_since(P, 'sys,back,' .. meta[13], tonumber(now))
 out[#out + 1] = since and string.format('%d', since) or ''
 local retrying = tonumber(meta[5] or 0)
 out[#out + 1] = retrying > 0 and string.format('%d', math.min(call('ZCOUNT', P .. 'suspects', now, '+inf'), retrying)) or '0'
 local quota = 0
-if tonumber(rare[2] or 0) > 0 then -- as quota_used of lazy/gate.lua
-  quota = tonumber(meta[9] or 0) + tonumber(rare[3] or 0) + tonumber(rare[4] or 0) + tonumber(call('HGET', P .. JOB_KEY.quota, QUOTA.total) or 0)
+if tonumber(max_size or 0) > 0 then -- as quota_used of lazy/gate.lua
+  quota = tonumber(meta[9] or 0) + tonumber(scheduled_bytes or 0) + tonumber(early_bytes or 0) + tonumber(call('HGET', P .. JOB_KEY.quota, QUOTA.total) or 0)
   for _, sub in ipairs({'d:', 't:'}) do quota = quota + tonumber(call('HGET', P .. sub .. 'meta', 'bytes') or 0) end
 end
-out[#out + 1] = string.format('%d', quota)
-out[#out + 1] = rare[5] or ''
-local expired_at, committed_then, stalled, stalled_until
-if rare[6] then expired_at, committed_then = string.match(rare[6], '^(%d+)|(%d*)') end
-if rare[8] then stalled, stalled_until = string.match(rare[8], '^(%d+)|(%d+)') end
-out[#out + 1] = committed_then == (rare[7] or '') and expired_at or ''
-out[#out + 1] = stalled and tonumber(stalled_until) > tonumber(now) and stalled or ''
+out[#out + 1] = quota > 0 and string.format('%d', quota) or '0'
+out[#out + 1] = expired_count or ''
+local expired_at, committed_then
+if unconsumed then expired_at, committed_then = string.match(unconsumed, '^(%d+)|(%d*)') end
+out[#out + 1] = committed_then == (committed or '') and expired_at or ''
+out[#out + 1] = stalled_number(stalled)
+out[#out + 1] = stalled_number(snoozed)
 out[#out + 1] = awaits_no_reply(open_count) and '1' or ''
-local targets = call('HGETALL', P .. 'txs')
 for i = 1, #targets, 2 do
   out[#out + 1] = targets[i]
   out[#out + 1] = targets[i + 1]

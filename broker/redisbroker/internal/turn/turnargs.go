@@ -300,6 +300,8 @@ func uncountedFlags(s *broker.Settlement) string {
 		return "refund"
 	case s.MaxUnanswered > 0:
 		return strconv.Itoa(s.MaxUnanswered)
+	case s.IsSnooze:
+		return "snooze"
 	}
 	return ""
 }

@@ -5,7 +5,7 @@ local function postponement_of(changes)
   return tonumber(string.match(changes, 'parley%.postponements=(%d+)') or 0), tonumber(string.match(changes, 'parley%.postponed_since=(%d+)') or '')
 end
 
--- When a message counts as stalled. Handlers postpone on purpose with the reason of an outage, so that one gets more time.
+-- When a message counts as stalled. An outage often ends by itself, so it gets more time than missing code.
 local MISMATCH_MS, OUTAGE_MS, OUTAGE_POSTPONEMENTS = 60000, 900000, 10
 local STALL_LINGER_MS = 60000 -- after its backoff, for its next attempt
 
@@ -16,12 +16,13 @@ end
 
 -- postpone puts a unit back for pause ms. A message that was first postponed limit ms ago becomes a dead letter, unless others share its unit or
 -- limit is 0. So does one with max_unanswered attempts whose call got no response; that is nil unless this attempt is one of them.
+-- A snooze is stalled only when it has used half of the limit. Until then it is noted apart, for package stranded to judge.
 -- Returns 'postponed', or 'bury' when nothing is left of the unit.
-function postpone(c, now, g, refs, why, pause, limit, max_unanswered)
+function postpone(c, now, g, refs, why, pause, limit, max_unanswered, is_snooze)
   local description = 'the destination was unavailable for longer than max_postponement; with on_unavailable: fail, such attempts count as failures'
   local counts, errors = hmget(c.P .. 'att', refs, #refs), errors_of(c, refs)
   local keep, sets, gone_refs, dead, text = {}, {}, {}, {}, error_in(why)
-  local stalled
+  local stalled, stall_field
   if c.kind ~= 'q' then pause = math.max(pause, rest_dead(c, now, refs, -1)) end -- a dead letter keeps no count to back off by
   pause = asked_pause(pause, c.rm)
   for i, ref in ipairs(refs) do
@@ -47,7 +48,10 @@ function postpone(c, now, g, refs, why, pause, limit, max_unanswered)
     else
       if limited then pause = math.min(pause, since + limit - now) end -- the last attempt comes when the limit is reached
       keep[#keep + 1] = ref
-      if c.kind == 'q' and is_stalled(why, times + 1, now - since, deliveries) then stalled = ref end
+      if c.kind == 'q' and is_stalled(why, times + 1, now - since, deliveries) then
+        local nears_limit = limited and 2 * (now - since) >= limit
+        stalled, stall_field = ref, is_snooze and not nears_limit and 'snoozed' or 'stalled'
+      end
       sets[#sets + 1] = ref; sets[#sets + 1] = att_value(deliveries, rollbacks, c.epoch, uncertain, changes)
       sets[#sets + 1] = 'e' .. ref; sets[#sets + 1] = history
     end
@@ -60,7 +64,7 @@ function postpone(c, now, g, refs, why, pause, limit, max_unanswered)
   keep = still_waiting(c, g, keep)
   if #keep == 0 then pause = 0 end
   if c.passing then pause = lazy.pause_of(c, g, pause) end
-  if stalled then call('HSET', c.P .. 'meta', 'stalled', int(seq_of(stalled)) .. '|' .. int(now + pause + STALL_LINGER_MS)) end
+  if stalled then call('HSET', c.P .. 'meta', stall_field, int(seq_of(stalled)) .. '|' .. int(now + pause + STALL_LINGER_MS)) end
   requeue(c, now, g, keep, pause)
   return outcome
 end

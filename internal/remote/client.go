@@ -3,6 +3,7 @@ package remote
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
@@ -66,27 +67,22 @@ func Open(opt Options) (_ *UseCases, closeIdle func(), _ error) {
 	}
 	noRedirect := func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse } // it would take the token along
 	c, cases := &connection{opt, &http.Client{Transport: transport, CheckRedirect: noRedirect}}, new(UseCases)
-	for _, b := range cases.bindings(unbound) {
-		o, function := b.Operation, b.field
-		function.Set(reflect.MakeFunc(function.Type(), func(arguments []reflect.Value) []reflect.Value {
-			results, err := c.call(arguments[0].Interface().(context.Context), &o, arguments[1:], slices.Collect(function.Type().Outs()))
-			if results == nil {
-				return failedResults(function.Type(), err)
-			}
-			return results
-		}))
+	for _, h := range cases.Handlers() {
+		h.setRemote(func(ctx context.Context, arguments []any, results ...any) error {
+			return c.call(ctx, &h.Operation, arguments, results)
+		})
 	}
 	return cases, transport.CloseIdleConnections, nil
 }
 
 var errSilence = fmt.Errorf("nothing has arrived for %v", silenceTimeout)
 
-// call makes one request, and never repeats it. It returns neither results nor an error if a callback has returned false.
-func (c *connection) call(parent context.Context, o *Operation, arguments []reflect.Value, resultTypes []reflect.Type) ([]reflect.Value, error) {
+// call makes one request, and never repeats it. It returns the use case's error, and sets no results if a callback has returned false.
+func (c *connection) call(parent context.Context, o *Operation, arguments, results []any) error {
 	var e encoder
-	f, err := e.frame(arguments)
+	f, err := e.frame(pointees(arguments))
 	if err != nil {
-		return nil, err
+		return err
 	}
 	ctx, cancel := context.WithCancelCause(parent)
 	defer cancel(nil)
@@ -117,25 +113,26 @@ func (c *connection) call(parent context.Context, o *Operation, arguments []refl
 
 	response, err := c.post(ctx, o, f.encode(), silence, &hasSentAll)
 	if err != nil {
-		return nil, broken(err)
+		return broken(err)
 	}
 	defer response.Body.Close()
 	if response.StatusCode != http.StatusOK || response.Header.Get("Content-Type") != MediaType {
-		return nil, c.rejection(o, response)
+		return c.rejection(o, response)
 	}
 	answer := bufio.NewReader(watchedReader{response.Body, func(int) { silence.Reset(silenceTimeout) }})
 	for {
 		silence.Reset(silenceTimeout)
 		f, err := readFrame(answer)
 		if err != nil {
-			return nil, broken(err)
+			return broken(err)
 		}
 		silence.Stop() // a pager may hold the output for as long as it likes
-		results, goesOn, err := deliver(&f, e.callbacks, resultTypes)
+		var outcome error
+		goesOn, err := deliver(&f, e.callbacks, append(results, &outcome))
 		if errors.Is(err, errMalformed) {
-			return nil, c.lost(o, err)
+			return c.lost(o, err)
 		} else if !goesOn {
-			return results, err
+			return cmp.Or(err, outcome)
 		}
 	}
 }
@@ -167,29 +164,26 @@ func (c *connection) post(ctx context.Context, o *Operation, body []byte, silenc
 	return c.http.Do(request)
 }
 
-// deliver returns the results of a last frame, or passes another to its callback.
-func deliver(f *frame, callbacks []reflect.Value, resultTypes []reflect.Type) (results []reflect.Value, goesOn bool, err error) {
+// deliver sets the results from a last frame, or passes another to its callback.
+func deliver(f *frame, callbacks []reflect.Value, results []any) (goesOn bool, err error) {
 	d := decoder{budget: math.MaxInt}
 	if f.Callback == 0 {
-		if results, err = d.values(f, resultTypes); err != nil {
-			return nil, false, err
-		}
-		return results, false, nil
+		return false, d.into(f, results)
 	}
 	if f.Callback < 0 || f.Callback > len(callbacks) {
-		return nil, false, errMalformed
+		return false, errMalformed
 	}
 	callback := callbacks[f.Callback-1]
 	arguments, err := d.values(f, slices.Collect(callback.Type().Ins()))
 	if err != nil {
-		return nil, false, err
+		return false, err
 	}
 	for _, returned := range callback.Call(arguments) {
 		if err, _ = returned.Interface().(error); err != nil || returned.Interface() == false {
-			return nil, false, err
+			return false, err
 		}
 	}
-	return nil, true, nil
+	return true, nil
 }
 
 // watchedReader reports each read.

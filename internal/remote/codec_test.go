@@ -151,10 +151,9 @@ func TestAHostRejectsWhatItCannotTakeWhole(t *testing.T) {
 func FuzzRequest(f *testing.F) {
 	operations, random := new(UseCases).Handlers(), filler{rand.New(rand.NewPCG(3, 4)), map[string]bool{}}
 	for i, o := range operations {
-		var arguments []reflect.Value
-		for _, t := range slices.Collect(o.function.Type().Ins())[1:] {
-			arguments = append(arguments, reflect.New(t).Elem())
-			random.fill(arguments[len(arguments)-1], 3)
+		arguments := pointees(o.newInvocation().arguments)
+		for _, argument := range arguments {
+			random.fill(argument, 3)
 		}
 		seed, _ := new(encoder).frame(arguments)
 		f.Add(uint(i), seed.encode())

@@ -36,6 +36,23 @@ func (d *decoder) values(f *frame, types []reflect.Type) ([]reflect.Value, error
 	return values, d.err
 }
 
+// into decodes a frame into what the pointers point to. After an error it has changed nothing.
+func (d *decoder) into(f *frame, pointers []any) error {
+	targets := pointees(pointers)
+	types := make([]reflect.Type, len(targets))
+	for i, target := range targets {
+		types[i] = target.Type()
+	}
+	values, err := d.values(f, types)
+	if err != nil {
+		return err
+	}
+	for i, target := range targets {
+		target.Set(values[i])
+	}
+	return nil
+}
+
 func (d *decoder) fail(err error) {
 	if d.err == nil {
 		d.err = err

@@ -53,6 +53,14 @@ func (e *encoder) frame(values []reflect.Value) (frame, error) {
 	return f, e.err
 }
 
+func pointees(pointers []any) []reflect.Value {
+	values := make([]reflect.Value, len(pointers))
+	for i, pointer := range pointers {
+		values[i] = reflect.ValueOf(pointer).Elem()
+	}
+	return values
+}
+
 func isTime(t reflect.Type) bool { return t.Kind() == reflect.Struct && t.ConvertibleTo(timeType) }
 
 func (e *encoder) value(v reflect.Value) any {

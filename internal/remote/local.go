@@ -19,8 +19,8 @@ import (
 // Local returns use cases that run in this process, for the principal of their context. cacheDir is for compiled code, and may be empty.
 func Local(layer *authorized.Layer, cacheDir func() string) *UseCases {
 	cases := new(UseCases)
-	for _, b := range cases.bindings(local{layer, cacheDir}) {
-		b.setLocal()
+	for _, h := range cases.bindings(local{layer, cacheDir}) {
+		h.setLocal()
 	}
 	return cases
 }

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"net/url"
 	"reflect"
-	"slices"
 
 	"parley/api"
 	"parley/broker"
@@ -29,7 +28,7 @@ type Request struct {
 	// Conceal returns an error without what the caller may not see.
 	Conceal func(error) error
 
-	arguments []reflect.Value
+	invocation
 }
 
 var errCallerGone = errors.New("the caller has gone")
@@ -39,7 +38,8 @@ func (r *Request) Decode(body []byte, maxJSON int) error {
 	f, err := parseFrame(body, maxJSON)
 	if err == nil {
 		d := decoder{budget: maxArgumentBytes, isStrict: true, callback: r.callback}
-		r.arguments, err = d.values(&f, slices.Collect(r.function.Type().Ins())[1:])
+		r.invocation = r.newInvocation()
+		err = d.into(&f, r.arguments)
 	}
 	if err != nil {
 		return broker.ErrInvalid.With("the request %s is rejected: %v", r.Name, err)
@@ -54,10 +54,10 @@ func (r *Request) checkBatchSize() error {
 	size := 0
 	switch r.Name {
 	case "Receive":
-		req := r.arguments[0].Interface().(api.ReceiveRequest)
+		req := r.arguments[0].(*api.ReceiveRequest)
 		size = max(req.Max, len(req.SequenceNumbers))
 	case "SettleAll":
-		size = r.arguments[1].Len()
+		size = len(*r.arguments[1].(*[]string))
 	}
 	if size > MaxReceived {
 		return broker.ErrInvalid.With("a host delivers at most %d messages at once, and these %d cannot be split into batches: ask for fewer", MaxReceived, size)
@@ -91,26 +91,22 @@ func (r *Request) send(callback int, values []reflect.Value) bool {
 
 // Run calls the use case. It returns that one's error, and the function that sends its results.
 func (r *Request) Run(ctx context.Context) (answer func(), err error) {
-	var results []reflect.Value
-	answer = func() { r.send(0, results) }
+	answer = func() { r.send(0, pointees(append(r.results, &err))) }
 	defer func() {
 		if value := recover(); value != nil { // a request can lack what the command line always sends
 			err = fmt.Errorf("the request %s made its use case panic: %v", r.Name, value)
-			results = failedResults(r.function.Type(), err)
 		}
 	}()
-	results = r.function.Call(append([]reflect.Value{reflect.ValueOf(ctx)}, r.arguments...))
-	err, _ = results[len(results)-1].Interface().(error)
-	return answer, err
+	return answer, r.run(ctx)
 }
 
 // IsDryRun reports whether the request only asks what its operation would do.
 func (r *Request) IsDryRun() bool {
-	switch first := r.arguments[0].Interface().(type) {
-	case api.UpgradeRequest:
+	switch first := r.arguments[0].(type) {
+	case *api.UpgradeRequest:
 		return first.DryRun
-	case bool: // of UpgradeFormat
-		return first
+	case *bool: // of UpgradeFormat
+		return *first
 	}
 	return false
 }
@@ -118,30 +114,30 @@ func (r *Request) IsDryRun() bool {
 // Subject returns the queue that the request is about, or "", and a path that also names its job, plugin, conversation or bulk action.
 func (r *Request) Subject() (queue, path string) {
 	var names []string
-	switch first := r.arguments[0].Interface().(type) {
-	case api.JobRef:
+	switch first := r.arguments[0].(type) {
+	case *api.JobRef:
 		queue, names = first.Queue, []string{first.Queue, first.ID}
-	case api.UpgradeRequest:
+	case *api.UpgradeRequest:
 		queue, names = first.Queue, []string{first.Queue, first.ID}
-	case api.BulkRequest:
+	case *api.BulkRequest:
 		queue, names = first.Queue, []string{first.Queue, first.ID}
-	case api.EndDialogRequest:
+	case *api.EndDialogRequest:
 		names = []string{first.Handle}
-	case api.MoveDialogRequest:
+	case *api.MoveDialogRequest:
 		names = []string{first.Handle}
-	case api.PromoteRequest:
+	case *api.PromoteRequest:
 		names = []string{first.Plugin}
-	case api.RollbackRequest:
+	case *api.RollbackRequest:
 		names = []string{first.Plugin}
-	case broker.Deployment:
+	case *broker.Deployment:
 		names = []string{first.Plugin}
 	}
 	for _, argument := range r.arguments {
-		name, isName := argument.Interface().(string)
+		name, isName := argument.(*string)
 		if !isName {
 			break
 		}
-		names = append(names, name)
+		names = append(names, *name)
 	}
 	path = r.Path()
 	for _, name := range names {
@@ -150,14 +146,4 @@ func (r *Request) Subject() (queue, path string) {
 		}
 	}
 	return broker.ParsePath(queue).Entity, path
-}
-
-// failedResults are zero, except for the error at their end.
-func failedResults(function reflect.Type, err error) []reflect.Value {
-	var results []reflect.Value
-	for t := range function.Outs() {
-		results = append(results, reflect.Zero(t))
-	}
-	results[len(results)-1] = reflect.ValueOf(&err).Elem()
-	return results
 }

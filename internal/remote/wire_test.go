@@ -1,6 +1,7 @@
 package remote
 
 import (
+	"context"
 	"flag"
 	"fmt"
 	"maps"
@@ -50,6 +51,19 @@ func (w wire) describe(t reflect.Type, seen map[reflect.Type]bool) string {
 	return t.Kind().String()
 }
 
+// signature is that of the function that h calls.
+func signature(h *Handler) reflect.Type {
+	call := h.newInvocation()
+	ins, outs := []reflect.Type{reflect.TypeFor[context.Context]()}, []reflect.Type{}
+	for _, argument := range pointees(call.arguments) {
+		ins = append(ins, argument.Type())
+	}
+	for _, result := range pointees(call.results) {
+		outs = append(outs, result.Type())
+	}
+	return reflect.FuncOf(ins, append(outs, errorType), false)
+}
+
 // Released command lines call later hosts, so a line of the file may never go.
 func TestTheWireKeepsItsNamesAndFields(t *testing.T) {
 	const path = "testdata/wire.txt"
@@ -60,7 +74,7 @@ func TestTheWireKeepsItsNamesAndFields(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, h := range new(UseCases).Handlers() {
-		line := h.Path() + " " + current.describe(h.function.Type(), seen)
+		line := h.Path() + " " + current.describe(signature(&h), seen)
 		if current[line] = true; !*update && !strings.Contains(string(text), line+"\n") {
 			t.Errorf("%s is not pinned: run this test with -update", line)
 		}
@@ -92,10 +106,11 @@ func TestEveryUseCaseIsBoundOnce(t *testing.T) {
 
 func TestARecordedChangeNamesItsSubject(t *testing.T) {
 	for _, h := range new(UseCases).Handlers() {
-		if !h.Recorded || h.function.Type().In(1).Kind() != reflect.Struct {
+		if !h.Recorded || signature(&h).In(1).Kind() != reflect.Struct {
 			continue
 		}
-		first, wantPath, wantQueue := reflect.New(h.function.Type().In(1)).Elem(), h.Path(), ""
+		r := Request{Handler: h, invocation: h.newInvocation()}
+		first, wantPath, wantQueue := pointees(r.arguments)[0], h.Path(), ""
 		for _, name := range []string{"Queue", "ID", "Plugin", "Handle"} {
 			if field := first.FieldByName(name); field.IsValid() {
 				field.SetString(name)
@@ -104,7 +119,6 @@ func TestARecordedChangeNamesItsSubject(t *testing.T) {
 				}
 			}
 		}
-		r := Request{Handler: h, arguments: []reflect.Value{first}}
 		if queue, path := r.Subject(); queue != wantQueue || path != wantPath {
 			t.Errorf("got the queue %q and %s, want %q and %s", queue, path, wantQueue, wantPath)
 		}

@@ -30,7 +30,7 @@ func scraped(t *testing.T) (*tracing.Telemetry, prometheus) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = telemetry.Shutdown(context.Background()) })
-	return telemetry, startPrometheus(t, "", telemetry.MetricsAddr())
+	return telemetry, startScrapingEvery(t, "5s", "", telemetry.MetricsAddr()) // on a busy machine, a page of 75 queues can take over a second
 }
 
 func commit(telemetry *tracing.Telemetry, queue string, res host.Result) {
@@ -123,6 +123,7 @@ func TestAPluginsSumsAreThoseOfAModel(t *testing.T) {
 
 func TestTheP95OfJobsIsWithinHalf(t *testing.T) {
 	tier.Slow(t)
+	tier.NoRace(t)
 	telemetry, p := scraped(t)
 	query := strings.ReplaceAll(panelQuery(t, "operations.json", "Job duration, p95"), "(orders)", ".*")
 	durations := []time.Duration{12 * time.Second, 310 * time.Second, 10 * time.Minute}

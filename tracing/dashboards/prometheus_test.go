@@ -246,11 +246,17 @@ type prometheus struct {
 
 func startPrometheus(t *testing.T, rules string, pages ...string) prometheus {
 	t.Helper()
+	return startScrapingEvery(t, "1s", rules, pages...)
+}
+
+// startScrapingEvery takes the interval, which is also the longest timeout that a scrape can have.
+func startScrapingEvery(t *testing.T, interval, rules string, pages ...string) prometheus {
+	t.Helper()
 	dir := t.TempDir()
 	if err := os.WriteFile(filepath.Join(dir, "rules.yml"), []byte(rules), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	config := `global: {scrape_interval: 1s, evaluation_interval: 1s}
+	config := `global: {scrape_interval: ` + interval + `, evaluation_interval: 1s}
 rule_files: [rules.yml]
 scrape_configs: [{job_name: parley, static_configs: [{targets: ["` + strings.Join(pages, `", "`) + `"]}]}]`
 	file := filepath.Join(dir, "prometheus.yml")

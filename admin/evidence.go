@@ -127,11 +127,8 @@ func (a *Admin) finishesNothing(ctx context.Context, q *broker.QueueInfo) (bool,
 	if q.LongestWait() < samples*broker.HistoryInterval {
 		return false, nil
 	}
-	recent, err := a.broker.ReadHistory(ctx, broker.HistoryResolution{Step: broker.HistoryInterval, Points: samples}, q.Name)
-	if err != nil || recent.Sampled[0] == 0 {
-		return false, err
-	}
-	return !slices.ContainsFunc(recent.Queues[q.Name], func(t broker.Traffic) bool { return t.Committed+t.Failed > 0 }), nil
+	latest := broker.HistoryResolution{Step: broker.HistoryInterval, Points: samples}
+	return stranded.HadNoTraffic(ctx, a.broker, q.Name, latest, func(t broker.Traffic) bool { return t.Committed+t.Failed > 0 })
 }
 
 func (a *Admin) readDeadLetters(ctx context.Context, q *api.Queue, e *evidence) error {

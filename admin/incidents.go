@@ -309,6 +309,8 @@ func stalls(q *api.Queue, found *evidence) (list incidentList) {
 		remedy := "remove that cause, such as by rolling its workers back"
 		if strings.HasPrefix(m.LastError, "UnknownMessageType:") {
 			remedy = "start a worker with a handler for the type " + m.Type + ", or another one if those are busy"
+		} else if m.SequenceNumber == q.Info.SnoozedMessage {
+			remedy = "repair the service that its handler waits for, or if long waits are normal, use a delayed message or a workflow's sleep"
 		}
 		list.add(api.HealthFailing, runbookStalled, kind+"s of "+q.Name+" are postponed", fmt.Sprintf("%s %s has been postponed %s in %s: %s", kind, name,
 			english.Plural(m.Postponements(), "time"), english.Duration(q.Info.At.Sub(p.Since)), english.Truncate(m.LastError, maxErrorText)), remedy+"; see "+details)

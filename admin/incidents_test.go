@@ -274,3 +274,14 @@ func TestExpiredMessagesAreCountedAndAreAnIncidentUntilOneIsConsumed(t *testing.
 		t.Errorf("after a receive %d have expired, with %+v", q.Expired, q.Incidents)
 	}
 }
+
+func TestTheRemedyForASnoozeIsNoRollback(t *testing.T) {
+	t.Parallel()
+	q := api.Queue{Info: &broker.QueueInfo{StalledMessage: 1, SnoozedMessage: 2}, QueueState: new(api.QueueState)}
+	for number, want := range map[int64]string{1: "rolling its workers back", 2: "repair the service"} {
+		found := evidence{postponed: &stranded.Postponement{Message: broker.Message{SequenceNumber: number}}}
+		if got := stalls(&q, &found); len(got) != 1 || !strings.Contains(got[0].Remedy, want) {
+			t.Errorf("message %d: got %+v, want the remedy %q", number, got, want)
+		}
+	}
+}

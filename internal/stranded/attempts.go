@@ -39,14 +39,26 @@ const (
 	outageMinutes  = 15
 )
 
-func mayBePostponed(q *broker.QueueInfo) bool {
-	mayBeAnOutage := q.SnoozedMessage > 0 && q.Counts.Retrying+q.Counts.Locked >= outageMessages
-	return (q.StalledMessage > 0 || mayBeAnOutage) && !q.Oldest.IsZero()
+func mayBeAnOutage(q *broker.QueueInfo) bool {
+	return q.SnoozedMessage > 0 && q.Counts.Retrying+q.Counts.Locked >= outageMessages
 }
 
-func hasCommittedLately(ctx context.Context, store WorkStore, queue string) (bool, error) {
-	recent, err := store.ReadHistory(ctx, broker.HistoryResolution{Step: time.Minute, Points: outageMinutes}, queue)
-	return slices.ContainsFunc(recent.Queues[queue], func(t broker.Traffic) bool { return t.Committed > 0 }), err
+func mayBePostponed(q *broker.QueueInfo) bool {
+	return (q.StalledMessage > 0 || mayBeAnOutage(q)) && !q.Oldest.IsZero()
+}
+
+// HadNoTraffic reports whether none of the latest points of a queue's history matches. A history with a gap proves nothing.
+func HadNoTraffic(ctx context.Context, store WorkStore, queue string, latest broker.HistoryResolution, matches func(broker.Traffic) bool) (bool, error) {
+	history, err := store.ReadHistory(ctx, latest, queue)
+	if err != nil {
+		return false, err
+	}
+	unsampled := time.Duration(latest.Points-1) * latest.Step // the last point is still being recorded
+	for _, covered := range history.Sampled {
+		unsampled -= covered
+	}
+	hasGap := history.Sampled[0] == 0 || unsampled >= broker.HistoryInterval
+	return !hasGap && !slices.ContainsFunc(history.Queues[queue], matches), nil
 }
 
 func mayRunLong(q *broker.QueueInfo) bool {
@@ -64,13 +76,23 @@ func Postponed(ctx context.Context, store WorkStore, q *broker.QueueInfo) (*Post
 	if !mayBePostponed(q) {
 		return nil, nil
 	}
-	if q.StalledMessage == 0 {
-		if isMoving, err := hasCommittedLately(ctx, store, q.Name); isMoving || err != nil {
-			return nil, err
+	if q.StalledMessage > 0 {
+		if stalled, err := postponementOf(ctx, store, q.Name, q.StalledMessage); stalled != nil || err != nil {
+			return stalled, err
 		}
 	}
-	number := cmp.Or(q.StalledMessage, q.SnoozedMessage)
-	found, err := store.Peek(ctx, q.Name, number, 1)
+	if !mayBeAnOutage(q) {
+		return nil, nil
+	}
+	latest := broker.HistoryResolution{Step: time.Minute, Points: outageMinutes}
+	if isOutage, err := HadNoTraffic(ctx, store, q.Name, latest, func(t broker.Traffic) bool { return t.Committed > 0 }); !isOutage {
+		return nil, err
+	}
+	return postponementOf(ctx, store, q.Name, q.SnoozedMessage)
+}
+
+func postponementOf(ctx context.Context, store WorkStore, queue string, number int64) (*Postponement, error) {
+	found, err := store.Peek(ctx, queue, number, 1)
 	if err != nil || len(found) == 0 {
 		return nil, err
 	}

@@ -1,6 +1,7 @@
 package stranded
 
 import (
+	"cmp"
 	"context"
 	"sync/atomic"
 	"testing"
@@ -17,11 +18,17 @@ type workshop struct {
 	shop
 	now       atomic.Int64
 	committed int64 // lately
+	gap       int   // how many points in the middle of the history have no samples
 }
 
 func (w *workshop) ReadHistory(ctx context.Context, r broker.HistoryResolution, queues ...string) (broker.TrafficHistory, error) {
 	history, err := w.Broker.ReadHistory(ctx, r, queues...)
 	history.Queues = map[string][]broker.Traffic{"jobs": {{}, {Committed: w.committed}}} // samples follow the real clock
+	for i := range history.Sampled {
+		if i == 0 || i > w.gap {
+			history.Sampled[i] = r.Step
+		}
+	}
 	return history, err
 }
 
@@ -103,16 +110,18 @@ func TestAHandlerThatNamesItsDelayIsStalledOnlyInAnOutageOrNearItsLimit(t *testi
 		name            string
 		messages        int
 		committed       int64
+		gap             int
 		maxPostponement time.Duration
 		want            time.Duration // 0: never
 	}{
 		{name: "one polls", messages: 1},
 		{name: "several poll, and others finish", messages: 5, committed: 1},
 		{name: "several wait, and none finishes", messages: 5, want: 18 * time.Minute},
+		{name: "several poll, and the history has a gap", messages: 5, gap: 5},
 		{name: "one nears its limit", messages: 1, committed: 1, maxPostponement: 48 * time.Minute, want: 24 * time.Minute},
 	} {
 		w := newWorkshop(t, false)
-		w.committed = c.committed
+		w.committed, w.gap = c.committed, c.gap
 		for range c.messages - 1 {
 			_, err := w.Send(t.Context(), "jobs", broker.Outgoing{})
 			w.ok(err)
@@ -126,8 +135,12 @@ func TestAHandlerThatNamesItsDelayIsStalledOnlyInAnOutageOrNearItsLimit(t *testi
 				w.ok(err)
 			}
 			isStalled := c.want > 0 && elapsed >= c.want
-			if found, err := Postponed(t.Context(), w, w.queue()); err != nil || (found != nil) != isStalled {
-				t.Fatalf("%s, after %v: %+v, %v", c.name, elapsed, found, err)
+			q := w.queue()
+			const messageThatHasLeft = 1000
+			for _, q.StalledMessage = range []int64{q.StalledMessage, cmp.Or(q.StalledMessage, messageThatHasLeft)} {
+				if found, err := Postponed(t.Context(), w, q); err != nil || (found != nil) != isStalled {
+					t.Fatalf("%s, after %v, with %d marked as stalled: %+v, %v", c.name, elapsed, q.StalledMessage, found, err)
+				}
 			}
 			w.now.Add(delay.Milliseconds())
 		}

@@ -2,6 +2,7 @@ package stranded
 
 import (
 	"context"
+	"slices"
 	"testing"
 	"time"
 
@@ -273,5 +274,30 @@ func TestOnALargeQueueARelatedConversationExcusesOnlyWhileItIsBusy(t *testing.T)
 	s.send(finished.Handle)
 	if pass(); len(last.found) > 0 {
 		t.Errorf("found %+v after the service has asked again", last.found)
+	}
+}
+
+// endlessGroup has any number of requests, whose targets share one busy group.
+type endlessGroup struct{ Store }
+
+func (endlessGroup) UnansweredRequests(_ context.Context, _ string, _ time.Time, cursor uint64, _ []string) ([]broker.UnansweredRequest, uint64, error) {
+	return slices.Repeat([]broker.UnansweredRequest{{FarQueue: "stock", SharedGroup: "g"}}, maxUndecided/10), cursor + 1, nil
+}
+
+func (endlessGroup) BusyGroups(context.Context, string, uint64, func(string) bool) ([]string, uint64, error) {
+	return []string{"g"}, 0, nil
+}
+
+func TestAScanKeepsABoundedNumberOfRequestsOfOneGroup(t *testing.T) {
+	t.Parallel()
+	var s scan
+	for range 15 {
+		err := s.resume(t.Context(), endlessGroup{}, after(time.Hour), time.Time{})
+		if kept := len(s.undecided["stock"]["g"]); err != nil || kept > maxUndecided {
+			t.Fatalf("it keeps %d requests: %v", kept, err)
+		}
+	}
+	if s.cursor != 14 {
+		t.Errorf("15 steps with one decision have read %d pages", s.cursor)
 	}
 }

@@ -10,7 +10,7 @@ import (
 )
 
 const (
-	maxUndecided = 100_000 // about 20 MB
+	maxUndecided = 100_000 // requests; about 20 MB
 	recheckBatch = 500
 )
 
@@ -22,6 +22,7 @@ type scan struct {
 	hasReadAll bool // in an earlier pass
 
 	undecided map[string]handlesByGroup // by far queue
+	counts    map[string]int            // of the requests in undecided, by far queue
 	farQueue  string                    // that is being read, or ""
 	farCursor uint64
 }
@@ -68,7 +69,7 @@ func (s *scan) readInitiators(ctx context.Context, store Store, q *broker.QueueI
 		return err
 	}
 	if s.undecided == nil {
-		s.undecided = map[string]handlesByGroup{}
+		s.undecided, s.counts = map[string]handlesByGroup{}, map[string]int{}
 	}
 	var certain []broker.UnansweredRequest
 	for _, r := range requests {
@@ -80,6 +81,7 @@ func (s *scan) readInitiators(ctx context.Context, store Store, q *broker.QueueI
 			s.undecided[r.FarQueue] = handlesByGroup{}
 		}
 		s.undecided[r.FarQueue][r.SharedGroup] = append(s.undecided[r.FarQueue][r.SharedGroup], r.Initiator.Handle)
+		s.counts[r.FarQueue]++
 	}
 	s.cursor = next
 	s.add(certain...)
@@ -92,9 +94,9 @@ func (s *scan) chooseFarQueue() {
 		return
 	}
 	total, largest := 0, ""
-	for queue, groups := range s.undecided {
-		total += len(groups)
-		if len(groups) > len(s.undecided[largest]) {
+	for queue, count := range s.counts {
+		total += count
+		if count > s.counts[largest] {
 			largest = queue
 		}
 	}
@@ -124,6 +126,7 @@ func (s *scan) readFarQueue(ctx context.Context, store Store, q *broker.QueueInf
 		return err
 	}
 	delete(s.undecided, s.farQueue)
+	delete(s.counts, s.farQueue)
 	s.farQueue = ""
 	s.add(still...)
 	return nil

@@ -87,6 +87,14 @@ func (h *Hub) listenAmong(all map[int]func(string), f func(string)) (stop func()
 	}
 }
 
+func (h *Hub) tellAmong(all map[int]func(string), words string) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	for _, f := range all {
+		f(words)
+	}
+}
+
 // Begin opens the subscription, unless it was opened.
 func (h *Hub) Begin() {
 	h.mu.Lock()
@@ -217,11 +225,11 @@ func (h *Hub) message(p string) {
 	case "v":
 		h.on.Defined()
 	case "p":
-		h.tellPlugin(rest)
+		h.tellAmong(h.plugs, rest)
 	case "u":
-		h.tellUnattempted(rest)
+		h.tellAmong(h.notes, rest)
 	case "h":
-		h.tellHosts(rest)
+		h.tellAmong(h.hosts, rest)
 	}
 }
 
@@ -262,10 +270,10 @@ func (h *Hub) tellNews() {
 func (h *Hub) tell(prefix string) {
 	if prefix == "" {
 		h.tellNews()
-		h.tellPlugin("")
+		h.tellAmong(h.plugs, "")
 		h.tellAllJobs()
-		h.tellUnattempted("")
-		h.tellHosts("")
+		h.tellAmong(h.notes, "")
+		h.tellAmong(h.hosts, "")
 	}
 	h.mu.Lock()
 	defer h.mu.Unlock()

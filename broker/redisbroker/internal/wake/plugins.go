@@ -4,12 +4,4 @@ package wake
 func (h *Hub) ListenPlugins(f func(plugin string)) (stop func()) { return h.listenAmong(h.plugs, f) }
 
 // HintPlugin tells only this client that a plugin's deployment has changed, as a notification would tell all clients.
-func (h *Hub) HintPlugin(plugin string) { h.tellPlugin(plugin) }
-
-func (h *Hub) tellPlugin(plugin string) {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	for _, f := range h.plugs {
-		f(plugin)
-	}
-}
+func (h *Hub) HintPlugin(plugin string) { h.tellAmong(h.plugs, plugin) }

@@ -56,11 +56,3 @@ func (h *Hub) RollCall(ctx context.Context, name string) (heard func() []string)
 		return slices.Sorted(maps.Keys(peers))
 	}
 }
-
-func (h *Hub) tellHosts(words string) {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	for _, f := range h.hosts {
-		f(words)
-	}
-}

@@ -4,11 +4,3 @@ package wake
 func (h *Hub) ListenUnattempted(f func(prefix string)) (stop func()) {
 	return h.listenAmong(h.notes, f)
 }
-
-func (h *Hub) tellUnattempted(prefix string) {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	for _, f := range h.notes {
-		f(prefix)
-	}
-}

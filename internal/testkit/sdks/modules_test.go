@@ -89,6 +89,47 @@ func TestTypeScriptReadsALargeBundleAtBuildTime(t *testing.T) {
 	}
 }
 
+func TestTypeScriptKeepsNamesWithoutNeedlessCalls(t *testing.T) {
+	t.Parallel()
+	const declarations = `function declared() {} class Declared { static early = this.name; } const arrow = () => {}, named = function inner() {};
+		let assigned; assigned = async () => {}; const Anonymous = class { static early = this.name; }, object = { property: () => {} };
+		const names = [declared, Declared, arrow, named, assigned, Anonymous, object.property].map((f) => f.early ?? f.name).join();`
+	wasm, err := compileScript(t, map[string]string{
+		"first.js": declarations + "export default names;", "renamed.js": declarations + "export default names;",
+		"handler.js": `import first from "./first.js"; import renamed from "./renamed.js";
+			function outer() { function one() {} class Two {} const three = () => {}; return [one, Two, three]; }
+			export default () => { throw new Error([first, renamed, String(outer).includes("name")].join(" ")); };`,
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	want := strings.Repeat("declared,Declared,arrow,inner,assigned,Anonymous,property ", 2) + "false"
+	if got := run(t, load(t, wasm, guest.Options{}), plain("", "")).Settlement.FailText; !strings.HasSuffix(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestTypeScriptFindsLinesInEveryBlockOfItsTable(t *testing.T) {
+	t.Parallel()
+	const errorCount = 70
+	source := "export default (m) => { throw errors[m.type]; }; const errors = [];"
+	var lines []int
+	for i := range errorCount {
+		source += strings.Repeat("\n", 2+i*i%200) + "errors.push(new Error('here'));"
+		lines = append(lines, strings.Count(source, "\n")+1)
+	}
+	wasm, err := compileScript(t, map[string]string{"handler.js": source})
+	if err != nil {
+		t.Fatal(err)
+	}
+	p := load(t, wasm, guest.Options{})
+	for i, line := range lines {
+		if got, want := run(t, p, plain(fmt.Sprint(i), "")).Settlement.FailText, fmt.Sprintf("Error at handler.js:%d: here", line); got != want {
+			t.Fatalf("got %q, want %q", got, want)
+		}
+	}
+}
+
 func TestTypeScriptNamesAMissingMemberOfANodeModule(t *testing.T) {
 	t.Parallel()
 	const want = `handler.js:1:10: imports createCipheriv from the Node module "crypto"`

@@ -1,7 +1,6 @@
 // Bundles a plugin, the runtime and the polyfills with esbuild.
 import { resolve } from "node:path";
 import { fileURLToPath } from "node:url";
-import { decode } from "@jridgewell/sourcemap-codec";
 import { build } from "esbuild";
 import { adaptedClients } from "./adapters.mjs";
 import { assets } from "./assets.mjs";
@@ -13,8 +12,10 @@ import { manifestOf } from "./graph.mjs";
 import { lacksHandler } from "./handlerexport.mjs";
 import { recordInputs } from "./inputs.mjs";
 import { checkLocale, LOCALE_MARK } from "./intl/index.mjs";
+import { lineTable } from "./lines.mjs";
 import { LOCATION_MARKS, withLocation, withRootAsTarget } from "./locations.mjs";
 import { nodeModules, usedMembers } from "./modules.mjs";
+import { withoutNeedlessNames } from "./names.mjs";
 import { createdRequires, withNodeErrors } from "./requires.mjs";
 import { absentMember, browserWarnings, cryptoWarnings, isOfNode, missingInPackages, stubsFor, USE_A_WORKER, warningsAbout } from "./stubs.mjs";
 import { openTelemetry } from "./telemetry.mjs";
@@ -161,29 +162,5 @@ export async function bundlePlugin(dir, entry) {
   const warning = [...warnings.slice(0, MAX_WARNINGS).map(explain), ...lacking, ...globalWarnings(bundle), ...cryptoWarnings(bundle, usedMembers(bundle).crypto), ...browserWarnings(bundle, forNode)].join("; ");
   const { code, map } = await prepareAwaits(bundle, bundleMap, BRIDGE);
   const { sources: files, mappings } = JSON.parse(map);
-  return { code, bundle, environment, warning, files: Buffer.from(JSON.stringify(files)), lines: lineTable(mappings) };
-}
-
-/**
- * Flattens a source map into rows of four uint32 that runtime/stack.ts can search without decoding: bundle line, bundle column, file and
- * source line. Lines count from 1. The file's number is doubled, and odd if both lines advance together until the next row.
- * @param {string} mappings
- */
-function lineTable(mappings) {
-  /** @type {number[]} */
-  const rows = [];
-  let hasLaterLines = false; // the last row
-  decode(mappings).forEach((segments, bundleLine) => {
-    segments.forEach(([column, file, line], i) => {
-      if (file === undefined || line === undefined) return;
-      const last = rows.length - 4;
-      const [passed, advanced] = [bundleLine + 1 - rows[last], line + 1 - rows[last + 3]];
-      const isSameFile = rows[last + 2] >> 1 === file;
-      if (isSameFile && !hasLaterLines && passed > 0 && advanced === passed) rows[last + 2] |= 1;
-      const isImplied = last >= 0 && isSameFile && advanced === (rows[last + 2] & 1) * passed;
-      if (!isImplied) rows.push(bundleLine + 1, i === 0 ? 0 : column, 2 * file, line + 1);
-      hasLaterLines = isImplied && passed > 0;
-    });
-  });
-  return Buffer.from(Uint32Array.from(rows).buffer);
+  return { code: withoutNeedlessNames(code), bundle, environment, warning, files: Buffer.from(JSON.stringify(files)), lines: lineTable(mappings) };
 }

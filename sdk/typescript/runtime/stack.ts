@@ -5,7 +5,8 @@ import { host, PART_FILES, PART_LINES } from "./host";
 export const BUNDLE = "<bundle>";
 export const ROW = 4; // bundle line, bundle column, file, source line
 
-let lines: Uint32Array | undefined;
+let lines: Uint8Array | undefined; // see build/lines.mjs
+const decodedBlocks: Uint32Array[] = [];
 let files: string[] | undefined;
 
 /** Returns the last row at or before a position, of a sorted table whose rows begin with a line and a column. */
@@ -21,11 +22,32 @@ export function rowAt(table: Uint32Array, line: number, column: number): number 
   return low;
 }
 
+function decodeBlock(block: Uint8Array): Uint32Array {
+  const rows = [0, 0, 0, 0];
+  for (let at = 0, zigzag = 0, shift = 0; at < block.length; at++) {
+    zigzag |= (block[at] & 127) << shift;
+    shift += 7;
+    if (block[at] > 127) continue;
+    rows.push(rows[rows.length - ROW] + ((zigzag >>> 1) ^ -(zigzag & 1)));
+    zigzag = shift = 0;
+  }
+  return new Uint32Array(rows).subarray(ROW);
+}
+
+function rowsAround(line: number, column: number): Uint32Array {
+  lines ??= host.readPart(PART_LINES);
+  const [, , indexBytes] = new Uint32Array(lines.buffer, 0, ROW);
+  const index = new Uint32Array(lines.buffer, 0, indexBytes / Uint32Array.BYTES_PER_ELEMENT);
+  const block = rowAt(index, line, column);
+  decodedBlocks[block] ??= decodeBlock(lines.subarray(index[ROW * block + 2], index[ROW * block + 3]));
+  return decodedBlocks[block];
+}
+
 function sourceOf(line: number, column: number): string {
-  lines ??= new Uint32Array(host.readPart(PART_LINES).buffer);
   files ??= JSON.parse(decode(host.readPart(PART_FILES))) as string[];
-  const [firstLine, , file, sourceLine] = lines.subarray(ROW * rowAt(lines, line, column));
-  const advances = file & 1; // see lineTable in build/bundle.mjs
+  const rows = rowsAround(line, column);
+  const [firstLine, , file, sourceLine] = rows.subarray(ROW * rowAt(rows, line, column));
+  const advances = file & 1;
   return `${files[file >> 1]}:${sourceLine + advances * Math.max(line - firstLine, 0)}`;
 }
 

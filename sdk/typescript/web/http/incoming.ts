@@ -12,7 +12,10 @@ import type { Socket } from "./socket";
 const RARE_PHRASES = `100 Continue,101 Switching Protocols,102 Processing,103 Early Hints,208 Already Reported,226 IM Used,305 Use Proxy,418 I'm a Teapot,\
 506 Variant Also Negotiates,508 Loop Detected,509 Bandwidth Limit Exceeded,510 Not Extended`;
 
-export const STATUS_CODES: Record<string, string | undefined> = Object.fromEntries(`${RARE_PHRASES}${PHRASES}`.split(/[,\n]/).map((line) => [line.slice(0, 3), line.slice(4)]));
+// The engine is slow to split at a regular expression, and this runs at each start.
+const statusLines = `${RARE_PHRASES.replaceAll(",", "\n")}${PHRASES}`.split("\n");
+
+export const STATUS_CODES: Record<string, string | undefined> = Object.fromEntries(statusLines.map((line) => [line.slice(0, 3), line.slice(4)]));
 
 export class IncomingMessage extends Readable {
   httpVersion = "1.1";

@@ -11,6 +11,7 @@ import (
 
 	"parley/broker"
 	"parley/host"
+	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"
 )
 
@@ -119,14 +120,13 @@ func servers(t *testing.T) map[string]string {
 			}()
 		}
 	}()
-	gone, err := net.Listen("tcp", "127.0.0.1:0")
+	unused, err := redistest.FreePort()
 	if err != nil {
 		t.Fatal(err)
 	}
-	_ = gone.Close()
 	host := func(url string) string { _, h, _ := strings.Cut(url, "://"); return h }
 	return map[string]string{
-		"http": host(r.serveHTTP(t)), "grpc": host(r.serveGRPC(t)), "https": host(secure.URL), "redis": redis.Addr().String(), "nothing": gone.Addr().String(),
+		"http": host(r.serveHTTP(t)), "grpc": host(r.serveGRPC(t)), "https": host(secure.URL), "redis": redis.Addr().String(), "nothing": fmt.Sprint("127.0.0.1:", unused),
 	}
 }
 

@@ -10,7 +10,6 @@ import (
 	"encoding/pem"
 	"errors"
 	"fmt"
-	"net"
 	"net/http"
 	"os"
 	"os/exec"
@@ -33,12 +32,11 @@ type bench struct {
 func newBench(t *testing.T) *bench {
 	b := &bench{t: t, dir: t.TempDir()}
 	t.Setenv("DOCKER_CONFIG", b.dir)
-	free, err := net.Listen("tcp", "127.0.0.1:0")
+	port, err := redistest.FreePort()
 	if err != nil {
 		t.Fatal(err)
 	}
-	b.host = free.Addr().String()
-	_ = free.Close()
+	b.host = fmt.Sprint("127.0.0.1:", port)
 	b.write("registry.yml", fmt.Appendf(nil, "version: 0.1\nstorage: {inmemory: {}}\nhttp: {addr: %q}\n", b.host))
 	var said bytes.Buffer
 	server := exec.Command("registry", "serve", filepath.Join(b.dir, "registry.yml"))

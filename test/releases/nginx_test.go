@@ -3,7 +3,6 @@ package releases
 import (
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -12,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"
 )
 
@@ -23,12 +23,12 @@ func TestTheManualsNginxBlockKeepsEncodedSlashes(t *testing.T) {
 	defer echo.Close()
 	_, block, _ := strings.Cut(string(s.read("../../docs/operations/remote.md")), "```nginx")
 	block, _, _ = strings.Cut(strings.ReplaceAll(block, "http://127.0.0.1:8080", echo.URL), "```")
-	free, err := net.Listen("tcp", "127.0.0.1:0")
+	port, err := redistest.FreePort()
 	s.check(err)
-	s.check(free.Close())
+	address := fmt.Sprint("127.0.0.1:", port)
 	file := s.write("nginx.conf", fmt.Appendf(nil, `daemon off; master_process off; pid nginx.pid; events {}
 		http { access_log off; client_body_temp_path .; proxy_temp_path .; fastcgi_temp_path .; uwsgi_temp_path .; scgi_temp_path .;
-		server { listen %s; %s } }`, free.Addr(), block))
+		server { listen %s; %s } }`, address, block))
 	nginx := exec.CommandContext(t.Context(), "nginx", "-p", filepath.Dir(file), "-c", file, "-e", "stderr")
 	nginx.Stderr = os.Stderr
 	s.check(nginx.Start())
@@ -37,7 +37,7 @@ func TestTheManualsNginxBlockKeepsEncodedSlashes(t *testing.T) {
 	const path = "/v1/queues/news%2Fa/jobs/%2F%2Fb%3F?wait=1s"
 	var response *http.Response
 	s.await("nginx to listen", func() bool {
-		response, err = http.Get("http://" + free.Addr().String() + "/parley" + path)
+		response, err = http.Get("http://" + address + "/parley" + path)
 		return err == nil
 	})
 	defer response.Body.Close()

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"fmt"
 	"io"
 	"net"
 	"net/http"
@@ -106,10 +107,11 @@ func TestAddressesOfPages(t *testing.T) {
 	if q := s.must("queue", "list").lines(t); len(q) != 0 {
 		t.Errorf("a host that could not listen applied its file: %v", q)
 	}
-	if err := taken.Close(); err != nil {
+	free, err := redistest.FreePort()
+	if err != nil {
 		t.Fatal(err)
 	}
-	p := s.start(serve(`{http: "`+taken.Addr().String()+`", telemetry: {prometheus: "`+taken.Addr().String()+`"}}`, "--pprof")...)
+	p := s.start(serve(fmt.Sprintf(`{http: "127.0.0.1:%d", telemetry: {prometheus: "127.0.0.1:%[1]d"}}`, free), "--pprof")...)
 	p.ready()
 	awaitPage(t, httpOf(t, p)+"/metrics", 200, "parley_queue_messages")
 	awaitPage(t, httpOf(t, p)+"/debug/pprof/", 200, "goroutine")

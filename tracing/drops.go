@@ -3,18 +3,20 @@ package tracing
 import (
 	"log/slog"
 	"sync/atomic"
+	"time"
 )
 
 // dropCount is one series of parley.telemetry.dropped.
 type dropCount struct {
 	atomic.Int64
-	lines trouble
+	isMuted atomic.Bool // during an outage each attempt is a drop, which should take no lock and read no clock
 }
 
 // countDrop counts items, and logs why they were dropped at a limited rate.
 func (t *Telemetry) countDrop(count *dropCount, items int, why string) {
 	total := count.Add(int64(items))
-	if now, _ := count.lines.may(""); now { // why may quote an error, so it is no kind
+	if !count.isMuted.Swap(true) {
+		time.AfterFunc(troublePause, func() { count.isMuted.Store(false) })
 		t.opt.Log.Warn("telemetry is being dropped", slog.String("reason", why), slog.Int64("total", total))
 	}
 }

@@ -74,7 +74,8 @@ type Telemetry struct {
 
 	failedMetricExports atomic.Int64
 
-	omittedStatements dropCount
+	omittedStatements atomic.Int64
+	statementTrouble  trouble
 	lostSteps         dropCount
 	unstored          atomic.Int64 // steps and traces of successes; that is routine under load
 

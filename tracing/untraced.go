@@ -32,6 +32,9 @@ func (t *Telemetry) unsampled(a *host.Attempt) bool {
 	if !t.traces {
 		return true
 	}
+	if keepsAll := t.limit == limitOf(1); keepsAll {
+		return false
+	}
 	m := &a.Unit.Messages[0]
 	if t.tracer != nil || a.Number != 1 || m.Journal != nil || len(a.Unit.Messages) > 1 || len(m.Properties) > 0 && carriedBy(m.Properties).parent != "" {
 		return false

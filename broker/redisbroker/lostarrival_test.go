@@ -1,9 +1,12 @@
 package redisbroker
 
 import (
+	"context"
 	"slices"
 	"testing"
 	"time"
+
+	"github.com/redis/go-redis/v9"
 
 	"parley/broker"
 	"parley/internal/testkit/redistest"
@@ -94,4 +97,52 @@ func (m move) loseArrival(t *testing.T, fx *fixture, server *redistest.Server, a
 	if info.Counts.Transmission+info.Counts.DeadLetter != 0 {
 		t.Errorf("the source still has the message: %+v", info.Counts)
 	}
+}
+
+func TestARunThatWasReadBeforeALossDoesNotOvertakeTheLostOne(t *testing.T) {
+	server := redistest.Start(t, redistest.Persistent())
+	_, fx := newHarness(t, server.URL(), nil)
+	applyDefinitions(t, fx.b, broker.Definitions{Queues: []broker.QueueSettings{broker.DefaultQueue("work", true), broker.DefaultQueue("home", true)}})
+	setStatus(t, fx.b, "work", broker.QueueOff)
+	sendLater(t, fx.b, "p0", "p1")
+	setStatus(t, fx.b, "work", broker.QueueActive)
+	fx.b.transmitter.Together = 1
+
+	beforeBoth, secondRead, lost := server.Written(t), hookAfter(t, fx.b, "txhead"), false
+	hookAfter(t, fx.b, "txdone").lose = func() {
+		secondRead.lose = func() {
+			server.Lose(t, beforeBoth)
+			lost = true
+		}
+	}
+	if fx.arrives(t); !lost {
+		t.Fatal("Redis has lost nothing")
+	}
+	wantReady(t, fx.b, "after the loss", "work", "[p0 p1]")
+}
+
+// otherShard has txhead name another server, as behind a proxy that has several at one address.
+type otherShard struct{ *behindRun }
+
+func (h otherShard) ProcessHook(next redis.ProcessHook) redis.ProcessHook {
+	return func(ctx context.Context, cmd redis.Cmder) error {
+		err := next(ctx, cmd)
+		if call, isScript := cmd.(*redis.Cmd); isScript {
+			if reply, _ := call.Slice(); len(reply) > 2 && reply[0] == "ENTRY" {
+				reply[2] = "0|another shard"
+				h.lose()
+			}
+		}
+		return err
+	}
+}
+
+func TestARunArrivesOnAnotherServerAtTheSameAddress(t *testing.T) {
+	fx, reads := lossFixture(t), 0
+	sendLater(t, fx.b, "p0", "p1")
+	fx.b.conn.Redis().AddHook(otherShard{&behindRun{lose: func() { reads++ }}})
+	if fx.arrives(t); reads != 2 {
+		t.Errorf("the run was read %d times, want 2", reads)
+	}
+	wantReady(t, fx.b, "after the second read", "work", "[p0 p1]")
 }

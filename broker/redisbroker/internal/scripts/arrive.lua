@@ -1,14 +1,14 @@
 -- arrive: the target's side of a transmission: store a run of entries, each once, whoever sends it and however often.
--- lib: names base entry lock ids stored scheduled foreign waits notify park giveback dialog transmit reach gate fairindex arrivals runtimeschedule
+-- lib: names base history entry lock ids stored scheduled foreign waits notify park giveback dialog transmit reach gate fairindex arrivals runtimeschedule
 -- KEYS 1: meta of the target queue.
 -- ARGV 1: now in ms, '' for the server's  2: source (its prefix and stream)  3: number of the queue that is meant, '' any: one deleted and made
 --   anew since is another, and refuses  4: era (see txhead)  5: flags: 1 the first has waited since a gap was found, so what is missing will not come;
---   m the source is on this server, so the move needs no memory and a full Redis allows it
+--   m the source is on this server, so the move needs no memory and a full Redis allows it; after a |, the name that this server had in txhead
 --   then for each entry: id, digest, kind, and ten fields with the code of an invalid body, '' for a valid one, behind them. Kind Q, for a queue: owner, ttl, delay,
 --   to, four empty ones, rest, body. A dialog kind: the sender's handle, its role, its service, to, handle here when the sender is the target, contract, expires,
 --   conversation seq, rest, body. No kind: it is not wanted any more and only tells what the source still has.
 -- RETURNS of how many of the first entries the answer is, and then: stored, known, dropped: they are through; skipped, with the reason and
---   the description of their dead letters: they never will be; or of the first alone: anew; fenced (lazy/recovery.lua); refused or gap and a status text; lost and code and text of an Error; bounce, with these when it is not for the body; behind:
+--   the description of their dead letters: they never will be; or of the first alone: anew; stale; fenced (lazy/recovery.lua); refused or gap and a status text; lost and code and text of an Error; bounce, with these when it is not for the body; behind:
 --   something came already that is later, and that the source does not have. Or NOENT.
 -- What bounces, or finds its conversation lost, leaves no trace here: the Error is made at the source, and whoever sends it again hears
 -- the same.
@@ -17,6 +17,9 @@ local c = open(sub(KEYS[1], 1, -5))
 if not c then return {'1', 'NOENT'} end
 if ARGV[3] ~= '' and ARGV[3] ~= c.qn then return {'1', 'anew'} end
 if awaits_receipts(c) then return {'1', 'fenced'} end
+-- A restart or failover since txhead may have lost the arrival of earlier entries, which this run would overtake.
+local flags, read_on_server = string.match(ARGV[5], '^([^|]*)|?(.*)$')
+if read_on_server ~= '' and read_on_server ~= server() then return {'1', 'stale'} end
 local P, src, FIRST, FIELDS = c.P, ARGV[2], 6, 14
 
 -- message is the entry for a queue that begins at ARGV[i].
@@ -26,7 +29,7 @@ local function message(i)
 end
 
 local function needs_no_room(i) return c.jobs and (ARGV[i + 2] ~= 'Q' or helps_job_end(c, message(i))) end
-local is_move = find(ARGV[5], 'm', 1, true)
+local is_move = find(flags, 'm', 1, true)
 local is_despite_full = not is_move and needs_no_room(FIRST) and redis_is_full(c)
 if is_move or is_despite_full then call('HDEL', P .. 'meta', '_') end
 local name = ARGV[4] == '' and src or src .. '#' .. ARGV[4]
@@ -85,7 +88,7 @@ local function take(i)
   if ARGV[i + 2] ~= 'Q' then
     return arrive(c, now, {from = ARGV[i + 3], role = ARGV[i + 4], svc = ARGV[i + 5], to = ARGV[i + 6], toh = ARGV[i + 7], contract = ARGV[i + 8],
       expires = ARGV[i + 9], seq = tonumber(ARGV[i + 10]) or 0, k = ARGV[i + 2], rest = ARGV[i + 11], body = ARGV[i + 12],
-      code = ARGV[i + 13] ~= '' and ARGV[i + 13] or nil, anyway = find(ARGV[5], '1', 1, true)})
+      code = ARGV[i + 13] ~= '' and ARGV[i + 13] or nil, anyway = find(flags, '1', 1, true)})
   end
   local m = message(i)
   if i > FIRST and refusal(c, c.name, now, m) or not takes_now(c, m) then return 'refused', 'the queue ' .. c.name .. ' is ' .. c.status end

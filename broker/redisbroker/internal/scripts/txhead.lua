@@ -4,7 +4,7 @@
 -- ARGV 1: now in ms, '' for the server's  2: target  3: transmitter  4: lease ms, and when the target has called an entry behind:
 --   5: its id  6: its digest  7: the era it was sent in  8: a name for a new era, else ''  9: how many entries at most  10: how many its run had
 -- RETURNS EMPTY; WAIT and the ms of the next try, or of the end of another's lease; ENTRY, the era to send in, 1 when the first has waited
---   since one was refused for a gap, and a run of entries: of each its id, its digest, how many flat fields it has, and these.
+--   since one was refused for a gap (with | and this server's name), and a run of entries: of each its id, its digest, how many flat fields it has, and these.
 -- A run ends with the entry that makes it a million bytes. From the first on that nobody wants any more, entries come without their fields and
 -- are not sent with these: they only tell what the source still has. So whoever looks again before any of a run is removed finds it whole.
 -- A server that lost its last writes may have an entry that it had sent before, or give an id again. The target then has seen what comes
@@ -66,7 +66,8 @@ if s then
 end
 call('HDEL', P .. 'meta', '_') -- a full Redis is drained through here
 local granted_by = server()
-call('HSET', P .. 'txl', target, me .. '|' .. int(now + tonumber(ARGV[4])) .. (granted_by ~= '' and '|' .. granted_by or ''))
+local server_suffix = granted_by ~= '' and '|' .. granted_by or ''
+call('HSET', P .. 'txl', target, me .. '|' .. int(now + tonumber(ARGV[4])) .. server_suffix)
 
 -- An empty stream stays: its last id is what keeps ids growing, whatever the server's clock does, and the target takes an id that is
 -- not above the last for a repeat.
@@ -93,7 +94,7 @@ while not exhausted() do
       call('HSET', P .. 'txe', target, era)
       event(c, now, 'transmission_repeats', 'target', target)
     end
-    out[2], out[3] = era, waited and not id_after(id, waited) and '1' or '0'
+    out[2], out[3] = era, (waited and not id_after(id, waited) and '1' or '0') .. server_suffix
     flush()
     return out
   end

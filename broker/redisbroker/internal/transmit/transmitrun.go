@@ -15,12 +15,13 @@ const TransmitRun = 64
 
 // ParseRun parses the entries after the word ENTRY in a reply of txhead.
 func ParseRun(a []string) []Transmission {
-	era, refused := a[0], a[1]
+	era := a[0]
+	refused, server, _ := strings.Cut(a[1], "|")
 	var run []Transmission
 	for i := 2; i+2 < len(a); {
 		from := i + 3
 		i = from + int(record.Int(a[i+2]))
-		run = append(run, Transmission{ID: a[from-3], Digest: a[from-2], era: era, refused: refused, Fields: flatFields(a[from:i])})
+		run = append(run, Transmission{ID: a[from-3], Digest: a[from-2], era: era, refused: refused, server: server, Fields: flatFields(a[from:i])})
 	}
 	return run
 }
@@ -99,7 +100,7 @@ func (t *Transmitter) arriveArgs(ctx context.Context, source, queue string, run 
 	q, _ := t.dir.Now().Queue(queue)
 	flags := run[0].refused
 	if t.conn.HomeOf(ctx, source) == t.conn.HomeOf(ctx, t.conn.Keys().Prefix(queue)) {
-		flags += "m"
+		flags += "m|" + run[0].server
 	}
 	args := []any{t.conn.Now(), source, q.Number, run[0].era, flags}
 	for i := range run {

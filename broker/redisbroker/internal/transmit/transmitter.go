@@ -72,6 +72,8 @@ type Transmission struct {
 	refused         string            // "1" if it has been waiting since the target rejected an entry for a sequence gap
 	Fields          map[string]string // empty if it is obsolete, or follows an obsolete entry
 	behind          bool              // the target has already received a later entry that the source lacks (reply "behind")
+	server          string            // that it was read from; "" if unknown
+	stale           bool              // the target is at the source's address, but not on that server (reply "stale")
 }
 
 // TransmitStream moves one stream strictly in order until it is empty, rejected by the target, or leased by another transmitter.
@@ -83,6 +85,7 @@ func (t *Transmitter) TransmitStream(ctx context.Context, prefix, target string,
 	defer endPass()
 	var behind Transmission // the entry for which the target has just answered "behind"
 	var run []Transmission
+	var staleServer string
 	for n := 0; n < transmitBatch; {
 		a, err := t.conn.RepeatStrings(ctx, "txhead", prefix+"meta", t.conn.Now(), target, t.conn.Incarnation(), TransmitLease.Milliseconds(),
 			behind.ID, behind.Digest, behind.era, rand.Text(), t.Together, len(run))
@@ -96,6 +99,9 @@ func (t *Transmitter) TransmitStream(ctx context.Context, prefix, target string,
 			return strconv.ParseInt(a[1], 10, 64)
 		}
 		run = ParseRun(a[1:])
+		if run[0].server == staleServer { // it still has the source, so the target is elsewhere, as after a slot has moved
+			run[0].server = ""
+		}
 		through, at, err := t.transmitSome(ctx, prefix, target, run)
 		rep.Transmitted += through
 		if err != nil || at != 0 {
@@ -104,6 +110,9 @@ func (t *Transmitter) TransmitStream(ctx context.Context, prefix, target string,
 		behind = Transmission{}
 		if run[0].behind {
 			behind = run[0]
+		}
+		if run[0].stale {
+			staleServer = run[0].server
 		}
 		n += max(1, through)
 	}
@@ -161,6 +170,9 @@ func (t *Transmitter) arrived(ctx context.Context, prefix, target, queue string,
 		return 0, nil
 	case "behind":
 		e.behind = true
+		return 0, nil
+	case "stale":
+		e.stale = true
 		return 0, nil
 	case "bounce":
 		what, code, text = "bounce", e.Fields["code"], e.Fields["text"]

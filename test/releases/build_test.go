@@ -16,6 +16,7 @@ func TestABuildWithoutAHandlerKeepsThePreviousModule(t *testing.T) {
 		{"main.go", "package main\nimport \"parley/sdk\"\nfunc main() { sdk.Handle(nil) }", "^2 .*call it from init"},
 		{"main.go", "package main\nfunc main() {}", "^2 .*exports no function parley_handle"},
 		{"handler.js", "export function handle() {}", "^2 .*exports no handler"},
+		{"handler.js", "export default function handle() { return /[b-a]/; }", "^2 .*the engine cannot compile the bundle"},
 		{"handler.js", "module.exports = () => {}; if (!process.env.API_KEY) throw new Error('a build has no secrets');", "^0 "},
 	} {
 		out := s.write("out.wasm", []byte("previous"))

@@ -39,9 +39,16 @@ function needlessParts([call, parent, block, , enclosingClass, parentOfClass]) {
 export function withoutNeedlessNames(code) {
   const helper = HELPER.exec(code)?.[1];
   if (!helper) return code;
+  let program;
+  try {
+    program = parse(code, { ecmaVersion: "latest", sourceType: "module", preserveParens: true });
+  } catch (error) {
+    if (error instanceof SyntaxError) return code; // the engine reports it
+    throw error;
+  }
   /** @type {{start: number, end: number}[]} */
   const ranges = [];
-  ancestor(parse(code, { ecmaVersion: "latest", sourceType: "module", preserveParens: true }), {
+  ancestor(program, {
     CallExpression({ callee, arguments: [, name] }, _, ancestors) {
       const setsName = callee.type === "Identifier" && callee.name === helper && name?.type === "Literal";
       if (setsName) ranges.push(...needlessParts([...ancestors].reverse()));

@@ -71,9 +71,11 @@ type Transmission struct {
 	ID, Digest, era string
 	refused         string            // "1" if it has been waiting since the target rejected an entry for a sequence gap
 	Fields          map[string]string // empty if it is obsolete, or follows an obsolete entry
-	behind          bool              // the target has already received a later entry that the source lacks (reply "behind")
 	server          string            // that it was read from; "" if unknown
-	stale           bool              // the target is at the source's address, but not on that server (reply "stale")
+
+	// rereadFor is the target's reply if the entry must be read again. "behind": the target has already received a later entry that the source
+	// lacks. "stale": it is at the source's address, but not on that server.
+	rereadFor string
 }
 
 // TransmitStream moves one stream strictly in order until it is empty, rejected by the target, or leased by another transmitter.
@@ -108,10 +110,10 @@ func (t *Transmitter) TransmitStream(ctx context.Context, prefix, target string,
 			return at, err
 		}
 		behind = Transmission{}
-		if run[0].behind {
+		switch run[0].rereadFor {
+		case "behind":
 			behind = run[0]
-		}
-		if run[0].stale {
+		case "stale":
 			staleServer = run[0].server
 		}
 		n += max(1, through)
@@ -168,11 +170,8 @@ func (t *Transmitter) arrived(ctx context.Context, prefix, target, queue string,
 			return t.transmitFail(ctx, prefix, target, "the queue "+record.Escape(queue)+" is being made anew", "")
 		}
 		return 0, nil
-	case "behind":
-		e.behind = true
-		return 0, nil
-	case "stale":
-		e.stale = true
+	case "behind", "stale":
+		e.rereadFor = a[0]
 		return 0, nil
 	case "bounce":
 		what, code, text = "bounce", e.Fields["code"], e.Fields["text"]

@@ -299,6 +299,7 @@ func failingAttempts(q *api.Queue, found *evidence, lastError string) (list inci
 
 // stalls returns the work that neither ends nor fails.
 func stalls(q *api.Queue, found *evidence) (list incidentList) {
+	const ifNormal = "; if so long is normal, " + asManager + "set or raise the queue's expected_duration"
 	isExplained := q.HeldBack != nil && (q.HeldBack.Limit == bottleneck.Circuit || q.HeldBack.Limit == bottleneck.PinnedVersion)
 	if p := found.postponed; p != nil && !isExplained {
 		m, word := &p.Message, english.ShellWord(q.Name)
@@ -309,8 +310,8 @@ func stalls(q *api.Queue, found *evidence) (list incidentList) {
 		remedy := "remove that cause, such as by rolling its workers back"
 		if strings.HasPrefix(m.LastError, "UnknownMessageType:") {
 			remedy = "start a worker with a handler for the type " + m.Type + ", or another one if those are busy"
-		} else if m.SequenceNumber == q.Info.SnoozedMessage {
-			remedy = "repair the service that its handler waits for, or if long waits are normal, use a delayed message or a workflow's sleep"
+		} else if strings.HasPrefix(m.LastError, broker.ReasonRemoteUnavailable) {
+			remedy = "repair the service that its handler waits for" + ifNormal
 		}
 		list.add(api.HealthFailing, runbookStalled, kind+"s of "+q.Name+" are postponed", fmt.Sprintf("%s %s has been postponed %s in %s: %s", kind, name,
 			english.Plural(m.Postponements(), "time"), english.Duration(q.Info.At.Sub(p.Since)), english.Truncate(m.LastError, maxErrorText)), remedy+"; see "+details)
@@ -320,7 +321,7 @@ func stalls(q *api.Queue, found *evidence) (list incidentList) {
 		if a.Host {
 			holder = "Host "
 		}
-		cause, remedy := holder+a.Name+" has held a message for "+english.Duration(q.Info.At.Sub(a.Since)), "find what its handler waits for, or restart it"
+		cause, remedy := holder+a.Name+" has held a message for "+english.Duration(q.Info.At.Sub(a.Since)), "find what its handler waits for, or restart it"+ifNormal
 		if a.Job.Cancelling {
 			cause += ", and job " + a.Job.ID + " still runs although it was cancelled"
 		} else if a.Job.ID != "" {

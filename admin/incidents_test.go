@@ -275,13 +275,13 @@ func TestExpiredMessagesAreCountedAndAreAnIncidentUntilOneIsConsumed(t *testing.
 	}
 }
 
-func TestTheRemedyForASnoozeIsNoRollback(t *testing.T) {
+func TestTheRemedyForAnOutageIsNoRollback(t *testing.T) {
 	t.Parallel()
-	q := api.Queue{Info: &broker.QueueInfo{StalledMessage: 1, SnoozedMessage: 2}, QueueState: new(api.QueueState)}
-	for number, want := range map[int64]string{1: "rolling its workers back", 2: "repair the service"} {
-		found := evidence{postponed: &stranded.Postponement{Message: broker.Message{SequenceNumber: number}}}
+	q := api.Queue{Info: new(broker.QueueInfo), QueueState: new(api.QueueState)}
+	for cause, want := range map[string]string{"JournalMismatch: a": "rolling its workers back", "RemoteUnavailable: a": "repair the service"} {
+		found := evidence{postponed: &stranded.Postponement{Message: broker.Message{LastError: cause}}}
 		if got := stalls(&q, &found); len(got) != 1 || !strings.Contains(got[0].Remedy, want) {
-			t.Errorf("message %d: got %+v, want the remedy %q", number, got, want)
+			t.Errorf("%s: got %+v, want the remedy %q", cause, got, want)
 		}
 	}
 }

@@ -75,6 +75,8 @@ type Queue struct {
 	*QueueState
 	Rules []Rule `json:"rules,omitempty"` // of a subscription
 
+	ExpectedDuration string `json:"expected_duration,omitempty"`
+
 	Info *broker.QueueInfo `json:"-"`
 }
 
@@ -159,6 +161,9 @@ func NewQueue(q *broker.QueueInfo) Queue {
 	}
 	for _, r := range q.DeadReasons {
 		j.Reasons = append(j.Reasons, ReasonCount(r))
+	}
+	if q.ExpectedDuration > 0 {
+		j.ExpectedDuration = q.ExpectedDuration.String()
 	}
 	j.setFlowControl(q)
 	j.Jobs = newJobSettings(q.Jobs)

@@ -80,6 +80,9 @@ func CheckQueueSettings(q *QueueSettings) error {
 	if q.MaxMessageSize < 1 || q.MaxMessageSize > GreatestMessageSize {
 		errs = append(errs, bad("max_message_size is 1 byte to 512 MiB, not", q.MaxMessageSize))
 	}
+	if q.ExpectedDuration != 0 && q.ExpectedDuration < 15*time.Minute {
+		errs = append(errs, bad("expected_duration is 15m or more, or 0s for the default, not", q.ExpectedDuration))
+	}
 	if q.MaxStateSize < 0 {
 		errs = append(errs, bad("max_state_size is a number of bytes, or 0 for no limit, not", q.MaxStateSize))
 	}

@@ -64,6 +64,9 @@ type QueueSettings struct {
 	// ExpireSessions (expire_whole_sessions) has all messages of a session expire when one of them does (TL-11).
 	ExpireSessions bool `json:",omitempty"`
 
+	// ExpectedDuration (expected_duration) is how long a message may be postponed, or an attempt may run, before that is an incident. 0: not stated.
+	ExpectedDuration time.Duration `json:",omitempty"`
+
 	// MaxStateSize (max_state_size) limits the keys and values of one group's state, in bytes. 0: no limit.
 	MaxStateSize int `json:",omitempty"`
 

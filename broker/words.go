@@ -42,6 +42,7 @@ func (q QueueSettings) Words() []Setting {
 		{"retry.multiplier", strconv.FormatFloat(q.Retry.Multiplier, 'f', -1, 64)},
 		{"retry.jitter", strconv.FormatFloat(q.Retry.Jitter, 'f', -1, 64)},
 		{"lock_duration", spanText(q.LockDuration)},
+		{"expected_duration", spanText(q.ExpectedDuration)},
 		{"retention", OnOff(q.Retention)},
 		{"archive", OnOff(q.Archive)},
 		{"archive_retention", spanText(q.ArchiveRetention)},

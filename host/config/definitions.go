@@ -123,6 +123,7 @@ func (q *Queue) settings(serves bool) broker.QueueSettings {
 	setText(&s.OnDeadLetter, q.OnDeadLetter)
 	setSwitch(&s.AutoEnd, q.AutoEnd)
 	set(&s.Durable, q.Durable)
+	setDuration(&s.ExpectedDuration, q.ExpectedDuration)
 	setDuration(&s.PriorityAging, q.PriorityAging)
 	setSwitch(&s.ValidateMessages, q.ValidateMessages)
 	setSwitch(&s.RequiresSession, q.RequiresSession)

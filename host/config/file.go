@@ -109,6 +109,7 @@ type Queue struct {
 	Status         string    `yaml:"status"`
 
 	KeepDead         *Duration `yaml:"dead_letter_retention"`
+	ExpectedDuration *Duration `yaml:"expected_duration"`
 	ArchiveRetention *Duration `yaml:"archive_retention"`
 	ArchiveDatabase  string    `yaml:"archive_database"`
 	ValidateMessages *Switch   `yaml:"validate_messages"`

@@ -144,6 +144,7 @@ queues:
     auto_end: on                   # End this side of a conversation when the handler commits the other side's end message. Default: on.
     # Replicas that must acknowledge each send and commit within 1 s. An unacknowledged send fails with UnknownWhetherStored. Default: 0.
     durable: 0
+    expected_duration: 0s          # For handlers that poll or run long: until then, neither a postponed message nor a running attempt is an incident. At least 15m. Default: 0s (not stated).
     priority_aging: 0s             # A waiting group gains one priority level per interval. Default: 0s (never).
     rate_limit:
       rate: ""                     # Deliveries across all hosts and receivers, such as 50/s, 100/m or 5/10s. Needs storage format 2. Default: no limit.

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"parley/broker"
@@ -26,7 +27,7 @@ type WorkStore interface {
 }
 
 // attemptTime is how long an attempt may show no progress.
-const attemptTime = 5 * time.Minute
+func attemptTime(q *broker.QueueInfo) time.Duration { return cmp.Or(q.ExpectedDuration, 5*time.Minute) }
 
 func oldestAge(q *broker.QueueInfo) time.Duration { return q.At.Sub(cmp.Or(q.Oldest, q.At)) }
 
@@ -62,7 +63,7 @@ func HadNoTraffic(ctx context.Context, store WorkStore, queue string, latest bro
 }
 
 func mayRunLong(q *broker.QueueInfo) bool {
-	return q.Counts.Locked > 0 && oldestAge(q) >= attemptTime
+	return q.Counts.Locked > 0 && oldestAge(q) >= attemptTime(q)
 }
 
 // Postponement is a message that is put back again and again. That counts as no failure.
@@ -77,7 +78,7 @@ func Postponed(ctx context.Context, store WorkStore, q *broker.QueueInfo) (*Post
 		return nil, nil
 	}
 	if q.StalledMessage > 0 {
-		if stalled, err := postponementOf(ctx, store, q.Name, q.StalledMessage); stalled != nil || err != nil {
+		if stalled, err := postponementOf(ctx, store, q, q.StalledMessage); stalled != nil || err != nil {
 			return stalled, err
 		}
 	}
@@ -88,17 +89,21 @@ func Postponed(ctx context.Context, store WorkStore, q *broker.QueueInfo) (*Post
 	if isOutage, err := HadNoTraffic(ctx, store, q.Name, latest, func(t broker.Traffic) bool { return t.Committed > 0 }); !isOutage {
 		return nil, err
 	}
-	return postponementOf(ctx, store, q.Name, q.SnoozedMessage)
+	return postponementOf(ctx, store, q, q.SnoozedMessage)
 }
 
-func postponementOf(ctx context.Context, store WorkStore, queue string, number int64) (*Postponement, error) {
-	found, err := store.Peek(ctx, queue, number, 1)
+func postponementOf(ctx context.Context, store WorkStore, q *broker.QueueInfo, number int64) (*Postponement, error) {
+	found, err := store.Peek(ctx, q.Name, number, 1)
 	if err != nil || len(found) == 0 {
 		return nil, err
 	}
 	m := found[0]
 	since, err := strconv.ParseInt(m.Properties[broker.PropertyPostponedSince], 10, 64)
 	if err != nil || m.SequenceNumber != number || m.Status == broker.StatusScheduled || m.Status == broker.StatusDeferred {
+		return nil, nil
+	}
+	// The setting may be newer than the mark.
+	if isExpected := q.At.Sub(time.UnixMilli(since)) < q.ExpectedDuration; isExpected && strings.HasPrefix(m.LastError, broker.ReasonRemoteUnavailable) {
 		return nil, nil
 	}
 	return &Postponement{m, time.UnixMilli(since)}, nil
@@ -110,16 +115,16 @@ type Attempt struct {
 	Job broker.Job // zero on other queues
 }
 
-// LongAttempt returns nil if there is none. Only a job can report progress, so on other queues a host's attempt may also take half of its time limit.
+// LongAttempt returns nil if there is none. Only a job can report progress, so on other queues a host's attempt may by default take half of its time limit.
 func LongAttempt(ctx context.Context, store WorkStore, q *broker.QueueInfo, monitors []broker.MonitorReport) (*Attempt, error) {
 	if !mayRunLong(q) {
 		return nil, nil
 	}
-	isOld := func(t time.Time) bool { return q.At.Sub(t) >= attemptTime }
+	isOld := func(t time.Time) bool { return q.At.Sub(t) >= attemptTime(q) }
 	whole, err := store.Queue(ctx, q.Name)
 	at := slices.IndexFunc(whole.Holders, func(h broker.Holder) bool {
 		allows := func(m broker.MonitorReport) bool { return q.At.Sub(h.Since) < m.Limits.Time/2 }
-		isAllowed := h.Host && !q.Jobs.On() && slices.ContainsFunc(monitors, allows)
+		isAllowed := q.ExpectedDuration == 0 && h.Host && !q.Jobs.On() && slices.ContainsFunc(monitors, allows)
 		return !h.Since.IsZero() && isOld(h.Since) && !isAllowed
 	})
 	if err != nil || at < 0 {

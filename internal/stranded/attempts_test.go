@@ -50,6 +50,13 @@ func newWorkshop(t *testing.T, hasJobs bool) *workshop {
 	return w
 }
 
+func (w *workshop) setExpectedDuration(d time.Duration) {
+	q := w.queue().QueueSettings
+	q.ExpectedDuration = d
+	_, err := w.Apply(w.Context(), broker.Definitions{Queues: []broker.QueueSettings{q}}, false)
+	w.ok(err)
+}
+
 func (w *workshop) receive() (token string) {
 	got, err := w.Receive(w.Context(), "jobs", broker.ReceiveOptions{Max: 1})
 	if w.ok(err); len(got) != 1 {
@@ -112,16 +119,20 @@ func TestAHandlerThatNamesItsDelayIsStalledOnlyInAnOutageOrNearItsLimit(t *testi
 		committed       int64
 		gap             int
 		maxPostponement time.Duration
+		expected        time.Duration
 		want            time.Duration // 0: never
 	}{
 		{name: "one polls", messages: 1},
 		{name: "several poll, and others finish", messages: 5, committed: 1},
 		{name: "several wait, and none finishes", messages: 5, want: 18 * time.Minute},
 		{name: "several poll, and the history has a gap", messages: 5, gap: 5},
+		{name: "several poll for as long as expected", messages: 5, expected: 40 * time.Minute, maxPostponement: 48 * time.Minute},
+		{name: "one polls for longer than expected", messages: 1, committed: 1, expected: 16 * time.Minute, want: 16 * time.Minute},
 		{name: "one nears its limit", messages: 1, committed: 1, maxPostponement: 48 * time.Minute, want: 24 * time.Minute},
 	} {
 		w := newWorkshop(t, false)
 		w.committed, w.gap = c.committed, c.gap
+		w.setExpectedDuration(c.expected)
 		for range c.messages - 1 {
 			_, err := w.Send(t.Context(), "jobs", broker.Outgoing{})
 			w.ok(err)
@@ -144,14 +155,25 @@ func TestAHandlerThatNamesItsDelayIsStalledOnlyInAnOutageOrNearItsLimit(t *testi
 			}
 			w.now.Add(delay.Milliseconds())
 		}
+		w.setExpectedDuration(time.Hour)
+		if found, err := Postponed(t.Context(), w, w.queue()); err != nil || found != nil {
+			t.Errorf("%s, once an hour is expected: %+v, %v", c.name, found, err)
+		}
 	}
 }
 
 func TestALongAttemptOfAHostIsStalled(t *testing.T) {
 	t.Parallel()
 	monitors := []broker.MonitorReport{{Limits: broker.AttemptLimits{Time: time.Hour}}}
-	for hasJobs, want := range map[bool]time.Duration{true: 5 * time.Minute, false: 30 * time.Minute} {
-		w := newWorkshop(t, hasJobs)
+	type settings struct {
+		hasJobs  bool
+		expected time.Duration
+	}
+	for c, want := range map[settings]time.Duration{
+		{true, 0}: 5 * time.Minute, {false, 0}: 30 * time.Minute, {true, 40 * time.Minute}: 40 * time.Minute, {false, 20 * time.Minute}: 20 * time.Minute,
+	} {
+		w := newWorkshop(t, c.hasJobs)
+		w.setExpectedDuration(c.expected)
 		reader, err := w.OpenReader(t.Context(), "jobs", broker.ReaderOptions{Slots: 1, Limit: 1})
 		w.ok(err)
 		_, err = reader.Turn(t.Context(), broker.TurnRequest{Free: []int{0}, Empty: 1, Top: 1})
@@ -160,7 +182,7 @@ func TestALongAttemptOfAHostIsStalled(t *testing.T) {
 			q := w.queue()
 			q.At = q.At.Add(elapsed)
 			if found, err := LongAttempt(t.Context(), w, q, monitors); err != nil || (found != nil && found.Host) != (elapsed > want) {
-				t.Errorf("with jobs %v, after %v: %+v, %v", hasJobs, elapsed, found, err)
+				t.Errorf("%+v, after %v: %+v, %v", c, elapsed, found, err)
 			}
 		}
 	}

@@ -252,6 +252,9 @@ func queueDetail(q *broker.QueueInfo, state *api.QueueState) []any {
 	if q.MaxSize > 0 {
 		pairs = append(pairs, "max size", fmt.Sprintf("%d bytes, of which %d are used, dead letters included", q.MaxSize, q.QuotaBytes))
 	}
+	if q.ExpectedDuration > 0 {
+		pairs = append(pairs, "expected duration", q.ExpectedDuration)
+	}
 	if q.MaxStateSize > 0 {
 		pairs = append(pairs, "max state size", q.MaxStateSize)
 	}

@@ -9,14 +9,19 @@ end
 local MISMATCH_MS, OUTAGE_MS, OUTAGE_POSTPONEMENTS = 60000, 900000, 10
 local STALL_LINGER_MS = 60000 -- after its backoff, for its next attempt
 
-local function is_stalled(why, times, waited, failures)
-  if find(why, '^RemoteUnavailable') then return times >= OUTAGE_POSTPONEMENTS and waited >= OUTAGE_MS end
-  return times > failures and waited >= MISMATCH_MS
+-- stall_field_of returns the field of meta that notes the message, or a false value. Unless the queue states its expected_duration, a message
+-- that may be polling is noted apart, for package stranded to judge.
+local function stall_field_of(c, why, times, waited, failures, may_poll)
+  if not find(why, '^RemoteUnavailable') then return times > failures and waited >= MISMATCH_MS and 'stalled' end
+  if waited < OUTAGE_MS then return nil end
+  local expected_ms = tonumber(call('HGET', c.P .. 'meta', 'expected') or 0)
+  if expected_ms > 0 then return waited >= expected_ms and 'stalled' end
+  if times < OUTAGE_POSTPONEMENTS then return nil end
+  return may_poll and 'snoozed' or 'stalled'
 end
 
 -- postpone puts a unit back for pause ms. A message that was first postponed limit ms ago becomes a dead letter, unless others share its unit or
 -- limit is 0. So does one with max_unanswered attempts whose call got no response; that is nil unless this attempt is one of them.
--- A snooze is stalled only when it has used half of the limit. Until then it is noted apart, for package stranded to judge.
 -- Returns 'postponed', or 'bury' when nothing is left of the unit.
 function postpone(c, now, g, refs, why, pause, limit, max_unanswered, is_snooze)
   local description = 'the destination was unavailable for longer than max_postponement; with on_unavailable: fail, such attempts count as failures'
@@ -48,10 +53,9 @@ function postpone(c, now, g, refs, why, pause, limit, max_unanswered, is_snooze)
     else
       if limited then pause = math.min(pause, since + limit - now) end -- the last attempt comes when the limit is reached
       keep[#keep + 1] = ref
-      if c.kind == 'q' and is_stalled(why, times + 1, now - since, deliveries) then
-        local nears_limit = limited and 2 * (now - since) >= limit
-        stalled, stall_field = ref, is_snooze and not nears_limit and 'snoozed' or 'stalled'
-      end
+      local nears_limit = limited and 2 * (now - since) >= limit
+      local field = c.kind == 'q' and stall_field_of(c, why, times + 1, now - since, deliveries, is_snooze and not nears_limit)
+      if field then stalled, stall_field = ref, field end
       sets[#sets + 1] = ref; sets[#sets + 1] = att_value(deliveries, rollbacks, c.epoch, uncertain, changes)
       sets[#sets + 1] = 'e' .. ref; sets[#sets + 1] = history
     end

@@ -321,11 +321,14 @@ func stalls(q *api.Queue, found *evidence) (list incidentList) {
 		if a.Host {
 			holder = "Host "
 		}
-		cause, remedy := holder+a.Name+" has held a message for "+english.Duration(q.Info.At.Sub(a.Since)), "find what its handler waits for, or restart it"+ifNormal
+		cause, remedy := holder+a.Name+" has held a message for "+english.Duration(q.Info.At.Sub(a.Since)), "find what its handler waits for, or restart it"
 		if a.Job.Cancelling {
 			cause += ", and job " + a.Job.ID + " still runs although it was cancelled"
 		} else if a.Job.ID != "" {
 			cause += ", and job " + a.Job.ID + " has reported no recent progress"
+		}
+		if !a.Job.Cancelling {
+			remedy += ifNormal
 		}
 		list.add(api.HealthFailing, runbookStalled, "An attempt of "+q.Name+" runs for long", cause, remedy)
 	}

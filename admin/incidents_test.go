@@ -285,3 +285,14 @@ func TestTheRemedyForAnOutageIsNoRollback(t *testing.T) {
 		}
 	}
 }
+
+func TestACancelledJobThatStillRunsIsNeverCalledNormal(t *testing.T) {
+	t.Parallel()
+	q := api.Queue{Info: new(broker.QueueInfo), QueueState: new(api.QueueState)}
+	for _, isCancelled := range []bool{false, true} {
+		found := evidence{longAttempt: &stranded.Attempt{Job: broker.Job{ID: "a", Cancelling: isCancelled}}}
+		if got := stalls(&q, &found); len(got) != 1 || strings.Contains(got[0].Remedy, "expected_duration") == isCancelled {
+			t.Errorf("cancelled %t: got %+v", isCancelled, got)
+		}
+	}
+}

@@ -80,6 +80,7 @@ func CheckQueueSettings(q *QueueSettings) error {
 	if q.MaxMessageSize < 1 || q.MaxMessageSize > GreatestMessageSize {
 		errs = append(errs, bad("max_message_size is 1 byte to 512 MiB, not", q.MaxMessageSize))
 	}
+	// postpone.lua does not look at the setting before its OUTAGE_MS.
 	if q.ExpectedDuration != 0 && q.ExpectedDuration < 15*time.Minute {
 		errs = append(errs, bad("expected_duration is 15m or more, or 0s for the default, not", q.ExpectedDuration))
 	}

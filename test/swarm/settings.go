@@ -82,7 +82,7 @@ var settings = []setting{
 	{key: "retry.multiplier", of: worker, live: true, draw: oneOf(1, 1.5, 10)},
 	{key: "retry.jitter", of: worker, live: true, draw: oneOf(0.2, 1)},
 	{key: "lock_duration", of: worker, percent: 20, live: true, draw: oneOf("1s", "5s")},
-	{key: "expected_duration", of: worker, percent: 10, live: true, draw: when(func(p *plan, _ *entity) bool { return !p.has["release"] }, "15m", "2h")},
+	{key: "expected_duration", of: worker, percent: 10, live: true, draw: oneOf("15m", "2h")},
 	{key: "max_message_size", of: worker | sink | topic, percent: 15, draw: drawMessageLimit},
 	{key: "max_size", of: anyQueue, percent: 30, live: true, draw: drawQuota},
 	{key: "max_state_size", of: worker, percent: 10, live: true, draw: oneOf(64, "1MiB")},

@@ -46,4 +46,4 @@ func (p *plan) fitSetup() {
 const lastRelease = "b9948d13"
 
 // notWithRelease are the features whose rules lastRelease does not keep, and one-host, because it runs as the second host.
-var notWithRelease = []string{"one-host", "crashes", "turns", "detours", "lose-notifications"}
+var notWithRelease = []string{"one-host", "crashes", "turns", "detours", "lose-notifications", "expected_duration"}

@@ -14,8 +14,8 @@ local STALL_LINGER_MS = 60000 -- after its backoff, for its next attempt
 local function stall_field_of(c, why, times, waited, failures, may_poll)
   if not find(why, '^RemoteUnavailable') then return times > failures and waited >= MISMATCH_MS and 'stalled' end
   if waited < OUTAGE_MS then return nil end
-  local expected_ms = tonumber(call('HGET', c.P .. 'meta', 'expected') or 0)
-  if expected_ms > 0 then return waited >= expected_ms and 'stalled' end
+  c.expected_ms = c.expected_ms or tonumber(call('HGET', c.P .. 'meta', 'expected') or 0)
+  if c.expected_ms > 0 then return waited >= c.expected_ms and 'stalled' end
   if times < OUTAGE_POSTPONEMENTS then return nil end
   return may_poll and 'snoozed' or 'stalled'
 end

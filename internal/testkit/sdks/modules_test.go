@@ -130,6 +130,33 @@ func TestTypeScriptFindsLinesInEveryBlockOfItsTable(t *testing.T) {
 	}
 }
 
+func TestTypeScriptFindsTheFileAndLineOfEachPosition(t *testing.T) {
+	t.Parallel()
+	// With a span, the bundle and its source map are transformed once more.
+	for _, source := range []string{"", "export const traced = (unit) => unit.span('a', () => {});"} {
+		files := map[string]string{}
+		source += "export default (m) => { throw errors[m.type]; }; const errors = [];"
+		var places []string
+		for i, name := range []string{"größe.js", "注文.js", "[id] (copy).js", "100%.js", "a%20b+c.js"} {
+			// The bundler makes this one line, so only their columns tell the errors apart.
+			files[name] = "export default [new Error('here')]\n\n.concat(new Error('here'));"
+			source += fmt.Sprintf("import e%d from './%s'; errors.push(...e%[1]d);", i, name)
+			places = append(places, name+":1", name+":3")
+		}
+		files["handler.js"] = source
+		wasm, err := compileScript(t, files)
+		if err != nil {
+			t.Fatal(err)
+		}
+		p := load(t, wasm, guest.Options{})
+		for i, place := range places {
+			if got, want := run(t, p, plain(fmt.Sprint(i), "")).Settlement.FailText, "Error at "+place+": here"; got != want {
+				t.Errorf("got %q, want %q", got, want)
+			}
+		}
+	}
+}
+
 func TestTypeScriptNamesAMissingMemberOfANodeModule(t *testing.T) {
 	t.Parallel()
 	const want = `handler.js:1:10: imports createCipheriv from the Node module "crypto"`

@@ -128,6 +128,15 @@
   (call $valueOf (local.get $at) (global.get $length) (i32.const 1))
   (call $free (local.get $at)))
 
+(func $native.readRange (param i32 i64 i32) (param $argv i32) (result i64) (local $start i32) (local $size i32) (local $at i32)
+  (local.set $start (i32.wrap_i64 (call $int64Of (i64.load offset=8 (local.get $argv)))))
+  (local.set $size (i32.sub (i32.wrap_i64 (call $int64Of (i64.load offset=16 (local.get $argv)))) (local.get $start)))
+  (local.set $at (call $malloc (i32.add (local.get $size) (i32.const 1))))
+  (memory.init $payload (global.get $cell) (i32.shl (i32.load (local.get $argv)) (i32.const 3)) (i32.const 4))
+  (memory.init $payload (local.get $at) (i32.add (i32.load (global.get $cell)) (local.get $start)) (local.get $size))
+  (call $valueOf (local.get $at) (local.get $size) (i32.const 1))
+  (call $free (local.get $at)))
+
 ;; Converts between a string and its UTF-8 bytes.
 (func $native.transcode (param i32 i64 i32) (param $argv i32) (result i64) (local $value i64) (local $at i32)
   (local.set $value (i64.load (local.get $argv)))

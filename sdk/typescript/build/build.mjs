@@ -1,6 +1,8 @@
 // Usage: node build.mjs DIR ENTRY OUT. Compiles the plugin in DIR to the module OUT, and lists its inputs in OUT.inputs.
 // `parley plugin build` runs it.
 import { readFileSync, realpathSync, writeFileSync } from "node:fs";
+import { setFlagsFromString } from "node:v8";
+import { parse } from "acorn";
 import { linkAssets } from "./assets.mjs";
 import { BRIDGE, BuildError, bundlePlugin, bundleSdk } from "./bundle.mjs";
 import { cached } from "./cache.mjs";
@@ -8,7 +10,8 @@ import { buildEngine, nativeNames, toBytecode } from "./engine.mjs";
 import { needsMessaging, timerPrelude } from "./globals.mjs";
 import { listInputs } from "./inputs.mjs";
 import { localeData, needsIntl } from "./intl/index.mjs";
-import { namesParseArgs, usedMembers } from "./modules.mjs";
+import { namesParseArgs } from "./modules.mjs";
+import { withoutNeedlessNames } from "./names.mjs";
 import { finishModule } from "./preload.mjs";
 import { functionSources } from "./sources.mjs";
 import { TELEMETRY_FUNCTIONS, usesOpenTelemetry } from "./telemetry.mjs";
@@ -59,15 +62,34 @@ const compilePolyfill = async (name) => toBytecode(await bundleSdk(`web/${name}.
 const compileAbsent = (name, remedy) =>
   toBytecode(`throw new DOMException(${JSON.stringify(`the build left out ${name}, because no code names it: ${remedy}`)}, "NotSupportedError")`, "parley", "script");
 
+/**
+ * Parsing is the slowest step of a build, so one syntax tree serves both uses.
+ * @param {string} linked
+ * @param {number} firstPage the number of the source's first page in the payload
+ */
+async function compilePlugin(linked, firstPage) {
+  try {
+    const program = parse(linked, { ecmaVersion: "latest", sourceType: "module", preserveParens: true });
+    const code = withoutNeedlessNames(linked, program);
+    return { code, ...functionSources(code, program, firstPage), bytecode: await toBytecode(code, "<bundle>", "module") };
+  } catch (error) {
+    throw new BuildError(`the engine cannot compile the bundle: ${/** @type {Error} */ (error).message}`);
+  }
+}
+
+// A build ends too soon to repay these optimizations of V8, which take up to a fifth of its CPU time.
+setFlagsFromString("--no-turbo-inlining");
+setFlagsFromString("--wasm-tiering-budget=100000000");
+
 const [dir, entry, out] = process.argv.slice(2);
 try {
-  const { code: unlinked, bundle, environment, warning, lines, files } = await bundlePlugin(realpathSync(dir), entry);
+  const { code: unlinked, bundle, environment, members, warning, lines, files } = await bundlePlugin(realpathSync(dir), entry);
   if (warning) writeFileSync(`${out}.warning`, warning);
   const hasFiles = bundle.includes("parley/web/fs/system.ts");
   /** @type {Record<string, boolean | undefined>} Polyfills that other code loads, whether or not they have a global. */
   const loadedByCode = { buffer: hasFiles, environment: environment !== "" || namesParseArgs(bundle) || namesProcess(bundle) };
   const polyfills = [];
-  let prelude = `${BRIDGE}.usedMembers = ${JSON.stringify(usedMembers(bundle))};${timerPrelude(bundle)}${environment}`; // it shares the bundle's first line, which has no source position
+  let prelude = `${BRIDGE}.usedMembers = ${JSON.stringify(members)};${timerPrelude(bundle)}${environment}`; // it shares the bundle's first line, which has no source position
   for (const name of Object.keys(JSON.parse(readFileSync(new URL("../web/globals.json", import.meta.url), "utf8")))) {
     const optional = onDemand[name];
     const wanted = optional?.isNeeded(bundle) ?? loadedByCode[name] ?? true;
@@ -77,15 +99,13 @@ try {
   }
   if (needsMessaging(bundle)) prelude += `Object.assign(globalThis, ${(await bundleSdk("web/messaging.ts")).replaceAll("\n", "")});`;
   const ofSdk = [...polyfills, ...(await localeData(unlinked))];
-  const { code, parts: assets } = linkAssets(unlinked, FIRST_POLYFILL + ofSdk.length, BRIDGE);
-  const bytecode = await toBytecode(prelude + code, "<bundle>", "module").catch((error) => {
-    throw new BuildError(`the engine cannot compile the bundle: ${error.message}`);
-  });
-  const omitted = Object.entries({ ...privileged, ...ofWorkflows, ...ofOutput }).flatMap(([name, method]) => (method.test(code) ? [] : [name]));
+  const { code: linked, parts: assets } = linkAssets(unlinked, FIRST_POLYFILL + ofSdk.length, BRIDGE);
+  const { code, bytecode, table, pages } = await compilePlugin(prelude + linked, FIRST_POLYFILL + ofSdk.length + assets.length);
+  const ownCode = code.slice(prelude.length);
+  const omitted = Object.entries({ ...privileged, ...ofWorkflows, ...ofOutput }).flatMap(([name, method]) => (method.test(ownCode) ? [] : [name]));
   if (!usesOpenTelemetry(bundle)) omitted.push(...TELEMETRY_FUNCTIONS);
   if (!hasFiles) omitted.push("files");
   const engine = await cached(["engine", ...omitted].join("-"), async () => buildEngine(await compileRuntime(), omitted));
-  const { table, pages } = functionSources(prelude + code, FIRST_POLYFILL + ofSdk.length + assets.length);
   writeFileSync(out, finishModule(engine, [bytecode, lines, files, table, ...ofSdk, ...assets, ...pages], polyfills));
 } catch (error) {
   if (!(error instanceof BuildError)) throw error;

@@ -12,10 +12,9 @@ import { manifestOf } from "./graph.mjs";
 import { lacksHandler } from "./handlerexport.mjs";
 import { recordInputs } from "./inputs.mjs";
 import { checkLocale, LOCALE_MARK } from "./intl/index.mjs";
-import { lineTable } from "./lines.mjs";
+import { fileTable, lineTable } from "./lines.mjs";
 import { LOCATION_MARKS, withLocation, withRootAsTarget } from "./locations.mjs";
 import { nodeModules, usedMembers } from "./modules.mjs";
-import { withoutNeedlessNames } from "./names.mjs";
 import { createdRequires, withNodeErrors } from "./requires.mjs";
 import { absentMember, browserWarnings, cryptoWarnings, isOfNode, missingInPackages, stubsFor, USE_A_WORKER, warningsAbout } from "./stubs.mjs";
 import { openTelemetry } from "./telemetry.mjs";
@@ -157,10 +156,11 @@ export async function bundlePlugin(dir, entry) {
   const bundle = rewriteFiles(withRootAsTarget(withNodeErrors(marked)), metafile.inputs, (code, file) => withLocation(withSignsOfNode(code, isOfClient(file)), file));
   const environment = environmentPrelude({ inProduction, readsNodeEnv: bundle.includes(ENVIRONMENT) }, BRIDGE);
   const forNode = Object.keys(metafile.inputs).map((name) => resolve(dir, name)).filter((file) => surveys.node.has(file) && !surveys.browser.has(file));
+  const members = usedMembers(bundle);
   // The bundler warns only of the plugin's own code, as for a key that an object has twice.
   const lacking = warningsAbout(missing.filter(({ importer }) => !isOfClient(importer)), bundle);
-  const warning = [...warnings.slice(0, MAX_WARNINGS).map(explain), ...lacking, ...globalWarnings(bundle), ...cryptoWarnings(bundle, usedMembers(bundle).crypto), ...browserWarnings(bundle, forNode)].join("; ");
+  const warning = [...warnings.slice(0, MAX_WARNINGS).map(explain), ...lacking, ...globalWarnings(bundle), ...cryptoWarnings(bundle, members.crypto), ...browserWarnings(bundle, forNode)].join("; ");
   const { code, map } = await prepareAwaits(bundle, bundleMap, BRIDGE);
   const { sources: files, mappings } = JSON.parse(map);
-  return { code: withoutNeedlessNames(code), bundle, environment, warning, files: Buffer.from(JSON.stringify(files)), lines: lineTable(mappings) };
+  return { code, bundle, environment, members, warning, files: fileTable(files), lines: lineTable(mappings) };
 }

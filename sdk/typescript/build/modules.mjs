@@ -61,12 +61,20 @@ export function variantFor({ path, importer }) {
  */
 const withOrderedWrites = (source) => source.replace("process.nextTick(emitConstructNT, stream)", "emitConstructNT(stream)");
 
+/** @type {Map<string, Promise<import("esbuild").ResolveResult>>} Each call of bundler.resolve reads the folders up to the root again. */
+const resolved = new Map();
+
 /** @type {import("esbuild").Plugin} */
 export const nodeModules = {
   name: "node",
   setup(bundler) {
     // The mark in pluginData makes the first callback below leave the path to esbuild.
-    const resolveAsUsual = (/** @type {import("esbuild").OnResolveArgs} */ { path, kind, resolveDir }) => bundler.resolve(path, { kind, resolveDir, namespace: "file", pluginData: NAMESPACE });
+    function resolveAsUsual(/** @type {import("esbuild").OnResolveArgs} */ { path, kind, resolveDir }) {
+      const key = JSON.stringify(path.startsWith(".") ? [join(resolveDir, path)] : [resolveDir, path, kind]);
+      const result = resolved.get(key) ?? bundler.resolve(path, { kind, resolveDir, namespace: "file", pluginData: NAMESPACE });
+      resolved.set(key, result);
+      return result;
+    }
 
     bundler.onResolve({ filter: MODULE, namespace: "file" }, async (args) => {
       // A package of that name, or the importer's own replacement for browsers, comes first.

@@ -1,5 +1,4 @@
 // The bundler sets the name of every function with a call, in case it has renamed it. Most keep their names, and the calls slow each start.
-import { parse } from "acorn";
 import { ancestor } from "acorn-walk";
 
 const HELPER = /\bvar (__name\d*) = \(target\d*, value\d*\) => __defProp\d*\(target\d*, "name", /;
@@ -35,17 +34,11 @@ function needlessParts([call, parent, block, , enclosingClass, parentOfClass]) {
 /**
  * Replaces those calls with spaces, so that no position moves.
  * @param {string} code
+ * @param {import("acorn").Program} program its syntax tree, with parentheses
  */
-export function withoutNeedlessNames(code) {
+export function withoutNeedlessNames(code, program) {
   const helper = HELPER.exec(code)?.[1];
   if (!helper) return code;
-  let program;
-  try {
-    program = parse(code, { ecmaVersion: "latest", sourceType: "module", preserveParens: true });
-  } catch (error) {
-    if (error instanceof SyntaxError) return code; // the engine reports it
-    throw error;
-  }
   /** @type {{start: number, end: number}[]} */
   const ranges = [];
   ancestor(program, {

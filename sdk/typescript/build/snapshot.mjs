@@ -17,15 +17,16 @@ const NOW_MICROSECONDS = 1_234_567_890_123_457n;
  * @param {number} start
  */
 export function segmentsOf(memory, start) {
-  /** @type {[number, number][]} */
-  const ranges = [];
+  const gap = Buffer.alloc(LONGEST_GAP + 1);
+  const segments = [];
   for (let at = start; at < memory.length; at++) {
     if (memory[at] === 0) continue;
-    const last = ranges.at(-1);
-    if (last && at - last[1] <= LONGEST_GAP) last[1] = at + 1;
-    else ranges.push([at, at + 1]);
+    const end = memory.indexOf(gap, at);
+    const bytes = memory.subarray(at, end < 0 ? memory.length : end);
+    segments.push({ at, bytes });
+    at += bytes.length;
   }
-  return ranges.map(([at, end]) => ({ at, bytes: memory.subarray(at, end) }));
+  return segments;
 }
 
 /**

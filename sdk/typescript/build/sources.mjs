@@ -1,5 +1,4 @@
 // Stores the source of a plugin's functions for runtime/sources.ts. The engine's own copies would more than double each instance's memory.
-import { parse } from "acorn";
 import { ancestor } from "acorn-walk";
 import { zlibSync } from "fflate"; // the bytes of node:zlib depend on the machine
 
@@ -8,12 +7,12 @@ const PAGE_LENGTH = 8192;
 
 /**
  * Returns the range of each function and class, with the offset that the engine reports as its position.
- * @param {string} code
+ * @param {import("acorn").Program} program
  */
-function findFunctions(code) {
+function findFunctions(program) {
   /** @type {{at: number, start: number, end: number}[]} */
   const found = [];
-  ancestor(parse(code, { ecmaVersion: "latest", sourceType: "module" }), {
+  ancestor(program, {
     Function({ start, end }, _, ancestors) {
       const parent = /** @type {any} */ (ancestors.at(-2));
       const isMethod = parent.type === "MethodDefinition" || parent.method || parent.kind === "get" || parent.kind === "set";
@@ -32,12 +31,13 @@ function findFunctions(code) {
  * Returns the code in compressed pages, and a table with four uint32 for each function: its line and column as the engine counts them, its start and its
  * end. The first row has the first page's part and the length of a page.
  * @param {string} code
+ * @param {import("acorn").Program} program its syntax tree
  * @param {number} firstPage the number that it will have in the payload
  */
-export function functionSources(code, firstPage) {
+export function functionSources(code, program, firstPage) {
   const table = [0, 0, firstPage, PAGE_LENGTH];
   let [offset, line, column] = [0, 1, 1];
-  for (const { at, start, end } of findFunctions(code)) {
+  for (const { at, start, end } of findFunctions(program)) {
     const passed = code.slice(offset, at).split("\n");
     column = (passed.length > 1 ? 1 : column) + Buffer.byteLength(passed.at(-1) ?? "");
     line += passed.length - 1;

@@ -95,7 +95,7 @@ export class Module {
   }
 
   toBuffer() {
-    return Buffer.concat([this.header, ...[...this.sections].flatMap(([id, content]) => [Buffer.from([id]), sized(content)])]);
+    return Buffer.concat([this.header, ...[...this.sections].flatMap(([id, content]) => [Buffer.from([id]), leb128(content.length), content])]);
   }
 }
 

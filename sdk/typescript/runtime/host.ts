@@ -80,6 +80,7 @@ interface Host {
 
   evaluatePart(part: number): unknown;
   readPart(part: number): Bytes;
+  readRange(part: number, start: number, end: number): Bytes;
   transcode(text: string): Bytes;
   transcode(bytes: Uint8Array): string;
   contains(whole: string | Uint8Array, text: string): boolean;

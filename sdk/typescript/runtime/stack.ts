@@ -5,9 +5,9 @@ import { host, PART_FILES, PART_LINES } from "./host";
 export const BUNDLE = "<bundle>";
 export const ROW = 4; // bundle line, bundle column, file, source line
 
-let lines: Uint8Array | undefined; // see build/lines.mjs
-const decodedBlocks: Uint32Array[] = [];
-let files: string[] | undefined;
+let index: Uint32Array | undefined; // see build/lines.mjs
+const MAX_PLACES = 1000;
+const places = new Map<string, string>();
 
 /** Returns the last row at or before a position, of a sorted table whose rows begin with a line and a column. */
 export function rowAt(table: Uint32Array, line: number, column: number): number {
@@ -22,40 +22,62 @@ export function rowAt(table: Uint32Array, line: number, column: number): number 
   return low;
 }
 
-function decodeBlock(block: Uint8Array): Uint32Array {
-  const rows = [0, 0, 0, 0];
-  for (let at = 0, zigzag = 0, shift = 0; at < block.length; at++) {
-    zigzag |= (block[at] & 127) << shift;
-    shift += 7;
-    if (block[at] > 127) continue;
-    rows.push(rows[rows.length - ROW] + ((zigzag >>> 1) ^ -(zigzag & 1)));
-    zigzag = shift = 0;
-  }
-  return new Uint32Array(rows).subarray(ROW);
+const WORD_BYTES = 4;
+
+/** An instance is usually dropped after its first failure, so it reads no more of the tables than that needs. */
+const readWords = (part: number, first: number, count: number) => new Uint32Array(host.readRange(part, WORD_BYTES * first, WORD_BYTES * (first + count)).buffer);
+
+function blockAt(line: number, column: number): Uint8Array {
+  index ??= readWords(PART_LINES, 0, readWords(PART_LINES, 2, 1)[0] / WORD_BYTES); // it ends where the first block starts
+  const entry = ROW * rowAt(index, line, column);
+  return host.readRange(PART_LINES, index[entry + 2], index[entry + 3]);
 }
 
-function rowsAround(line: number, column: number): Uint32Array {
-  lines ??= host.readPart(PART_LINES);
-  const [, , indexBytes] = new Uint32Array(lines.buffer, 0, ROW);
-  const index = new Uint32Array(lines.buffer, 0, indexBytes / Uint32Array.BYTES_PER_ELEMENT);
-  const block = rowAt(index, line, column);
-  decodedBlocks[block] ??= decodeBlock(lines.subarray(index[ROW * block + 2], index[ROW * block + 3]));
-  return decodedBlocks[block];
+function fileName(file: number): string {
+  const range = readWords(PART_FILES, file, 2);
+  return decode(host.readRange(PART_FILES, range[0], range[1]));
 }
 
 function sourceOf(line: number, column: number): string {
-  files ??= JSON.parse(decode(host.readPart(PART_FILES))) as string[];
-  const rows = rowsAround(line, column);
-  const [firstLine, , file, sourceLine] = rows.subarray(ROW * rowAt(rows, line, column));
+  const block = blockAt(line, column);
+  let at = 0;
+  function difference(): number {
+    let byte = block[at++];
+    let zigzag = byte & 127;
+    for (let shift = 7; byte > 127; shift += 7) {
+      byte = block[at++];
+      zigzag |= (byte & 127) << shift;
+    }
+    return (zigzag >> 1) ^ -(zigzag & 1);
+  }
+  let rowLine = difference();
+  let rowColumn = difference();
+  let file = difference();
+  let sourceLine = difference();
+  while (at < block.length) {
+    const nextLine = rowLine + difference();
+    rowColumn += difference();
+    const isPastPosition = nextLine > line || (nextLine === line && rowColumn > column);
+    if (isPastPosition) break;
+    rowLine = nextLine;
+    file += difference();
+    sourceLine += difference();
+  }
   const advances = file & 1;
-  return `${files[file >> 1]}:${sourceLine + advances * Math.max(line - firstLine, 0)}`;
+  return `${fileName(file >> 1)}:${sourceLine + advances * Math.max(line - rowLine, 0)}`;
+}
+
+function placeAt(position: string, line: string, column: string): string {
+  if (places.size >= MAX_PLACES) places.clear();
+  if (!places.has(position)) places.set(position, sourceOf(Number(line), Number(column) - 1));
+  return places.get(position) as string;
 }
 
 /** Rewrites every position in a text, such as a stack trace. */
 export function mapPositions(text: string): string {
   if (!text.includes(BUNDLE)) return text;
   const named = text.replaceAll("at async$", "at "); // see build/awaits.mjs
-  return named.replace(/<bundle>:(\d+):(\d+)/g, (_, line, column) => sourceOf(Number(line), Number(column) - 1));
+  return named.replace(/<bundle>:(\d+):(\d+)/g, placeAt);
 }
 
 /** The frames of an error that are in the plugin or its packages, innermost first. */

@@ -109,6 +109,28 @@ func TestTypeScriptKeepsNamesWithoutNeedlessCalls(t *testing.T) {
 	}
 }
 
+func TestTypeScriptGivesTheSourceOfEachKindOfMethod(t *testing.T) {
+	t.Parallel()
+	wasm, err := compileScript(t, map[string]string{"handler.js": `let key = "b";
+		class Class {
+			a() { return 1; } [key]() { return 2; } async *[(key = "", "c")]() { return 3; } get [key + "d"]() { return 4; } "e f"() { return 5; }
+			[(() => key + "g")()]() { return 6; } [Symbol.iterator]() { return 7; } static [key + "h"]() { return 8; }
+		}
+		const object = {
+			a() { return 1; }, [key]() { return 2; }, async *[(key = "", "c")]() { return 3; }, get [key + "d"]() { return 4; }, "e f"() { return 5; },
+			[(() => key + "g")()]() { return 6; }, [Symbol.iterator]() { return 7; },
+		};
+		const methodsOf = (owner) => Reflect.ownKeys(owner).map((name) => Object.getOwnPropertyDescriptor(owner, name)).map((d) => d.get ?? d.value);
+		const methods = [...methodsOf(Class.prototype).filter((method) => method !== Class), Class.h, ...methodsOf(object)];
+		export default () => { throw new Error(methods.map((method) => /return (\d)/.exec(method)?.[1] ?? "?").join("")); };`})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got, want := run(t, load(t, wasm, guest.Options{}), plain("", "")).Settlement.FailText, ": 123456781234567"; !strings.HasSuffix(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
 func TestTypeScriptFindsLinesInEveryBlockOfItsTable(t *testing.T) {
 	t.Parallel()
 	const errorCount = 70

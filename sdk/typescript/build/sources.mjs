@@ -16,8 +16,10 @@ function findFunctions(program) {
     Function({ start, end }, _, ancestors) {
       const parent = /** @type {any} */ (ancestors.at(-2));
       const isMethod = parent.type === "MethodDefinition" || parent.method || parent.kind === "get" || parent.kind === "set";
+      // In a class, the engine reports the last token of a computed key.
+      const isAfterKey = parent.type === "MethodDefinition" && parent.computed;
       if (!isMethod) found.push({ at: start, start, end });
-      else if (parent.kind !== "constructor") found.push({ at: parent.key.start, start: parent.start + (parent.static ? "static ".length : 0), end });
+      else if (parent.kind !== "constructor") found.push({ at: isAfterKey ? start : parent.key.start, start: parent.start + (parent.static ? "static ".length : 0), end });
     },
     Class({ start, end, body }) {
       const ownConstructor = body.body.find((member) => "kind" in member && member.kind === "constructor");

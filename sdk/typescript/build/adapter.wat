@@ -91,11 +91,14 @@
 
 ;; Copies a part of the payload to the heap, and sets $length. The payload is a passive segment, so unused parts cost an instance nothing.
 ;; It begins with the offset and length of each part.
-(func $part (param $index i32) (result i32) (local $at i32)
+(func $part (param $index i32) (result i32)
   (memory.init $payload (global.get $cell) (i32.shl (local.get $index) (i32.const 3)) (i32.const 8))
   (global.set $length (i32.load offset=4 (global.get $cell)))
-  (local.set $at (call $malloc (i32.add (global.get $length) (i32.const 1))))
-  (memory.init $payload (local.get $at) (i32.load (global.get $cell)) (global.get $length))
+  (call $copyPayload (i32.load (global.get $cell)) (global.get $length)))
+
+(func $copyPayload (param $offset i32) (param $size i32) (result i32) (local $at i32)
+  (local.set $at (call $malloc (i32.add (local.get $size) (i32.const 1))))
+  (memory.init $payload (local.get $at) (local.get $offset) (local.get $size))
   (local.get $at))
 
 ;; Returns the code of a part that is bytecode. If preload.mjs has read it already, the part is the 8 bytes of the result.
@@ -131,9 +134,8 @@
 (func $native.readRange (param i32 i64 i32) (param $argv i32) (result i64) (local $start i32) (local $size i32) (local $at i32)
   (local.set $start (i32.wrap_i64 (call $int64Of (i64.load offset=8 (local.get $argv)))))
   (local.set $size (i32.sub (i32.wrap_i64 (call $int64Of (i64.load offset=16 (local.get $argv)))) (local.get $start)))
-  (local.set $at (call $malloc (i32.add (local.get $size) (i32.const 1))))
   (memory.init $payload (global.get $cell) (i32.shl (i32.load (local.get $argv)) (i32.const 3)) (i32.const 4))
-  (memory.init $payload (local.get $at) (i32.add (i32.load (global.get $cell)) (local.get $start)) (local.get $size))
+  (local.set $at (call $copyPayload (i32.add (i32.load (global.get $cell)) (local.get $start)) (local.get $size)))
   (call $valueOf (local.get $at) (local.get $size) (i32.const 1))
   (call $free (local.get $at)))
 

@@ -63,7 +63,7 @@ const compileAbsent = (name, remedy) =>
   toBytecode(`throw new DOMException(${JSON.stringify(`the build left out ${name}, because no code names it: ${remedy}`)}, "NotSupportedError")`, "parley", "script");
 
 /**
- * Parsing is the slowest step of a build, so one syntax tree serves both uses.
+ * Parsing is slow, so one syntax tree serves both uses.
  * @param {string} linked
  * @param {number} firstPage the number of the source's first page in the payload
  */

@@ -1,6 +1,7 @@
 // Turns a source map into the tables that runtime/stack.ts searches.
 import querystring from "node:querystring";
 import { decode } from "@jridgewell/sourcemap-codec";
+import { appendLeb128 } from "./wasm.mjs";
 
 /** A search decodes one block. */
 const ROWS_PER_BLOCK = 32;
@@ -32,15 +33,8 @@ function rowsOf(mappings) {
   return rows;
 }
 
-/**
- * @param {number[]} bytes
- * @param {number} n
- */
-function appendZigzag(bytes, n) {
-  let rest = (n << 1) ^ (n >> 31);
-  for (; rest > 127; rest >>>= 7) bytes.push((rest & 127) | 128);
-  bytes.push(rest);
-}
+/** @param {number} n */
+const zigzag = (n) => (n << 1) ^ (n >> 31);
 
 /**
  * Returns an index, and then blocks of rows. The index has four uint32 for each block: its first line and column, and the offsets of its start and
@@ -57,7 +51,7 @@ export function lineTable(mappings) {
     const start = index.byteLength + blocks.length;
     let previous = [0, 0, 0, 0];
     for (const row of own) {
-      for (let field = 0; field < row.length; field++) appendZigzag(blocks, row[field] - previous[field]);
+      for (let field = 0; field < row.length; field++) appendLeb128(blocks, zigzag(row[field] - previous[field]));
       previous = row;
     }
     index.set([own[0][0], own[0][1], start, index.byteLength + blocks.length], 4 * block);

@@ -4,12 +4,18 @@ export const SECTION = { type: 1, import: 2, function: 3, table: 4, memory: 5, g
 
 const HEADER_BYTES = 8;
 
-/** @param {number} n */
-export function leb128(n) {
-  const bytes = [];
+/**
+ * @param {number[]} bytes
+ * @param {number} n
+ */
+export function appendLeb128(bytes, n) {
   for (; n > 127; n >>>= 7) bytes.push((n & 127) | 128);
-  return Buffer.from([...bytes, n]);
+  bytes.push(n);
+  return bytes;
 }
+
+/** @param {number} n */
+export const leb128 = (n) => Buffer.from(appendLeb128([], n));
 
 /** @param {Buffer} content */
 export const sized = (content) => Buffer.concat([leb128(content.length), content]);

@@ -61,6 +61,14 @@ export function variantFor({ path, importer }) {
  */
 const withOrderedWrites = (source) => source.replace("process.nextTick(emitConstructNT, stream)", "emitConstructNT(stream)");
 
+const PERCENT_ESCAPES = Array.from({ length: 256 }, (_, byte) => `%${Buffer.of(byte).toString("hex").toUpperCase()}`);
+
+/**
+ * unenv computes these for querystring and url at each start, which takes as long as loading all of node:fs.
+ * @param {string} source
+ */
+const withReadyEscapes = (source) => source.replace(/^const hexTable = .*\nfor .*/m, `const hexTable = "${PERCENT_ESCAPES}".split(",");\n`);
+
 /** @type {Map<string, Promise<import("esbuild").ResolveResult>>} Each call of bundler.resolve reads the folders up to the root again. */
 const resolved = new Map();
 
@@ -93,7 +101,7 @@ export const nodeModules = {
       return errors.length > 0 ? { errors } : locate(path);
     });
     bundler.onLoad({ filter: /^/, namespace: NAMESPACE }, ({ pluginData: { file } }) => ({
-      contents: withOrderedWrites(readFileSync(file, "utf8")).replace(/^\/\/# sourceMappingURL=.*/m, ""), // its sources would have the toolchain's path
+      contents: withReadyEscapes(withOrderedWrites(readFileSync(file, "utf8"))).replace(/^\/\/# sourceMappingURL=.*/m, ""), // its sources would have the toolchain's path
       loader: file.endsWith(".ts") ? "ts" : file.endsWith(".json") ? "json" : "js",
       resolveDir: dirname(file),
     }));

@@ -123,6 +123,8 @@
   (if (call $JS_ResolveModule (global.get $ctx) (local.get $code)) (then (return (global.get $EXCEPTION))))
   (call $JS_EvalFunction (global.get $ctx) (local.get $code)))
 
+(func $runPart (export "runPart") (param $index i32) (drop (call $orTrap (call $evaluate (local.get $index)))))
+
 (func $native.evaluatePart (param i32 i64 i32) (param $argv i32) (result i64)
   (call $evaluate (i32.load (local.get $argv))))
 

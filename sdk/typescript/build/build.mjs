@@ -20,6 +20,8 @@ import { WORKFLOW_CALL } from "./workflow.mjs";
 /** As in runtime/host.ts. */
 const FIRST_POLYFILL = 4;
 
+const POLYFILLS = Object.keys(JSON.parse(readFileSync(new URL("../web/globals.json", import.meta.url), "utf8")));
+
 /** `plugin inspect` lists the capability of each of these imports, so a module has one only if its code names the method. */
 const privileged = { queue_peek: /\bpeekQueue\b/, conversation_end: /\bendConversation\b/, queue_enable: /\benableQueue\b/ };
 
@@ -63,6 +65,18 @@ const compileAbsent = (name, remedy) =>
   toBytecode(`throw new DOMException(${JSON.stringify(`the build left out ${name}, because no code names it: ${remedy}`)}, "NotSupportedError")`, "parley", "script");
 
 /**
+ * A failed attempt costs a new instance, which would load these again for node:http and its clients.
+ * @param {Buffer[]} polyfills
+ * @param {boolean} mayReplacePromise as a workflow or a plugin with spans does when it starts. The streams copy its methods when they load.
+ */
+async function setupForHttp(polyfills, mayReplacePromise) {
+  const names = ["blob", "buffer", "events", "headers", "url"];
+  if (!mayReplacePromise) names.push("streams");
+  const compile = async () => toBytecode(`${await bundleSdk("web/preload.ts")}.preload(${JSON.stringify(names)})`, "parley", "script");
+  return { script: await cached(["preload", ...names].join("-"), compile), loaded: names.map((name) => polyfills[POLYFILLS.indexOf(name)]) };
+}
+
+/**
  * Parsing is slow, so one syntax tree serves both uses.
  * @param {string} linked
  * @param {number} firstPage the number of the source's first page in the payload
@@ -86,11 +100,12 @@ try {
   const { code: unlinked, bundle, environment, members, warning, lines, files } = await bundlePlugin(realpathSync(dir), entry);
   if (warning) writeFileSync(`${out}.warning`, warning);
   const hasFiles = bundle.includes("parley/web/fs/system.ts");
+  const hasHttp = bundle.includes("parley/web/http/request.ts");
   /** @type {Record<string, boolean | undefined>} Polyfills that other code loads, whether or not they have a global. */
-  const loadedByCode = { buffer: hasFiles, environment: environment !== "" || namesParseArgs(bundle) || namesProcess(bundle) };
+  const loadedByCode = { buffer: hasFiles || hasHttp, environment: environment !== "" || namesParseArgs(bundle) || namesProcess(bundle) };
   const polyfills = [];
   let prelude = `${BRIDGE}.usedMembers = ${JSON.stringify(members)};${timerPrelude(bundle)}${environment}`; // it shares the bundle's first line, which has no source position
-  for (const name of Object.keys(JSON.parse(readFileSync(new URL("../web/globals.json", import.meta.url), "utf8")))) {
+  for (const name of POLYFILLS) {
     const optional = onDemand[name];
     const wanted = optional?.isNeeded(bundle) ?? loadedByCode[name] ?? true;
     if (wanted || loadedByCode[name]) polyfills.push(await cached(name, () => compilePolyfill(name)));
@@ -106,7 +121,9 @@ try {
   if (!usesOpenTelemetry(bundle)) omitted.push(...TELEMETRY_FUNCTIONS);
   if (!hasFiles) omitted.push("files");
   const engine = await cached(["engine", ...omitted].join("-"), async () => buildEngine(await compileRuntime(), omitted));
-  writeFileSync(out, finishModule(engine, [bytecode, lines, files, table, ...ofSdk, ...assets, ...pages], polyfills));
+  const hasPreparedAwaits = unlinked !== bundle;
+  const setup = hasHttp ? await setupForHttp(polyfills, hasPreparedAwaits) : undefined;
+  writeFileSync(out, finishModule(engine, [bytecode, lines, files, table, ...ofSdk, ...assets, ...pages], polyfills, setup));
 } catch (error) {
   if (!(error instanceof BuildError)) throw error;
   for (const line of error.message.split("\n")) console.error(`error: ${line}`);

@@ -15,9 +15,10 @@ const NOW_MICROSECONDS = 1_234_567_890_123_457n;
  * Returns the parts of memory from `start` on that are not zero.
  * @param {Buffer} memory
  * @param {number} start
+ * @param {number} longestGap
  */
-export function segmentsOf(memory, start) {
-  const gap = Buffer.alloc(LONGEST_GAP + 1);
+export function segmentsOf(memory, start, longestGap = LONGEST_GAP) {
+  const gap = Buffer.alloc(longestGap + 1);
   const segments = [];
   for (let at = start; at < memory.length; at++) {
     if (memory[at] === 0) continue;

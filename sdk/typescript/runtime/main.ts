@@ -60,6 +60,8 @@ const bridge = {
   },
   helper,
   readLocaleData,
+  /** For web/preload.ts. */
+  deferredToStart: [] as (() => void)[],
   /** By Node module; see usedMembers in build/modules.mjs. */
   usedMembers: {} as Record<string, string[] | undefined>,
   register(exported: Plugin) {
@@ -92,6 +94,7 @@ function packagePrefix(thrown: unknown): string {
 }
 
 function start(): void {
+  for (const run of bridge.deferredToStart.splice(0)) run();
   replacePerformance();
   const ending = settle((async () => host.evaluatePart(PART_PLUGIN))());
   if (ending.state === "rejected") crash(packagePrefix(ending.reason), ending.reason);

@@ -1,0 +1,63 @@
+//go:build sdks
+
+package sdks
+
+import (
+	"bytes"
+	"strings"
+	"testing"
+
+	"parley/host/guest"
+)
+
+// largeCode takes a plugin past the size from which the build preloads it.
+var largeCode = "export function unused(list) {\n" + strings.Repeat("list.push(list.length * list.first + list.second);\n", 20_000) + "}\n"
+
+const importsHTTP = `export { get } from "node:http";`
+
+func TestTypeScriptPreloadsPolyfillsOnlyForNodeHTTP(t *testing.T) {
+	t.Parallel()
+	// URL and Buffer look characters and encodings up in collections, whose hashes differ in each instance.
+	const script = `
+		const preloaded = ["Headers", "TransformStream"].filter((name) => !Object.getOwnPropertyDescriptor(globalThis, name).get);
+		export default () => {
+			const url = new URL("http://a|b@h/{ }?<#>"), form = new URLSearchParams("a=%zz!");
+			const event = new Event("x"), target = new EventTarget();
+			target.addEventListener("x", (seen) => form.set("same", seen === event));
+			target.dispatchEvent(event);
+			const isNative = [Map.prototype.set, WeakMap.prototype.set, Set.prototype.add, WeakSet.prototype.add].every(({ name }) => name);
+			throw new Error([url, form, Buffer.of(255).toString("base64url"), isNative, preloaded].join(" "));
+		};`
+	for imports, preloaded := range map[string]string{"": "", importsHTTP: " Headers,TransformStream"} {
+		files := map[string]string{"handler.js": imports + largeCode + script}
+		wasm, err := compileScript(t, files)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if again, err := compileScript(t, files); err != nil || !bytes.Equal(again, wasm) {
+			t.Errorf("%q: a second build differs: %v", imports, err)
+		}
+		p := load(t, wasm, guest.Options{})
+		want := ": http://a%7Cb@h/%7B%20%7D?%3C#%3E a=%25zz%21&same=true _w true" + preloaded
+		for range 20 { // each failure ends its instance
+			if got := run(t, p, plain("", "")).Settlement.FailText; !strings.HasSuffix(strings.TrimSpace(got), want) {
+				t.Fatalf("%q: got %q, want the suffix %q", imports, got, want)
+			}
+		}
+	}
+}
+
+func TestTypeScriptPreloadingKeepsTheScopeInStreams(t *testing.T) {
+	t.Parallel()
+	wasm, err := compileScript(t, map[string]string{"handler.js": importsHTTP + largeCode + `
+		import { AsyncLocalStorage } from "node:async_hooks";
+		const storage = new AsyncLocalStorage();
+		export default (_, unit) => storage.run("kept", async () => {
+			const stream = new ReadableStream({ async start() {}, pull: (controller) => controller.enqueue(String(storage.getStore())) });
+			unit.send("own", (await stream.getReader().read()).value);
+		});`})
+	if err != nil {
+		t.Fatal(err)
+	}
+	wantSent(t, run(t, load(t, wasm, guest.Options{}), plain("", "")), "kept")
+}

@@ -71,20 +71,18 @@ func TestTypeScriptModuleHasOnlyWhatItUses(t *testing.T) {
 // TestTypeScriptReadsALargeBundleAtBuildTime also covers the compact forms of its source and its line table.
 func TestTypeScriptReadsALargeBundleAtBuildTime(t *testing.T) {
 	t.Parallel()
-	const lines = 20_000
-	wasm, err := compileScript(t, map[string]string{"handler.js": "export function unused(list) {\n" +
-		strings.Repeat("list.push(list.length * list.first + list.second);\n", lines) + `}
-		const twice = (n) => 2 * n, seed = Math.random(), leftToRead = globalThis[Symbol.for("parley")].host.readPart(0).length;
+	wasm, err := compileScript(t, map[string]string{"handler.js": largeCode +
+		`const twice = (n) => 2 * n, seed = Math.random(), leftToRead = globalThis[Symbol.for("parley")].host.readPart(0).length;
 		export default () => { throw new Error([twice, leftToRead, seed].join(" ")); };`})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if bytes.Count(wasm, []byte("list.second")) > lines/10 || len(wasm) > 2_600_000 {
+	if bytes.Count(wasm, []byte("list.second")) > largeCodeStatements/10 || len(wasm) > 2_600_000 {
 		t.Errorf("the module has %d bytes", len(wasm))
 	}
 	p := load(t, wasm, guest.Options{})
 	first, second := run(t, p, plain("", "")).Settlement.FailText, run(t, p, plain("", "")).Settlement.FailText
-	if want := fmt.Sprintf("Error at handler.js:%d: (n) => 2 * n 8 0.", lines+4); !strings.HasPrefix(first, want) || first == second {
+	if want := fmt.Sprintf("Error at handler.js:%d: (n) => 2 * n 8 0.", largeCodeStatements+4); !strings.HasPrefix(first, want) || first == second {
 		t.Errorf("two instances gave %q and %q, want %q and numbers that differ", first, second, want)
 	}
 }

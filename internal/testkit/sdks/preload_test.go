@@ -10,8 +10,10 @@ import (
 	"parley/host/guest"
 )
 
+const largeCodeStatements = 20_000
+
 // largeCode takes a plugin past the size from which the build preloads it.
-var largeCode = "export function unused(list) {\n" + strings.Repeat("list.push(list.length * list.first + list.second);\n", 20_000) + "}\n"
+var largeCode = "export function unused(list) {\n" + strings.Repeat("list.push(list.length * list.first + list.second);\n", largeCodeStatements) + "}\n"
 
 const importsHTTP = `export { get } from "node:http";`
 

@@ -3,8 +3,8 @@ import querystring from "node:querystring";
 import { decode } from "@jridgewell/sourcemap-codec";
 import { appendLeb128 } from "./wasm.mjs";
 
-/** A search decodes one block. */
-const ROWS_PER_BLOCK = 32;
+/** A failed attempt decodes a block for each frame of its error. Shorter blocks make the index larger. */
+const ROWS_PER_BLOCK = 12;
 
 /**
  * Returns rows of bundle line, bundle column, file and source line. Lines count from 1. The file's number is doubled, and odd if both lines

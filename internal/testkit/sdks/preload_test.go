@@ -54,6 +54,7 @@ func TestTypeScriptPreloadingKeepsTheScopeInStreams(t *testing.T) {
 	wasm, err := compileScript(t, map[string]string{"handler.js": importsHTTP + largeCode + `
 		import { AsyncLocalStorage } from "node:async_hooks";
 		const storage = new AsyncLocalStorage();
+		if (Object.getOwnPropertyDescriptor(globalThis, "TransformStream").get) throw new Error("the streams were not preloaded");
 		export default (_, unit) => storage.run("kept", async () => {
 			const stream = new ReadableStream({ async start() {}, pull: (controller) => controller.enqueue(String(storage.getStore())) });
 			unit.send("own", (await stream.getReader().read()).value);

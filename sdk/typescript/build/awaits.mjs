@@ -53,5 +53,5 @@ export async function prepareAwaits(bundle, bundleMap, bridge) {
   const prelude = calls.map(([name, isNeeded]) => (isNeeded ? `${bridge}.${name}(); ` : "")).join("");
   const runAsync = `${bridge}.${hasScopes ? "runAsyncInScope" : "runAsync"}`;
   const { code, map } = hasScopes || tracks ? await withObservableAwaits(bundle, bundleMap, runAsync) : { code: bundle, map: bundleMap };
-  return { code: prelude + code, map };
+  return { code: prelude + code, map, promises: { hasScopes, areTracked: tracks } };
 }

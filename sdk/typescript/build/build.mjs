@@ -67,13 +67,13 @@ const compileAbsent = (name, remedy) =>
 /**
  * A failed attempt costs a new instance, which would load these again for node:http and its clients.
  * @param {Buffer[]} polyfills
- * @param {boolean} mayReplacePromise as a workflow or a plugin with spans does when it starts. The streams copy its methods when they load.
+ * @param {{hasScopes: boolean, areTracked: boolean}} promises The streams copy Promise and its methods when they load.
  */
-async function setupForHttp(polyfills, mayReplacePromise) {
+async function setupForHttp(polyfills, { hasScopes, areTracked }) {
   const names = ["blob", "buffer", "events", "headers", "url"];
-  if (!mayReplacePromise) names.push("streams");
-  const compile = async () => toBytecode(`${await bundleSdk("web/preload.ts")}.preload(${JSON.stringify(names)})`, "parley", "script");
-  return { script: await cached(["preload", ...names].join("-"), compile), loaded: names.map((name) => polyfills[POLYFILLS.indexOf(name)]) };
+  if (!areTracked) names.push("streams"); // tracking replaces Promise while the workflow runs
+  const compile = async () => toBytecode(`${await bundleSdk("web/preload.ts")}.preload(${JSON.stringify(names)}, ${hasScopes})`, "parley", "script");
+  return { script: await cached(["preload", ...names, hasScopes].join("-"), compile), loaded: names.map((name) => polyfills[POLYFILLS.indexOf(name)]) };
 }
 
 /**
@@ -97,7 +97,7 @@ setFlagsFromString("--wasm-tiering-budget=100000000");
 
 const [dir, entry, out] = process.argv.slice(2);
 try {
-  const { code: unlinked, bundle, environment, members, warning, lines, files } = await bundlePlugin(realpathSync(dir), entry);
+  const { code: unlinked, bundle, environment, members, promises, warning, lines, files } = await bundlePlugin(realpathSync(dir), entry);
   if (warning) writeFileSync(`${out}.warning`, warning);
   const hasFiles = bundle.includes("parley/web/fs/system.ts");
   const hasHttp = bundle.includes("parley/web/http/request.ts");
@@ -121,8 +121,7 @@ try {
   if (!usesOpenTelemetry(bundle)) omitted.push(...TELEMETRY_FUNCTIONS);
   if (!hasFiles) omitted.push("files");
   const engine = await cached(["engine", ...omitted].join("-"), async () => buildEngine(await compileRuntime(), omitted));
-  const hasPreparedAwaits = unlinked !== bundle;
-  const setup = hasHttp ? await setupForHttp(polyfills, hasPreparedAwaits) : undefined;
+  const setup = hasHttp ? await setupForHttp(polyfills, promises) : undefined;
   writeFileSync(out, finishModule(engine, [bytecode, lines, files, table, ...ofSdk, ...assets, ...pages], polyfills, setup));
 } catch (error) {
   if (!(error instanceof BuildError)) throw error;

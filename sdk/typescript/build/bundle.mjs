@@ -160,7 +160,7 @@ export async function bundlePlugin(dir, entry) {
   // The bundler warns only of the plugin's own code, as for a key that an object has twice.
   const lacking = warningsAbout(missing.filter(({ importer }) => !isOfClient(importer)), bundle);
   const warning = [...warnings.slice(0, MAX_WARNINGS).map(explain), ...lacking, ...globalWarnings(bundle), ...cryptoWarnings(bundle, members.crypto), ...browserWarnings(bundle, forNode)].join("; ");
-  const { code, map } = await prepareAwaits(bundle, bundleMap, BRIDGE);
+  const { code, map, promises } = await prepareAwaits(bundle, bundleMap, BRIDGE);
   const { sources: files, mappings } = JSON.parse(map);
-  return { code, bundle, environment, members, warning, files: fileTable(files), lines: lineTable(mappings) };
+  return { code, bundle, environment, members, promises, warning, files: fileTable(files), lines: lineTable(mappings) };
 }

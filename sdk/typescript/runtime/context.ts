@@ -57,8 +57,12 @@ export const runAsyncInScope: typeof runAsync = (self, args, body) => {
   return runAsync(self, args, () => ({ next: resume("next"), throw: resume("throw") }) as Generator);
 };
 
-/** Runs before the plugin's modules, which may copy these functions. */
+let isCarrying = false;
+
+/** Runs before the plugin's modules and preloaded polyfills, which may copy these functions. */
 export function carryScopes(): void {
+  if (isCarrying) return;
+  isCarrying = true;
   wrapThen(
     (engineThen) =>
       function then(this: Promise<unknown>, onFulfilled, onRejected) {

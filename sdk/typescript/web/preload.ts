@@ -21,7 +21,8 @@ function watchEntries({ prototype }: { prototype: object }, method: "add" | "set
   };
 }
 
-export function preload(polyfills: (keyof typeof globals)[]): void {
+export function preload(polyfills: (keyof typeof globals)[], hasScopes: boolean): void {
+  if (hasScopes) bridge.carryScopes();
   const watches = [watchEntries(Map, "set"), watchEntries(WeakMap, "set"), watchEntries(Set, "add"), watchEntries(WeakSet, "add")];
   for (const name of polyfills) {
     const [lazyGlobal] = globals[name];

@@ -202,6 +202,16 @@ func TestTypeScriptAgentForgetsTheCallsOfEarlierAttempts(t *testing.T) {
 	}
 }
 
+func TestTypeScriptQueuedRequestKeepsItsScope(t *testing.T) {
+	t.Parallel()
+	dir := writeScript(t, map[string]string{"handler.js": `import http from "node:http"; import { AsyncLocalStorage } from "node:async_hooks";
+		const agent = new http.Agent({ maxSockets: 1 }), storage = new AsyncLocalStorage();
+		const storeInCallback = (url) => new Promise((resolve) => http.get(url, { agent }, () => resolve(storage.getStore())));
+		export default async (message, unit) => unit.send("own", String(await Promise.all([1, 2, 3].map((n) => storage.run(n, storeInCallback, message.text())))));`})
+	p, api := loadCaller(t, dir, http.NotFoundHandler(), guest.Options{})
+	wantSent(t, run(t, p, plain("", api)), "1,2,3")
+}
+
 func TestTypeScriptKnowsItsMemoryLimit(t *testing.T) {
 	t.Parallel()
 	wasm, err := pluginbuild.Compile(t.Context(), writeScript(t, map[string]string{"handler.js": `import { freemem, totalmem } from "node:os";

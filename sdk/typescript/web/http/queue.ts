@@ -43,7 +43,9 @@ function connectIfRoom(agent: Limits, { open }: Queue, entry: Entry): boolean {
 export function inTurn(agent: Limits, request: ClientRequest, origin: string, connect: () => void): void {
   if (request.destroyed) return;
   const queue = queueOf(agent);
-  const entry = { request, origin, connect };
+  const { currentScope, within } = bridge.telemetry;
+  const scope = currentScope();
+  const entry = { request, origin, connect: () => within(scope, connect) };
   const leave = () => {
     queue.open = queue.open.filter((other) => other !== entry);
     queue.waiting = queue.waiting.filter((other) => other !== entry);

@@ -1,12 +1,8 @@
-// Lets the AWS SDK take a Blob or a web stream as a body, gives downloads the methods of a web stream, and keeps it off node:http2.
-import { LENGTH } from "../../runtime/pieces";
+// Gives the AWS SDK's clients the middleware of aws-bodies.ts, and keeps them off node:http2.
 import { unsupported } from "../../runtime/unsupported";
 import { bridge } from "../bridge";
-import { addWebMethods, isBlob, isWebStream, toNodeStream } from "./streams";
-
-type Members = Record<string, unknown>;
-type Handler = (args: { input: Members }) => Promise<{ output?: Members }>;
-type Exchange = (args: { request: { path: string; headers: Members } }) => Promise<{ response: Members }>;
+import { convertBodies, type Derivers, type Handler, ignoreDerivedErrors, type Members, receiveBody, restoreBlob, sendBody } from "./aws-bodies";
+import { isBlob, isWebStream, toNodeStream } from "./streams";
 
 interface Transport {
   metadata?: { handlerProtocol?: string };
@@ -15,30 +11,16 @@ interface Transport {
 }
 
 interface Client {
-  config: { requestHandler?: Transport };
+  config: Derivers & { requestHandler?: Transport };
   middlewareStack: { add(middleware: unknown, options: object): void };
   send(...args: unknown[]): unknown;
 }
-
-const middleware = (next: Handler): Handler => (args) => {
-  let { input } = args;
-  for (const name in input) {
-    const value = input[name];
-    const length = isBlob(value) ? value.size : Object(value)[LENGTH];
-    if (length !== undefined) input = { ...input, ContentLength: input.ContentLength ?? length };
-    if (isBlob(value) || isWebStream(value)) input = { ...input, [name]: toNodeStream(value) };
-  }
-  return next({ ...args, input }).then((result) => {
-    for (const name in result.output) addWebMethods(result.output[name]);
-    return result;
-  });
-};
 
 /**
  * For a transport such as FetchHttpHandler. With fetch, the key a/../b would name the object b, and an object that is stored with a
  * Content-Encoding would arrive decompressed and fail its checksum.
  */
-const aroundFetch = (next: Exchange): Exchange => async (args) => {
+const aroundFetch = (next: Handler): Handler => async (args) => {
   const { request } = args;
   if (/\/\.\.?(?:\/|$)/.test(request.path)) throw unsupported("A key with the segment . or .., which fetch would remove,", "remove the client's requestHandler");
   request.headers["accept-encoding"] ??= "identity, *;q=0";
@@ -50,8 +32,12 @@ const aroundFetch = (next: Exchange): Exchange => async (args) => {
 
 const usesFetch = (transport: object | null): boolean => transport !== null && (transport.constructor?.name === "FetchHttpHandler" || usesFetch(Object.getPrototypeOf(transport)));
 
-function prepare({ config: { requestHandler: transport = {} }, middlewareStack }: Client): void {
-  middlewareStack.add(middleware, { step: "initialize", priority: "high" });
+function prepare({ config, middlewareStack }: Client): void {
+  const { requestHandler: transport = {} } = config;
+  ignoreDerivedErrors(config);
+  middlewareStack.add(convertBodies, { step: "initialize", priority: "high" });
+  middlewareStack.add(restoreBlob, { step: "build", priority: "low" });
+  middlewareStack.add((next: Handler) => sendBody(receiveBody(next)), { step: "deserialize", priority: "low" });
   if (usesFetch(transport)) middlewareStack.add(aroundFetch, { step: "deserialize", priority: "low" });
   // The build for browsers throws after requestTimeout, where that for Node only logs a warning.
   else if (!transport.config) transport.configProvider &&= transport.configProvider.then((given) => ({ ...given, throwOnRequestTimeout: given?.throwOnRequestTimeout ?? true }));

@@ -7,7 +7,7 @@ import { acceptsGzip, DECOMPRESSED } from "../http/encoding";
 import { fromFailure } from "../http/errors";
 import { restoredHeaders } from "../http/headers";
 import { toBuffer } from "../node/bytes";
-import { addWebMethods, isBlob, isWebForm, isWebStream, toNodeStream } from "./streams";
+import { adaptDownload, ignore, isBlob, isWebForm, isWebStream, toNodeStream } from "./streams";
 
 // biome-ignore lint/suspicious/noExplicitAny: the toolchain does not have the package, or its types
 type Untyped = any;
@@ -26,7 +26,14 @@ function needsFetch(config: Untyped): boolean {
   return isUpload && maxRedirects !== 0 && decompress !== false && !(httpAgent || httpsAgent || proxy || transport || socketPath);
 }
 
+/** The fetch adapter of versions such as 1.7 would send a form without its boundary. */
+function setTypeOfForm({ data, headers }: Untyped): void {
+  if (isWebForm(data)) headers.setContentType(false); // fetch sets it
+  else if (data?.getBoundary && !headers.hasContentType(/boundary=/)) headers.set(data.getHeaders());
+}
+
 function forFetch(config: Untyped): Untyped {
+  setTypeOfForm(config);
   const timeout = Number(config.timeout);
   return { ...config, ...(isWithinLimit(config) && { maxBodyLength: -1 }), ...(timeout > 0 && { fetchOptions: { ...config.fetchOptions, [TIMEOUT]: timeout } }) };
 }
@@ -85,8 +92,12 @@ function keepCallers({ prototype }: Untyped): void {
 function forHttp(config: Untyped): Untyped {
   const { data, headers, decompress } = config;
   if (decompress !== false && acceptsGzip(headers.get("Accept-Encoding"))) headers.set("Accept-Encoding", DECOMPRESSED);
+  if (typeof data?.pipe === "function") data.on("error", ignore); // axios listens only for the first
   return isWebStream(data) ? { ...config, data: toNodeStream(data) } : config;
 }
+
+/** The JSON of the fetch adapter's request. That of node:http has cycles, so a response could not be logged or stored. */
+const withoutCycles = () => ({});
 
 /**
  * `usesFetch` is set if the plugin chose the build for browsers, and `wantsArrayBuffer` if its code cannot do with the Buffer that Node gives
@@ -108,13 +119,14 @@ export function adapt(axios: Untyped, { usesFetch, wantsArrayBuffer }: Record<st
     const { responseType } = config;
     const viaFetch = (given: Untyped) => axios.getAdapter("fetch", given)(forFetch(given));
     const answer = usesFetch ? viaFetch(config) : needsFetch(config) ? asOnNode(viaFetch, config) : viaHttp(forHttp(config));
-    if (responseType !== "stream" && responseType !== "arraybuffer") return answer;
     const convert = (response: Untyped) => {
+      if (response?.request?.res) response.request.toJSON = withoutCycles;
+      if (responseType !== "stream" && responseType !== "arraybuffer") return response;
       const body = response?.data;
       if (isWebStream(body)) response.data = toNodeStream(body);
       else if (body instanceof ArrayBuffer && !wantsArrayBuffer) response.data = toBuffer(new Uint8Array(body));
       else if (body instanceof Uint8Array && wantsArrayBuffer) response.data = new Uint8Array(body).buffer;
-      addWebMethods(response?.data);
+      adaptDownload(response?.data);
       return response;
     };
     return answer.then(convert, (error: Untyped) => {

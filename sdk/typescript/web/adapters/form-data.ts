@@ -1,11 +1,20 @@
 // Lets a form of the package form-data take a Blob, and be the body of the global fetch.
 import { LENGTH } from "../../runtime/pieces";
 import { toBuffer } from "../node/bytes";
-import { PassThrough } from "../node/stream";
-import { isBlob, toNodeStream } from "./streams";
+import { PassThrough, Readable } from "../node/stream";
+import { checkUnread, isBlob, type NodeStream, onFailure, toNodeStream } from "./streams";
 
 // biome-ignore lint/suspicious/noExplicitAny: the toolchain does not have the package, or its types
 type Untyped = any;
+
+/** A form waits for the event end or error. A stream has neither if it has failed already, or is destroyed without an error. */
+function emitAnyFailure(stream: NodeStream): void {
+  let hasEmitted = false;
+  stream.once("error", () => {
+    hasEmitted = true;
+  });
+  onFailure(stream, (error) => hasEmitted || stream.emit("error", error));
+}
 
 export function adapt({ prototype }: Untyped): void {
   if (!prototype?.getBoundary || Symbol.asyncIterator in prototype) return;
@@ -15,6 +24,10 @@ export function adapt({ prototype }: Untyped): void {
   const partsOf = new WeakMap<object, Untyped[][]>();
 
   prototype.append = function (name: string, value: unknown, given?: string | object) {
+    if (value instanceof Readable) {
+      checkUnread(value, `the field ${name}`);
+      emitAnyFailure(value);
+    }
     if (!partsOf.has(this)) partsOf.set(this, []);
     partsOf.get(this)?.push([name, value, given]);
     const options = typeof given === "string" ? { filename: given } : given;

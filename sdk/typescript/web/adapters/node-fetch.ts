@@ -1,6 +1,6 @@
 // Lets node-fetch take the global Request and the web's bodies, and gives its responses what those of the global fetch have.
 import { acceptsGzip, DECOMPRESSED_AND_NAMED, FORMER_ENCODING } from "../http/encoding";
-import { addWebMethods, isBlob, isWebForm, isWebStream, toNodeStream } from "./streams";
+import { adaptDownload, failCallWith, isAsyncIterable, isBlob, isWebForm, isWebStream, toNodeStream } from "./streams";
 
 // biome-ignore lint/suspicious/noExplicitAny: the toolchain does not have the package, or its types
 type Untyped = any;
@@ -27,6 +27,7 @@ export function adapt(nodeFetch: Untyped, NodeResponse: Untyped, { usesFetch }: 
     const headers = new NodeHeaders(init?.headers ?? input?.headers);
     const decompresses = (init?.compress ?? input?.compress) !== false && acceptsGzip(headers.get("Accept-Encoding"));
     if (decompresses) headers.set("Accept-Encoding", DECOMPRESSED_AND_NAMED);
+    if (typeof init?.body?.pipe === "function") failCallWith(init.body);
     const response = await nodeFetch(input, decompresses ? { ...init, headers } : init);
     const encoding = response.headers.get(FORMER_ENCODING);
     if (encoding) {
@@ -38,9 +39,10 @@ export function adapt(nodeFetch: Untyped, NodeResponse: Untyped, { usesFetch }: 
 
   async function adapted(input: Untyped, init?: RequestInit) {
     const body = init?.body;
-    const isOfWeb = input instanceof Request || isWebStream(body) || isWebForm(body) || isBlob(body);
+    const isWebIterable = isAsyncIterable(body) && !Object(body).pipe;
+    const isOfWeb = input instanceof Request || isWebStream(body) || isWebIterable || isWebForm(body) || isBlob(body);
     const response = await (usesFetch || isOfWeb ? viaGlobalFetch : viaHttp)(input, init);
-    addWebMethods(response.body);
+    adaptDownload(response.body);
     return response;
   }
 

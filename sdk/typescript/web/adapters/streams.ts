@@ -1,7 +1,7 @@
 // Plugins have fetch, so their code also gives web streams to clients that are written for Node's, and expects them back.
-import { Readable } from "../node/stream";
+import { finished, Readable } from "../node/stream";
 
-type NodeStream = InstanceType<typeof Readable>;
+export type NodeStream = InstanceType<typeof Readable>;
 
 /** The tag comes first, because instanceof loads a polyfill. A package's own Blob or FormData has the tag too, and is left to its client. */
 const tagOf = (value: unknown) => (typeof value === "object" && value !== null ? Reflect.get(value, Symbol.toStringTag) : undefined);
@@ -12,7 +12,38 @@ export const isWebStream = (value: unknown): value is ReadableStream => tagOf(va
 
 export const isWebForm = (value: unknown) => tagOf(value) === "FormData" && value instanceof FormData;
 
+export const isAsyncIterable = (value: unknown) => Symbol.asyncIterator in Object(value);
+
 export const toNodeStream = (body: Blob | ReadableStream): NodeStream => Readable.fromWeb(isBlob(body) ? body.stream() : body);
+
+/** A listener for errors that are reported elsewhere. */
+export const ignore = () => {};
+
+/** A client would wait for its end for ever, or send nothing. */
+export function checkUnread(stream: NodeStream, name: string): void {
+  if (stream.readableEnded) throw new TypeError(`the stream in ${name} has already been read; make a new one for each try`);
+}
+
+/** It also tells of an earlier failure, and of a stream that is destroyed without an error. */
+export function onFailure(stream: NodeStream, listener: (error: unknown) => void): void {
+  finished(stream, { writable: false }, (error: unknown) => error && listener(error));
+}
+
+/** For a client that sends a body with pipe, which passes no error on. */
+export function failCallWith(body: NodeStream): void {
+  let call: NodeStream | undefined;
+  let failure: unknown;
+  onFailure(body, (error) => {
+    failure = error;
+    call?.destroy(error);
+  });
+  const { pipe } = body;
+  body.pipe = (request: NodeStream, options?: object) => {
+    body.pipe = pipe;
+    call = request;
+    return failure ? request.destroy(failure) : body.pipe(request, options);
+  };
+}
 
 const webStreams = new WeakMap<NodeStream, ReadableStream>();
 
@@ -29,7 +60,24 @@ const WEB_METHODS = Object.fromEntries(
   ]),
 );
 
-/** Gives a Node stream the methods of a web stream too, and leaves other values alone. */
-export function addWebMethods(body: unknown): void {
-  if (body instanceof Readable) Object.assign(body as NodeStream, WEB_METHODS);
+const EVENTS_OF_READERS = ["data", "readable", "end", "error"];
+
+/** On Node, an error before the first read is uncaught, or is lost and the reader waits for ever. */
+function keepErrorForReader(body: NodeStream): void {
+  let kept: unknown;
+  const keep = (error: unknown) => {
+    kept ??= error;
+    body.destroy(error); // some clients only emit it
+  };
+  const handOver = (event: string) => {
+    if (!EVENTS_OF_READERS.includes(event)) return;
+    body.off("newListener", handOver).off("error", keep);
+    if (kept) queueMicrotask(() => body.emit("error", kept));
+  };
+  body.on("error", keep).on("newListener", handOver);
+}
+
+/** Makes a Node stream usable as a web stream too, and leaves other values alone. */
+export function adaptDownload(body: unknown): void {
+  if (body instanceof Readable) keepErrorForReader(Object.assign(body as NodeStream, WEB_METHODS));
 }

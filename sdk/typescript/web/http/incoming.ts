@@ -99,11 +99,20 @@ export class IncomingMessage extends Readable {
     );
   }
 
+  /** On Node they would wait for ever, as the bodies of node-fetch 2 do. One that has only pipe's own error listener would crash, and is left alone. */
+  #failDestinations(error: unknown): void {
+    for (const destination of [...this._readableState.pipes]) {
+      if (destination.listenerCount("error") > 1) destination.destroy?.(error);
+    }
+  }
+
   _destroy(error: unknown, done: (error?: unknown) => void): void {
     if (!this.readableEnded || !this.complete) {
       this.aborted = true;
       this.emit("aborted");
     }
+    const isUnheard = error && ["aborted", "close", "error"].every((event) => this.listenerCount(event) === 0);
+    if (isUnheard) this.#failDestinations(error);
     done(this.listenerCount("error") > 0 ? error : null);
     if (this.aborted) this.req.close(this.complete ? undefined : error);
   }

@@ -1,0 +1,97 @@
+//go:build sdks && long
+
+package sdks
+
+import (
+	"crypto/sha256"
+	"encoding/base64"
+	"io"
+	"net/http"
+	"os"
+	"path"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"parley/host/guest"
+)
+
+// writeObject answers as the key says. A key that ends in -checked has a checksum, which only the large object matches.
+func writeObject(large []byte) http.HandlerFunc {
+	checksum := sha256.Sum256(large)
+	return func(w http.ResponseWriter, r *http.Request) {
+		kind, isChecked := strings.CutSuffix(r.PathValue("key"), "-checked")
+		if isChecked {
+			w.Header().Set("X-Amz-Checksum-Sha256", base64.StdEncoding.EncodeToString(checksum[:]))
+		}
+		switch kind {
+		case "large":
+			_, _ = w.Write(large)
+		case "corrupt":
+			_, _ = io.WriteString(w, "other bytes")
+		case "cut":
+			w.Header().Set("Content-Length", "100")
+		case "stalled":
+			_ = http.NewResponseController(w).Flush()
+			<-r.Context().Done()
+		}
+	}
+}
+
+func clientStreamsMock() http.Handler {
+	mux := http.NewServeMux()
+	mux.Handle("/", serviceMock())
+	mux.Handle("GET /streams/{key}", writeObject(make([]byte, 8<<20)))
+	var wasBusy atomic.Bool
+	mux.HandleFunc("PUT /streams/{key}", func(w http.ResponseWriter, r *http.Request) {
+		body, _ := io.ReadAll(r.Body)
+		w.Header().Set("ETag", string(body))
+		if r.PathValue("key") == "busy-once" && !wasBusy.Swap(true) {
+			w.WriteHeader(http.StatusServiceUnavailable)
+		}
+	})
+	return mux
+}
+
+// TestTypeScriptClientStreams: whoever reads or uploads a stream that fails gets its error. On Node many of these hang or crash.
+func TestTypeScriptClientStreams(t *testing.T) {
+	script, err := os.ReadFile("testdata/vendors/objects/streams.js")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, packages := range []string{"objects", "older"} {
+		t.Run(packages, func(t *testing.T) {
+			dir := withPackages(t, "testdata/vendors/"+packages)
+			putFile(t, dir, "handler.ts", script)
+			p, api := loadCaller(t, dir, clientStreamsMock(), guest.Options{})
+			for verb, want := range map[string]string{
+				"readTwice": "true,true", "readSlowly": "true,8", "retriedBlob": "blob", "generators": "abc,abc", "forms": "a,a", "responsesAsJson": "200,404",
+			} {
+				t.Run(verb, func(t *testing.T) { wantSent(t, run(t, p, plain(verb, api)), want) })
+			}
+			const cut = "the response was cut short"
+			for source, want := range map[string]string{
+				"fetch": cut, "s3": cut, "s3Checked": cut, "s3ViaFetch": cut, "axios": cut, "nodeFetch": cut,
+				"s3Aborted": "aborted", "axiosAborted": "canceled", "nodeFetchAborted": "aborted",
+				"s3Corrupt": "Checksum mismatch", "generator": "no more rows", "destroyed": "Premature close",
+			} {
+				t.Run(source, func(t *testing.T) { wantEachReaderToCatch(t, p, api, source, want) })
+			}
+		})
+	}
+}
+
+func wantEachReaderToCatch(t *testing.T, p *guest.Plugin, api, source, want string) {
+	t.Helper()
+	for _, reader := range []string{"s3", "s3Unchecked", "s3ViaFetch", "axios", "axiosForm", "axiosFormViaHttp", "nodeFetch", "whole"} {
+		for _, when := range []string{"early", "late"} {
+			settlement := run(t, p, plain(path.Join("relay", source, reader, when), api)).Settlement
+			if len(settlement.Effects) == 0 {
+				t.Fatalf("%s, %s: the attempt failed: %s", reader, when, settlement.FailText)
+			}
+			if got := string(settlement.Effects[0].Message.Body); !strings.Contains(got, want) {
+				t.Errorf("%s, %s: caught %q, want %q", reader, when, got, want)
+			}
+		}
+	}
+}

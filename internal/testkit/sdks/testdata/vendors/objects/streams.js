@@ -1,0 +1,100 @@
+// Passes streams that fail between the HTTP clients. It also runs with the packages of ../older.
+import { Readable } from "node:stream";
+import { buffer } from "node:stream/consumers";
+import { GetObjectCommand, PutObjectCommand, S3Client } from "@aws-sdk/client-s3";
+import { FetchHttpHandler } from "@smithy/fetch-http-handler";
+import axios from "axios";
+import NodeFormData from "form-data";
+import nodeFetch from "node-fetch";
+
+let api;
+
+const UNCHECKED = { requestChecksumCalculation: "WHEN_REQUIRED" };
+const VIA_FETCH = { requestHandler: new FetchHttpHandler() };
+
+const clientOf = (config) => new S3Client({ endpoint: api, region: "eu-west-1", forcePathStyle: true, credentials: { accessKeyId: "mock", secretAccessKey: "mock" }, ...config });
+const get = async (Key, abortSignal, config) => (await clientOf(config).send(new GetObjectCommand({ Bucket: "streams", Key }), { abortSignal })).Body;
+const put = async (Body, config, input) => (await clientOf(config).send(new PutObjectCommand({ Bucket: "streams", Key: "a", Body, ContentLength: 100, ...input }))).ETag;
+const roundTrip = async () => (await fetch(`${api}/echo`)).text();
+
+function formOf(content, Form = NodeFormData) {
+  const form = new Form();
+  form.append("file", content.pipe || content.size ? content : Readable.fromWeb(content), "a.txt");
+  return form;
+}
+
+async function* generate(failure) {
+  yield Buffer.from("abc");
+  if (failure) throw failure;
+}
+
+const sources = {
+  fetch: async () => (await fetch(`${api}/streams/cut`)).body,
+  s3: () => get("cut"),
+  s3Checked: () => get("cut-checked"),
+  s3ViaFetch: () => get("cut-checked", undefined, VIA_FETCH),
+  s3Corrupt: () => get("corrupt-checked"),
+  s3Aborted: (signal) => get("stalled-checked", signal),
+  axios: async () => (await axios.get(`${api}/streams/cut`, { responseType: "stream" })).data,
+  axiosAborted: async (signal) => (await axios.get(`${api}/streams/stalled`, { responseType: "stream", signal })).data,
+  nodeFetch: async () => (await nodeFetch(`${api}/streams/cut`)).body,
+  nodeFetchAborted: async (signal) => (await nodeFetch(`${api}/streams/stalled`, { signal })).body,
+  generator: () => Readable.from(generate(new Error("no more rows"))),
+  destroyed() {
+    const stream = new Readable({ read: () => stream.destroy() });
+    return stream;
+  },
+};
+
+const readers = {
+  s3: (body) => put(body),
+  s3Unchecked: (body) => put(body, UNCHECKED),
+  s3ViaFetch: (body) => put(body, VIA_FETCH),
+  axios: (body) => axios.put(`${api}/echo`, body),
+  axiosForm: (body) => axios.put(`${api}/echo`, formOf(body)),
+  axiosFormViaHttp: (body) => axios.put(`${api}/echo`, formOf(body), { maxRedirects: 0 }),
+  nodeFetch: (body) => nodeFetch(`${api}/echo`, { method: "PUT", body }),
+  whole: (body) => body.transformToString?.() ?? buffer(body),
+};
+
+const verbs = {
+  /** A late reader gets a stream that may have failed already. */
+  async relay(source, reader, when) {
+    const controller = new AbortController();
+    const body = await sources[source](controller.signal);
+    if (when === "late") {
+      controller.abort();
+      await roundTrip();
+    }
+    const outcome = readers[reader](body).then(() => "no error", (error) => error.message);
+    await roundTrip();
+    controller.abort();
+    return outcome;
+  },
+  async readTwice() {
+    const body = Readable.from(generate());
+    await buffer(body);
+    return Promise.all([put, async () => formOf(body)].map((use) => use(body).catch((error) => error.message.includes("already been read"))));
+  },
+  async readSlowly() {
+    const body = await get("large-checked");
+    for (let i = 0; i < 50; i++) await roundTrip();
+    let size = 0;
+    const waited = body.readableLength < 1 << 20;
+    for await (const chunk of body) size += chunk.length;
+    return [waited, size >> 20];
+  },
+  retriedBlob: () => put(new Blob(["blob"]), UNCHECKED, { Key: "busy-once", ContentLength: undefined }),
+  generators: async () => [await put(generate(), UNCHECKED, { ContentLength: 3 }), await (await readers.nodeFetch(generate())).text()],
+  forms: () => Promise.all([FormData, NodeFormData].map(async (Form) => (await axios.post(`${api}/form`, formOf(new Blob(["a"]), Form))).data)),
+  async responsesAsJson() {
+    const responses = [await axios.get(`${api}/echo`), await axios.get(`${api}/missing`).catch((error) => error.response)];
+    return JSON.parse(JSON.stringify(responses)).map(({ status }) => status);
+  },
+};
+
+export default async (message, unit) => {
+  const [verb, ...args] = message.type.split("/");
+  api = message.text();
+  unit.send("own", String(await verbs[verb](...args)));
+};

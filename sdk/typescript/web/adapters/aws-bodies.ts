@@ -1,0 +1,104 @@
+// Lets the AWS SDK take and return the web's bodies, and makes a body that fails reject its call. On Node that call hangs, or the process crashes.
+import { LENGTH } from "../../runtime/pieces";
+import { promises, Readable } from "../node/stream";
+import { adaptDownload, checkUnread, failCallWith, ignore, isAsyncIterable, isBlob, isWebStream, type NodeStream, onFailure, toNodeStream } from "./streams";
+
+export type Members = Record<string, unknown>;
+export type Handler = (args: { input: Members; request: { path: string; headers: Members; body: unknown } }) => Promise<{ output?: Members; response: Members }>;
+
+/** The members of a client's config that derive something from an upload's stream. */
+export interface Derivers {
+  getAwsChunkedEncodingStream?(...args: unknown[]): NodeStream;
+  streamHasher?(...args: unknown[]): Promise<unknown>;
+}
+
+const blobsByStream = new WeakMap<object, Blob>();
+
+function streamOf(value: unknown): NodeStream | undefined {
+  if (value instanceof Readable) return value;
+  if (isBlob(value) || isWebStream(value)) return toNodeStream(value);
+  return isAsyncIterable(value) ? Readable.from(value) : undefined;
+}
+
+export const convertBodies = (next: Handler): Handler => async (args) => {
+  let { input } = args;
+  for (const name in input) {
+    const value = input[name];
+    const length = isBlob(value) ? value.size : Object(value)[LENGTH];
+    if (length !== undefined) input = { ...input, ContentLength: input.ContentLength ?? length };
+    const stream = streamOf(value);
+    if (!stream) continue;
+    checkUnread(stream, name);
+    if (stream.destroyed) await promises.finished(stream); // throws its error
+    if (isBlob(value)) blobsByStream.set(stream, value);
+    input = { ...input, [name]: stream.on("error", ignore) }; // sendBody reports it
+  }
+  const result = await next({ ...args, input });
+  for (const name in result.output) adaptDownload(result.output[name]);
+  return result;
+};
+
+/** Runs before the retries, which the SDK denies a stream. */
+export const restoreBlob = (next: Handler): Handler => (args) => {
+  const blob = blobsByStream.get(args.request.body as object);
+  if (blob) args.request.body = blob;
+  return next(args);
+};
+
+/** Runs for each try. The body may be an encoding of the stream in the input. */
+export const sendBody = (next: Handler): Handler => (args) => {
+  const { input, request } = args;
+  const body: NodeStream = isBlob(request.body) ? toNodeStream(request.body) : request.body;
+  if (!(body instanceof Readable)) return next(args);
+  for (const source of Object.values(input)) {
+    if (source instanceof Readable && source !== body) onFailure(source, (error) => body.destroy(error));
+  }
+  failCallWith(body);
+  return next({ ...args, request: { ...request, body } });
+};
+
+/** In versions such as 3.750, a download is piped to the stream that verifies it, which has neither backpressure nor the download's errors. */
+function connectVerifier(download: NodeStream, verifier: NodeStream): void {
+  onFailure(download, (error) => verifier.destroy(error));
+  const { _read: read, _write: write } = verifier;
+  const heldWrites: (() => void)[] = [];
+  verifier._write = (chunk: unknown, encoding: string, done: (error?: unknown) => void) =>
+    write.call(verifier, chunk, encoding, (error?: unknown) => {
+      const isFull = verifier.readableLength > verifier.readableHighWaterMark;
+      if (isFull && !error) heldWrites.push(done);
+      else done(error);
+    });
+  verifier._read = (size: number) => {
+    read.call(verifier, size);
+    heldWrites.shift()?.();
+  };
+}
+
+/** The SDK replaces a response's body with a stream that verifies it. That one can fail before the call returns. */
+export const receiveBody = (next: Handler): Handler => async (args) => {
+  const result = await next(args);
+  let body: NodeStream = result.response.body;
+  const replace = (replacement: NodeStream) => {
+    const isVerifier = replacement?.expectedChecksum && replacement !== body;
+    if (isVerifier) adaptDownload(replacement);
+    if (isVerifier && replacement.writable) connectVerifier(body, replacement);
+    body = replacement;
+  };
+  if (body instanceof Readable) Object.defineProperty(result.response, "body", { get: () => body, set: replace });
+  return result;
+};
+
+/** What is derived from a stream fails with it, and may do so before sendBody runs. */
+export function ignoreDerivedErrors(config: Derivers): void {
+  const { getAwsChunkedEncodingStream: encode, streamHasher: hash } = config;
+  if (!encode || !hash) return;
+  config.getAwsChunkedEncodingStream = (...args) => {
+    const encoded = encode(...args);
+    return encoded instanceof Readable ? encoded.on("error", ignore) : encoded;
+  };
+  config.streamHasher = (...args) => {
+    const digest = hash(...args);
+    digest.catch(ignore);
+    return digest;
+  };
+}

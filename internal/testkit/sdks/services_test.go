@@ -33,6 +33,10 @@ func serviceMock() http.Handler {
 		body, _ := io.ReadAll(r.Body)
 		_, _ = w.Write(body)
 	})
+	mux.HandleFunc("/cookies", func(w http.ResponseWriter, r *http.Request) {
+		w.Header()["Set-Cookie"] = []string{"a=1", "b=2"}
+		_, _ = io.WriteString(w, r.Header.Get("Cookie"))
+	})
 	mux.HandleFunc("POST /{$}", func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, `{"ShardId": "shard"}`) })
 	mux.HandleFunc("POST /api/1/envelope/", func(http.ResponseWriter, *http.Request) {})
 	mux.HandleFunc("POST /upload/storage/", func(w http.ResponseWriter, r *http.Request) {
@@ -101,6 +105,15 @@ func TestTypeScriptServices(t *testing.T) {
 	t.Run("web bodies", func(t *testing.T) {
 		putFile(t, dir, "handler.js", []byte(`export { default } from "./web.js";`))
 		wantSent(t, run(t, loadCallerOf(t, dir, api.URL, guest.Options{}), plain("", api.URL)), "form,stream,first,logged")
+	})
+	t.Run("alias and a package's File", func(t *testing.T) {
+		putFile(t, dir, "handler.js", []byte(`import olderFetch from "older-fetch"; import { File } from "node-fetch";
+			export default async (message, unit) => {
+				const body = new FormData();
+				body.append("file", new File(["content"], "a.txt"));
+				unit.send("own", await (await olderFetch(message.text() + "/form", { method: "POST", body })).text());
+			};`))
+		wantSent(t, run(t, loadCallerOf(t, dir, api.URL, guest.Options{}), plain("", api.URL)), "content")
 	})
 	t.Run("pinned", func(t *testing.T) {
 		putFile(t, dir, "handler.js", []byte(`export { default } from "./pinned.js";`))

@@ -43,12 +43,14 @@ function wrapperOf(adapter, isRequired, expectations) {
 export const adaptedClients = ({ node, chosen, ownCode }) => ({
   name: "adapters",
   setup(bundler) {
-    bundler.onResolve({ filter: ADAPTED, namespace: "file" }, ({ path, kind, importer }) => {
+    bundler.onResolve({ filter: /^[^.]/, namespace: "file" }, ({ path, kind, importer }) => {
       const file = node.get(importer)?.find((each) => each.specifier === path && each.kind === kind)?.file;
       if (!file || packageOf(file) !== path) return undefined;
+      const client = [path, manifestFor(file).name].find((each) => ADAPTED.test(each)); // they differ under an alias
+      if (!client) return undefined;
       const isRequired = kind === "require-call";
       const name = relative(bundler.initialOptions.absWorkingDir ?? "", file).replaceAll("\\", "/");
-      const pluginData = { file, isRequired, adapter: path.startsWith("@aws-sdk/") ? "aws" : path };
+      const pluginData = { file, isRequired, adapter: client.startsWith("@aws-sdk/") ? "aws" : client };
       return { namespace: NAMESPACE, path: `${name}${isRequired ? "/required" : ""}`, pluginData };
     });
     bundler.onLoad({ filter: /^/, namespace: NAMESPACE }, ({ pluginData }) => {

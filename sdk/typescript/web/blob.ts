@@ -131,6 +131,13 @@ class StreamedFile extends File {
   }
 }
 
+/** Packages such as fetch-blob have their own. */
+type BlobLike = { name?: string; size: number; type: string; stream(): AsyncIterable<Uint8Array> };
+
+const isBlobLike = (value: unknown): value is BlobLike => typeof Object(value).stream === "function" && ["Blob", "File"].includes(Object(value)[Symbol.toStringTag]);
+
+const streamOf = (blob: BlobLike): NodeStream => ({ [LENGTH]: blob.size, [Symbol.asyncIterator]: () => blob.stream()[Symbol.asyncIterator](), on() {} });
+
 type Entry = [name: string, value: string | File];
 
 function entryOf(args: unknown[]): Entry {
@@ -138,6 +145,7 @@ function entryOf(args: unknown[]): Entry {
   const [name, value, filename] = [`${args[0]}`.toWellFormed(), args[1], args[2]];
   if (typeof Object(value).pipe === "function") return [name, new StreamedFile(value as NodeStream, filename, args[3])];
   if (!(value instanceof Blob)) {
+    if (isBlobLike(value)) return [name, new StreamedFile(streamOf(value), filename ?? value.name, value.type)];
     if (filename !== undefined) throw new TypeError("only a Blob or File can have a file name");
     return [name, `${value}`.toWellFormed()];
   }

@@ -1,5 +1,6 @@
 // Lets a form of the package form-data take a Blob, and be the body of the global fetch.
 import { LENGTH } from "../../runtime/pieces";
+import { bytesOf } from "../compute";
 import { toBuffer } from "../node/bytes";
 import { PassThrough, Readable } from "../node/stream";
 import { checkUnread, isBlob, type NodeStream, onFailure, toNodeStream } from "./streams";
@@ -14,6 +15,14 @@ function emitAnyFailure(stream: NodeStream): void {
     hasEmitted = true;
   });
   onFailure(stream, (error) => hasEmitted || stream.emit("error", error));
+}
+
+/** The global FormData sends these as text, where the package throws. */
+const hasText = (value: unknown): boolean => Object(value) !== value || value instanceof Date || value instanceof URL || (Array.isArray(value) && value.every(hasText));
+
+function contentOf(value: unknown): unknown {
+  if (ArrayBuffer.isView(value)) return toBuffer(bytesOf(value));
+  return hasText(value) ? `${value}` : value;
 }
 
 export function adapt({ prototype }: Untyped): void {
@@ -36,7 +45,7 @@ export function adapt({ prototype }: Untyped): void {
       return append.call(this, name, toNodeStream(value), { ...described, ...options });
     }
     const knownLength = Object(value)[LENGTH];
-    return append.call(this, name, value instanceof Uint8Array ? toBuffer(value) : value, knownLength ? { knownLength, ...options } : options);
+    return append.call(this, name, contentOf(value), knownLength ? { knownLength, ...options } : options);
   };
 
   const sent = new WeakSet<object>();

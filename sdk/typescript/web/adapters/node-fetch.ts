@@ -9,10 +9,35 @@ const WEB_METHODS = {
   async bytes(this: Response) {
     return new Uint8Array(await this.arrayBuffer());
   },
+  async blob(this: Response) {
+    return new Blob([await this.arrayBuffer()], { type: this.headers.get("Content-Type") ?? "" });
+  },
   async formData(this: Response) {
     return new Response(await this.arrayBuffer(), { headers: [...this.headers] }).formData();
   },
 };
+
+function getSetCookie(this: Untyped): string[] {
+  return this.raw()["set-cookie"] ?? [];
+}
+
+/** Version 2 would keep it in a text, and reject it in JSON. */
+function skipByteOrderMark(NodeResponse: Untyped): void {
+  const { prototype } = NodeResponse;
+  const { json, text } = prototype;
+  prototype.text = async function () {
+    const decoded: string = await text.call(this);
+    return decoded.startsWith("\ufeff") ? decoded.slice(1) : decoded;
+  };
+  prototype.json = async function () {
+    const decoded = await this.text();
+    try {
+      return JSON.parse(decoded);
+    } catch {
+      return json.call(new NodeResponse(decoded, { url: this.url })); // throws the package's own error
+    }
+  };
+}
 
 /** `usesFetch` is set if the plugin chose the build for browsers. */
 export function adapt(nodeFetch: Untyped, NodeResponse: Untyped, { usesFetch }: Record<string, boolean>): Untyped {
@@ -47,5 +72,7 @@ export function adapt(nodeFetch: Untyped, NodeResponse: Untyped, { usesFetch }: 
   }
 
   Object.assign(NodeResponse.prototype, WEB_METHODS);
+  NodeHeaders.prototype.getSetCookie ??= getSetCookie;
+  skipByteOrderMark(NodeResponse);
   return Object.assign(adapted, nodeFetch, { default: adapted });
 }

@@ -91,9 +91,22 @@ export abstract class OutgoingMessage extends Stream {
   }
 
   protected freezeHeaders(): void {
-    if (this.headersSent) return;
+    if (!this.headersSent) this._implicitHeader();
+  }
+
+  /** Private on Node. Agents such as http-cookie-agent wrap it to add a header, and clear _header to call it again. */
+  _implicitHeader(): void {
     this.headersSent = true;
     this.begin();
+  }
+
+  /** The host writes the text. */
+  get _header() {
+    return this.headersSent ? "" : null;
+  }
+
+  set _header(text: string | null) {
+    this.headersSent = text !== null;
   }
 
   write(chunk: unknown, encoding?: string | Done, callback?: Done): boolean {

@@ -87,6 +87,17 @@ const verbs = {
   retriedBlob: () => put(new Blob(["blob"]), UNCHECKED, { Key: "busy-once", ContentLength: undefined }),
   generators: async () => [await put(generate(), UNCHECKED, { ContentLength: 3 }), await (await readers.nodeFetch(generate())).text()],
   forms: () => Promise.all([FormData, NodeFormData].map(async (Form) => (await axios.post(`${api}/form`, formOf(new Blob(["a"]), Form))).data)),
+  async formValues() {
+    const form = new NodeFormData();
+    for (const value of [true, ["x", 1], new URL("a:b"), Uint16Array.of(0x6968)]) form.append("value", value);
+    return (await new Response(form.getBuffer(), { headers: form.getHeaders() }).formData()).getAll("value");
+  },
+  async nodeFetchResponses() {
+    const echo = (body) => nodeFetch(`${api}/echo`, { method: "POST", body });
+    const file = new File([await (await echo("blob")).blob()], "a.txt");
+    const [marked, invalid] = [await echo("\ufeff1"), await echo("{")];
+    return [await file.text(), await marked.json(), await invalid.json().catch(() => "invalid"), (await nodeFetch(`${api}/cookies`)).headers.getSetCookie()];
+  },
   async responsesAsJson() {
     const responses = [await axios.get(`${api}/echo`), await axios.get(`${api}/missing`).catch((error) => error.response)];
     return JSON.parse(JSON.stringify(responses)).map(({ status }) => status);

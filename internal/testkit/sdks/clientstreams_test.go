@@ -65,8 +65,8 @@ func TestTypeScriptClientStreams(t *testing.T) {
 			putFile(t, dir, "handler.ts", script)
 			p, api := loadCaller(t, dir, clientStreamsMock(), guest.Options{})
 			for verb, want := range map[string]string{
-				"readTwice": "true,true", "readSlowly": "true,8", "retriedBlob": "blob", "generators": "abc,abc", "forms": "a,a", "responsesAsJson": "200,404",
-				"formValues": "true,x,1,a:b,hi", "nodeFetchResponses": "blob,1,invalid,a=1,b=2",
+				"readTwice": "true,true,true", "readSlowly": "true,8", "retriedBlob": "blob", "generators": "abc,abc", "forms": "a,a", "responsesAsJson": "200,404",
+				"formValues": "true,x,1,a:b,hi", "nodeFetchResponses": "blob,1,invalid,a=1,b=2", "nodeFetchConstructors": "a,1000000,a", "nodeRequestViaFetch": "a",
 			} {
 				t.Run(verb, func(t *testing.T) { wantSent(t, run(t, p, plain(verb, api)), want) })
 			}

@@ -27,12 +27,16 @@ function wrapperOf(adapter, isRequired, expectations) {
   if (isRequired) {
     const head = 'const original = (module.exports = require("package")), { adapt } = require("adapter");';
     if (adapter === "aws") return `${head} adapt(original.__Client, require("transport").NodeHttpHandler);`;
-    if (adapter === "node-fetch") return `${head} module.exports = adapt(original.default, original.Response, ${options});`;
+    if (adapter === "node-fetch") return `${head} module.exports = adapt(original.default, original, ${options});`;
     return `${head} adapt(original, ${options});`;
   }
   const head = 'import { adapt } from "adapter"; export * from "package";';
   if (adapter === "aws") return `${head} import * as original from "package"; import { NodeHttpHandler } from "transport"; adapt(original.__Client, NodeHttpHandler);`;
-  if (adapter === "node-fetch") return `${head} import original, { Response } from "package"; export default adapt(original.default ?? original, Response, ${options});`;
+  if (adapter === "node-fetch") {
+    return `${head} import original, * as classes from "package";
+      const adapted = adapt(original.default ?? original, { Request: classes.Request, Response: classes.Response }, ${options});
+      export const { Request, Response } = adapted; export default adapted;`;
+  }
   return `${head} import original from "package"; adapt(original, ${options}); export default original;`;
 }
 

@@ -1,6 +1,6 @@
 // Lets node-fetch take the global Request and the web's bodies, and gives its responses what those of the global fetch have.
 import { acceptsGzip, DECOMPRESSED_AND_NAMED, FORMER_ENCODING } from "../http/encoding";
-import { adaptDownload, failCallWith, isAsyncIterable, isBlob, isWebForm, isWebStream, toNodeStream } from "./streams";
+import { adaptDownload, checkUnread, failCallWith, isAsyncIterable, isBlob, isWebForm, isWebStream, toNodeStream } from "./streams";
 
 // biome-ignore lint/suspicious/noExplicitAny: the toolchain does not have the package, or its types
 type Untyped = any;
@@ -16,6 +16,37 @@ const WEB_METHODS = {
     return new Response(await this.arrayBuffer(), { headers: [...this.headers] }).formData();
   },
 };
+
+const isWebBody = (body: unknown) => isWebStream(body) || isWebForm(body) || isBlob(body) || (isAsyncIterable(body) && !Object(body).pipe);
+
+const convertedBodies = new WeakSet<object>();
+
+/** Returns the package's Request and Response, which would turn a web body that they do not know into text such as [object FormData]. */
+function withWebBodies({ Request: NodeRequest, Response: NodeResponse }: Untyped) {
+  const isVersion2 = "textConverted" in NodeResponse.prototype;
+  const isUnknown = (body: unknown) => (isBlob(body) || isWebForm(body) ? isVersion2 : isWebBody(body));
+
+  function converted(body: BodyInit, init: Untyped, inherited?: HeadersInit) {
+    const web = new Response(body, { headers: init?.headers ?? inherited });
+    if (isBlob(body)) web.headers.set("Content-Length", `${body.size}`);
+    const stream = toNodeStream(web.body as ReadableStream);
+    convertedBodies.add(stream);
+    return { ...init, headers: [...web.headers], body: stream };
+  }
+
+  const withArguments = (Class: Untyped, convert: (...args: Untyped[]) => unknown[]) =>
+    new Proxy(Class, { construct: (_, args, Subclass) => Reflect.construct(Class, convert(...args), Subclass) });
+  return {
+    Request: withArguments(NodeRequest, (input, init) => [input, isUnknown(init?.body) ? converted(init.body, init, input?.headers) : init]),
+    Response: withArguments(NodeResponse, (body, given) => {
+      if (!isUnknown(body)) return [body, given];
+      const init = converted(body, given);
+      return [init.body, init];
+    }),
+  };
+}
+
+const toWebRequest = ({ url, method, headers, body, redirect, signal }: Untyped) => new Request(url, { method, headers: [...headers], body, redirect, signal });
 
 function getSetCookie(this: Untyped): string[] {
   return this.raw()["set-cookie"] ?? [];
@@ -40,11 +71,13 @@ function skipByteOrderMark(NodeResponse: Untyped): void {
 }
 
 /** `usesFetch` is set if the plugin chose the build for browsers. */
-export function adapt(nodeFetch: Untyped, NodeResponse: Untyped, { usesFetch }: Record<string, boolean>): Untyped {
+export function adapt(nodeFetch: Untyped, classes: Untyped, { usesFetch }: Record<string, boolean>): Untyped {
+  const NodeResponse = classes.Response;
   const NodeHeaders = new NodeResponse().headers.constructor;
 
   async function viaGlobalFetch(input: Request, init?: RequestInit) {
-    const { body, status, statusText, headers, url, redirected } = await fetch(input, init);
+    const request = input instanceof classes.Request ? toWebRequest(input) : input;
+    const { body, status, statusText, headers, url, redirected } = await fetch(request, init);
     return new NodeResponse(body && toNodeStream(body), { status, statusText, headers: [...headers], url, counter: Number(redirected) });
   }
 
@@ -52,8 +85,13 @@ export function adapt(nodeFetch: Untyped, NodeResponse: Untyped, { usesFetch }: 
     const headers = new NodeHeaders(init?.headers ?? input?.headers);
     const decompresses = (init?.compress ?? input?.compress) !== false && acceptsGzip(headers.get("Accept-Encoding"));
     if (decompresses) headers.set("Accept-Encoding", DECOMPRESSED_AND_NAMED);
-    if (typeof init?.body?.pipe === "function") failCallWith(init.body);
-    const response = await nodeFetch(input, decompresses ? { ...init, headers } : init);
+    // The package would tee a Request's stream, and stall on the half that nobody reads.
+    const body = init?.body ?? (convertedBodies.has(input?.body) ? input.body : undefined);
+    if (typeof body?.pipe === "function") {
+      checkUnread(body, "the request");
+      failCallWith(body);
+    }
+    const response = await nodeFetch(input, { ...init, body, ...(decompresses && { headers }) });
     const encoding = response.headers.get(FORMER_ENCODING);
     if (encoding) {
       response.headers.delete(FORMER_ENCODING);
@@ -63,9 +101,7 @@ export function adapt(nodeFetch: Untyped, NodeResponse: Untyped, { usesFetch }: 
   }
 
   async function adapted(input: Untyped, init?: RequestInit) {
-    const body = init?.body;
-    const isWebIterable = isAsyncIterable(body) && !Object(body).pipe;
-    const isOfWeb = input instanceof Request || isWebStream(body) || isWebIterable || isWebForm(body) || isBlob(body);
+    const isOfWeb = input instanceof Request || isWebBody(init?.body);
     const response = await (usesFetch || isOfWeb ? viaGlobalFetch : viaHttp)(input, init);
     adaptDownload(response.body);
     return response;
@@ -74,5 +110,5 @@ export function adapt(nodeFetch: Untyped, NodeResponse: Untyped, { usesFetch }: 
   Object.assign(NodeResponse.prototype, WEB_METHODS);
   NodeHeaders.prototype.getSetCookie ??= getSetCookie;
   skipByteOrderMark(NodeResponse);
-  return Object.assign(adapted, nodeFetch, { default: adapted });
+  return Object.assign(adapted, nodeFetch, withWebBodies(classes), { default: adapted });
 }

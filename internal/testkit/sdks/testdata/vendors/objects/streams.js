@@ -5,7 +5,7 @@ import { GetObjectCommand, PutObjectCommand, S3Client } from "@aws-sdk/client-s3
 import { FetchHttpHandler } from "@smithy/fetch-http-handler";
 import axios from "axios";
 import NodeFormData from "form-data";
-import nodeFetch from "node-fetch";
+import nodeFetch, { Request as NodeRequest, Response as NodeResponse } from "node-fetch";
 
 let api;
 
@@ -74,7 +74,7 @@ const verbs = {
   async readTwice() {
     const body = Readable.from(generate());
     await buffer(body);
-    return Promise.all([put, async () => formOf(body)].map((use) => use(body).catch((error) => error.message.includes("already been read"))));
+    return Promise.all([put, readers.nodeFetch, async () => formOf(body)].map((use) => use(body).catch((error) => error.message.includes("already been read"))));
   },
   async readSlowly() {
     const body = await get("large-checked");
@@ -98,6 +98,12 @@ const verbs = {
     const [marked, invalid] = [await echo("\ufeff1"), await echo("{")];
     return [await file.text(), await marked.json(), await invalid.json().catch(() => "invalid"), (await nodeFetch(`${api}/cookies`)).headers.getSetCookie()];
   },
+  async nodeFetchConstructors() {
+    const post = async (path, body) => (await nodeFetch(new NodeRequest(`${api}/${path}`, { method: "POST", body }))).text();
+    const blob = new Blob(["a"]);
+    return [await post("form", formOf(blob, FormData)), (await post("echo", new Blob([new Uint8Array(1e6)]))).length, await new NodeResponse(blob.stream()).text()];
+  },
+  nodeRequestViaFetch: async () => (await nodeFetch(new NodeRequest(`${api}/echo`, { method: "POST" }), { body: new Blob(["a"]) })).text(),
   async responsesAsJson() {
     const responses = [await axios.get(`${api}/echo`), await axios.get(`${api}/missing`).catch((error) => error.response)];
     return JSON.parse(JSON.stringify(responses)).map(({ status }) => status);

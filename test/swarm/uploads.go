@@ -17,10 +17,9 @@ const uploaded verb = "get the whole upload of" // an attempt; it is rejected if
 // streamedBytes is the size above which a host sends a body as it is read.
 const streamedBytes = 1 << 20
 
-// uploads reports whether the queue's plugin may call the upload server. Only the Go plugin does.
+// uploads reports whether the queue's plugin may call the upload server.
 func uploads(p *plan, e *entity) bool {
-	isGo := e.is(workflowQueue) || !p.has["typescript"]
-	return p.has["uploads"] && e.is(anyJobQueue) && runsModule(p, e) && isGo
+	return p.has["uploads"] && e.is(anyJobQueue) && runsModule(p, e)
 }
 
 // uploadingQueues leaves out the queue whose programs may not send to another node.

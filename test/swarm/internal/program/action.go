@@ -56,7 +56,7 @@ type Delivery struct {
 	Run         string // the planned time of a schedule's message
 	Jobs        Jobs
 	Note        func(Mark)                           // records the attempt outside its transaction; may be nil
-	Upload      func(attempt string, size int) error // only the Go plugin has it
+	Upload      func(attempt string, size int) error // only plugins have it
 	Unit
 
 	SandboxFault string // as in Mark

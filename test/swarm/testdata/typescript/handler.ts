@@ -1,5 +1,6 @@
 // The swarm test's interpreter of messages and plain jobs, as in program/action.go.
 import { config, DeadLetter, type Message, type Unit } from "parley";
+import { upload } from "./upload";
 
 interface Program {
   ID: string;
@@ -11,6 +12,7 @@ interface Program {
     End?: boolean;
     Starts?: { Queue: string; Program: Program; Repeatable?: boolean }[];
     Millis?: number;
+    Upload?: number;
     Fail?: number;
     Reject?: boolean;
   };
@@ -65,6 +67,7 @@ export default async function handle(message: Message<Program>, unit: Unit<Progr
   if (action.Reply) message.reply(mark);
   if (action.End) message.conversation.end();
   if (action.SQL) await unit.sql`INSERT INTO marks (mark) VALUES (${JSON.stringify(mark)})`;
+  if (action.Upload) await upload(config("uploads") ?? "", mark.Attempt, action.Upload);
   if (failure) throw failure;
   return isJob ? mark : undefined;
 }

@@ -51,16 +51,22 @@ func TestTypeScriptPreloadsPolyfillsOnlyForNodeHTTP(t *testing.T) {
 
 func TestTypeScriptPreloadingKeepsTheScopeInStreams(t *testing.T) {
 	t.Parallel()
-	wasm, err := compileScript(t, map[string]string{"handler.js": importsHTTP + largeCode + `
+	const racingWorkflow = `
+		import { workflow } from "parley";
+		globalThis.racing = () => workflow((w) => Promise.race([w.signal("a"), w.signal("b")]));`
+	const script = `
 		import { AsyncLocalStorage } from "node:async_hooks";
 		const storage = new AsyncLocalStorage();
 		if (Object.getOwnPropertyDescriptor(globalThis, "TransformStream").get) throw new Error("the streams were not preloaded");
 		export default (_, unit) => storage.run("kept", async () => {
 			const stream = new ReadableStream({ async start() {}, pull: (controller) => controller.enqueue(String(storage.getStore())) });
 			unit.send("own", (await stream.getReader().read()).value);
-		});`})
-	if err != nil {
-		t.Fatal(err)
+		});`
+	for _, other := range []string{"", racingWorkflow} {
+		wasm, err := compileScript(t, map[string]string{"handler.js": importsHTTP + largeCode + other + script})
+		if err != nil {
+			t.Fatal(err)
+		}
+		wantSent(t, run(t, load(t, wasm, guest.Options{}), plain("", "")), "kept")
 	}
-	wantSent(t, run(t, load(t, wasm, guest.Options{}), plain("", "")), "kept")
 }

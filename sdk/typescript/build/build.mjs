@@ -70,10 +70,9 @@ const compileAbsent = (name, remedy) =>
  * @param {{hasScopes: boolean, areTracked: boolean}} promises The streams copy Promise and its methods when they load.
  */
 async function setupForHttp(polyfills, { hasScopes, areTracked }) {
-  const names = ["blob", "buffer", "events", "headers", "url"];
-  if (!areTracked) names.push("streams"); // tracking replaces Promise while the workflow runs
-  const compile = async () => toBytecode(`${await bundleSdk("web/preload.ts")}.preload(${JSON.stringify(names)}, ${hasScopes})`, "parley", "script");
-  return { script: await cached(["preload", ...names, hasScopes].join("-"), compile), loaded: names.map((name) => polyfills[POLYFILLS.indexOf(name)]) };
+  const names = ["blob", "buffer", "events", "headers", "url", "streams"];
+  const compile = async () => toBytecode(`${await bundleSdk("web/preload.ts")}.preload(${JSON.stringify(names)}, ${hasScopes}, ${areTracked})`, "parley", "script");
+  return { script: await cached(`preload-${hasScopes}-${areTracked}`, compile), loaded: names.map((name) => polyfills[POLYFILLS.indexOf(name)]) };
 }
 
 /**

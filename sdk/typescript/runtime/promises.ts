@@ -175,8 +175,9 @@ function runTracked(self: unknown, args: unknown[] | null, body: AsyncBody): Pro
   return promise;
 }
 
-/** Runs before the plugin's modules, which may copy these functions. */
+/** Runs before the plugin's modules and preloaded polyfills, which may copy these functions. */
 export function trackPromises(): void {
+  if (interests) return;
   interests = new WeakMap();
   Reflect.set(EnginePromise.prototype, "then", then);
   for (const name of ["all", "allSettled", "any", "race"] as const) trackCombinator(name);

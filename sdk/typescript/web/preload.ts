@@ -21,8 +21,9 @@ function watchEntries({ prototype }: { prototype: object }, method: "add" | "set
   };
 }
 
-export function preload(polyfills: (keyof typeof globals)[], hasScopes: boolean): void {
+export function preload(polyfills: (keyof typeof globals)[], hasScopes: boolean, areTracked: boolean): void {
   if (hasScopes) bridge.carryScopes();
+  if (areTracked) bridge.trackPromises();
   const watches = [watchEntries(Map, "set"), watchEntries(WeakMap, "set"), watchEntries(Set, "add"), watchEntries(WeakSet, "add")];
   for (const name of polyfills) {
     const [lazyGlobal] = globals[name];

@@ -42,6 +42,11 @@ func clientStreamsMock() http.Handler {
 	mux := http.NewServeMux()
 	mux.Handle("/", serviceMock())
 	mux.Handle("GET /streams/{key}", writeObject(make([]byte, 8<<20)))
+	mux.HandleFunc("/moved", func(w http.ResponseWriter, r *http.Request) {
+		_, _ = io.Copy(io.Discard, r.Body)
+		http.Redirect(w, r, "/form", http.StatusTemporaryRedirect)
+	})
+	mux.HandleFunc("POST /reset", func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) })
 	var wasBusy atomic.Bool
 	mux.HandleFunc("PUT /streams/{key}", func(w http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)
@@ -65,15 +70,17 @@ func TestTypeScriptClientStreams(t *testing.T) {
 			putFile(t, dir, "handler.ts", script)
 			p, api := loadCaller(t, dir, clientStreamsMock(), guest.Options{})
 			for verb, want := range map[string]string{
-				"readTwice": "true,true,true", "readSlowly": "true,8", "retriedBlob": "blob", "generators": "abc,abc", "forms": "a,a", "responsesAsJson": "200,404",
+				"readTwice": "true,true,true,true,true,true,true", "readSlowly": "true,8", "retriedBlob": "blob", "generators": "abc,abc", "forms": "a,a", "responsesAsJson": "200,404",
 				"formValues": "true,x,1,a:b,hi", "nodeFetchResponses": "blob,1,invalid,a=1,b=2", "nodeFetchConstructors": "a,1000000,a", "nodeRequestViaFetch": "a",
+				"formsSentAgain": "aa,true,aa,true,aa,true,aa,true", "formsRedirected": "2,2,2", "formAsBuffer": "ab",
+				"formEntries": "2,false,true,b,file+x+z+bytes,file+x+z+bytes,2,abc", "nodeFetchClones": "8,8,8,2,2,text", "nodeRequests": "2,a",
 			} {
 				t.Run(verb, func(t *testing.T) { wantSent(t, run(t, p, plain(verb, api)), want) })
 			}
 			const cut = "the response was cut short"
 			for source, want := range map[string]string{
-				"fetch": cut, "s3": cut, "s3Checked": cut, "s3ViaFetch": cut, "axios": cut, "nodeFetch": cut,
-				"s3Aborted": "aborted", "axiosAborted": "canceled", "nodeFetchAborted": "aborted",
+				"fetch": cut, "s3": cut, "s3Checked": cut, "s3ViaFetch": cut, "axios": cut, "nodeFetch": cut, "nodeFetchClone": cut,
+				"s3Aborted": "aborted", "s3TimedOut": "too slow", "axiosAborted": "canceled", "nodeFetchAborted": "aborted",
 				"s3Corrupt": "Checksum mismatch", "generator": "no more rows", "destroyed": "Premature close",
 			} {
 				t.Run(source, func(t *testing.T) { wantEachReaderToCatch(t, p, api, source, want) })
@@ -84,7 +91,7 @@ func TestTypeScriptClientStreams(t *testing.T) {
 
 func wantEachReaderToCatch(t *testing.T, p *guest.Plugin, api, source, want string) {
 	t.Helper()
-	for _, reader := range []string{"s3", "s3Unchecked", "s3ViaFetch", "axios", "axiosForm", "axiosFormViaHttp", "nodeFetch", "whole"} {
+	for _, reader := range []string{"s3", "s3Unchecked", "s3ViaFetch", "axios", "axiosForm", "axiosFormViaHttp", "nodeFetch", "nodeRequest", "upload", "whole"} {
 		for _, when := range []string{"early", "late"} {
 			settlement := run(t, p, plain(path.Join("relay", source, reader, when), api)).Settlement
 			if len(settlement.Effects) == 0 {

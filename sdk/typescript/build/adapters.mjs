@@ -8,13 +8,19 @@ import { locate, ROOT } from "./modules.mjs";
 const NAMESPACE = "parley-adapted";
 const LAZY = "parley-lazy";
 
-export const ADAPTED = /^(?:axios|form-data|node-fetch|@aws-sdk\/client-[\w-]+)$/;
+export const ADAPTED = /^(?:axios|form-data|node-fetch|@aws-sdk\/(?:client-[\w-]+|lib-storage))$/;
 
 /** Their builds for browsers lack Node's streams and Buffers. To choose one of those only makes axios and node-fetch call the global fetch. */
 export const isAlwaysForNode = (/** @type {string} */ name) => ADAPTED.test(name) || /^@(?:aws-sdk|smithy)\//.test(name);
 
 /** Code that was written for the ArrayBuffer of axios's build for browsers. All other uses of one work with a Buffer too. */
 const USES_ARRAY_BUFFER = /\b(?:ArrayBuffer|DataView)\b|(?:16|32|64)Array\b/;
+
+/** @param {string} client */
+function adapterOf(client) {
+  if (client === "@aws-sdk/lib-storage") return "aws-upload";
+  return client.startsWith("@aws-sdk/") ? "aws" : client;
+}
 
 /**
  * Returns the code of a module that imports "package" and "adapter". A client of AWS also has its "transport".
@@ -27,11 +33,13 @@ function wrapperOf(adapter, isRequired, expectations) {
   if (isRequired) {
     const head = 'const original = (module.exports = require("package")), { adapt } = require("adapter");';
     if (adapter === "aws") return `${head} adapt(original.__Client, require("transport").NodeHttpHandler);`;
+    if (adapter === "aws-upload") return `${head} adapt(original.Upload);`;
     if (adapter === "node-fetch") return `${head} module.exports = adapt(original.default, original, ${options});`;
     return `${head} adapt(original, ${options});`;
   }
   const head = 'import { adapt } from "adapter"; export * from "package";';
   if (adapter === "aws") return `${head} import * as original from "package"; import { NodeHttpHandler } from "transport"; adapt(original.__Client, NodeHttpHandler);`;
+  if (adapter === "aws-upload") return `${head} import { Upload } from "package"; adapt(Upload);`;
   if (adapter === "node-fetch") {
     return `${head} import original, * as classes from "package";
       const adapted = adapt(original.default ?? original, { Request: classes.Request, Response: classes.Response }, ${options});
@@ -54,7 +62,7 @@ export const adaptedClients = ({ node, chosen, ownCode }) => ({
       if (!client) return undefined;
       const isRequired = kind === "require-call";
       const name = relative(bundler.initialOptions.absWorkingDir ?? "", file).replaceAll("\\", "/");
-      const pluginData = { file, isRequired, adapter: client.startsWith("@aws-sdk/") ? "aws" : client };
+      const pluginData = { file, isRequired, adapter: adapterOf(client) };
       return { namespace: NAMESPACE, path: `${name}${isRequired ? "/required" : ""}`, pluginData };
     });
     bundler.onLoad({ filter: /^/, namespace: NAMESPACE }, ({ pluginData }) => {

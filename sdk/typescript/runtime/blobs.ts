@@ -2,7 +2,7 @@
 import { encode } from "./bytes";
 import { type Chunks, chunksOf } from "./chunks";
 import { multipartParts } from "./multipart";
-import { CHUNKS } from "./pieces";
+import { CHUNKS, LENGTH } from "./pieces";
 
 async function* read(parts: (Uint8Array | Blob)[]): AsyncGenerator<unknown> {
   for (const part of parts) {
@@ -18,6 +18,12 @@ export class Blobs {
     const length = this.parts.reduce((sum, part) => sum + (part instanceof Uint8Array ? part.length : part.size), 0);
     return chunksOf(read(this.parts), Number.isNaN(length) ? undefined : length);
   }
+}
+
+/** For a form that gives its bytes from the start each time that it is iterated. */
+export function encodedByItself(form: object): Blobs {
+  const part = { size: Reflect.get(form, LENGTH) ?? Number.NaN, [CHUNKS]: () => form };
+  return new Blobs([part as unknown as Blob]);
 }
 
 export function encodeMultipart(form: FormData, boundary: string): Blobs {

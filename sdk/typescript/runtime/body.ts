@@ -1,5 +1,5 @@
 // The body of a Request or Response.
-import { Blobs, encodeMultipart } from "./blobs";
+import { Blobs, encodedByItself, encodeMultipart } from "./blobs";
 import { decode, encode, viewOf } from "./bytes";
 import { Chunks, chunksOf } from "./chunks";
 import type { Bytes } from "./host";
@@ -23,10 +23,10 @@ export function extractBody(body: unknown): Extracted {
   const tag = Object(body)[Symbol.toStringTag];
   if (tag === "URLSearchParams") return { content: String(body), type: "application/x-www-form-urlencoded;charset=UTF-8" };
   if (tag === "Blob" || tag === "File") return { content: new Blobs([body as Blob]), type: (body as Blob).type };
-  if (tag === "FormData") {
-    const own = Object(body).getBoundary?.(); // a form of the package form-data encodes itself
+  const own = Object(body).getBoundary?.(); // a form of the package form-data encodes itself
+  if (own || tag === "FormData") {
     const boundary = own ?? newBoundary();
-    return { content: own ? chunksOf(body as AsyncIterable<unknown>) : encodeMultipart(body as FormData, boundary), type: `multipart/form-data; boundary=${boundary}` };
+    return { content: own ? encodedByItself(body) : encodeMultipart(body as FormData, boundary), type: `multipart/form-data; boundary=${boundary}` };
   }
   if (isPending(body)) return { content: body };
   if (Symbol.asyncIterator in Object(body)) return { content: chunksOf(body as AsyncIterable<unknown>) };

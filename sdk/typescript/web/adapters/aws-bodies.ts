@@ -88,6 +88,18 @@ export const receiveBody = (next: Handler): Handler => async (args) => {
   return result;
 };
 
+/** Gives a download the signal's reason, as fetch does. Otherwise a timeout would look like a connection that was reset. */
+export function abortDownloadsWith(signal: AbortSignal, output: Members): Members {
+  for (const name in output) {
+    const body: NodeStream = output[name];
+    if (!(body instanceof Readable)) continue;
+    const abort = () => body.destroy(signal.reason);
+    signal.addEventListener("abort", abort);
+    body.once("close", () => signal.removeEventListener("abort", abort));
+  }
+  return output;
+}
+
 /** What is derived from a stream fails with it, and may do so before sendBody runs. */
 export function ignoreDerivedErrors(config: Derivers): void {
   const { getAwsChunkedEncodingStream: encode, streamHasher: hash } = config;

@@ -1,7 +1,7 @@
 // Gives the AWS SDK's clients the middleware of aws-bodies.ts, and keeps them off node:http2.
 import { unsupported } from "../../runtime/unsupported";
 import { bridge } from "../bridge";
-import { convertBodies, type Derivers, type Handler, ignoreDerivedErrors, type Members, receiveBody, restoreBlob, sendBody } from "./aws-bodies";
+import { abortDownloadsWith, convertBodies, type Derivers, type Handler, ignoreDerivedErrors, type Members, receiveBody, restoreBlob, sendBody } from "./aws-bodies";
 import { isBlob, isWebStream, toNodeStream } from "./streams";
 
 interface Transport {
@@ -13,7 +13,8 @@ interface Transport {
 interface Client {
   config: Derivers & { requestHandler?: Transport };
   middlewareStack: { add(middleware: unknown, options: object): void };
-  send(...args: unknown[]): unknown;
+  /** With a callback, it returns nothing. */
+  send(...args: unknown[]): Promise<Members> | undefined;
 }
 
 /**
@@ -58,6 +59,8 @@ export function adapt(__Client: { prototype: Client } | undefined, NodeHttpHandl
     // Clients such as those of Kinesis and Bedrock default to HTTP/2. Which protocol is spoken is up to the host.
     const transport = this.config.requestHandler;
     if (transport?.metadata?.handlerProtocol === "h2") this.config.requestHandler = new NodeHttpHandler(async () => transport.configProvider);
-    return send.apply(this, args);
+    const answer = send.apply(this, args);
+    const { abortSignal } = Object(args[1]);
+    return answer && abortSignal?.addEventListener ? answer.then((output) => abortDownloadsWith(abortSignal, output)) : answer;
   };
 }

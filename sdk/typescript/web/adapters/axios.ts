@@ -7,7 +7,7 @@ import { acceptsGzip, DECOMPRESSED } from "../http/encoding";
 import { fromFailure } from "../http/errors";
 import { restoredHeaders } from "../http/headers";
 import { toBuffer } from "../node/bytes";
-import { adaptDownload, ignore, isBlob, isWebForm, isWebStream, toNodeStream } from "./streams";
+import { adaptDownload, checkUnread, ignore, isBlob, isWebForm, isWebStream, toNodeStream } from "./streams";
 
 // biome-ignore lint/suspicious/noExplicitAny: the toolchain does not have the package, or its types
 type Untyped = any;
@@ -33,6 +33,7 @@ function setTypeOfForm({ data, headers }: Untyped): void {
 }
 
 function forFetch(config: Untyped): Untyped {
+  checkUnread(config.data, "data");
   setTypeOfForm(config);
   const timeout = Number(config.timeout);
   return { ...config, ...(isWithinLimit(config) && { maxBodyLength: -1 }), ...(timeout > 0 && { fetchOptions: { ...config.fetchOptions, [TIMEOUT]: timeout } }) };
@@ -89,8 +90,19 @@ function keepCallers({ prototype }: Untyped): void {
   };
 }
 
+/** Versions such as 1.7 call the getters on an error's prototype, which throws for the DOMException of an aborted stream. */
+function acceptDomExceptions(AxiosError: Untyped): void {
+  const { from } = AxiosError;
+  AxiosError.from = (cause: unknown, ...rest: unknown[]) => {
+    if (!(cause instanceof DOMException)) return from.call(AxiosError, cause, ...rest);
+    const plain = Object.assign(new Error(cause.message), { name: cause.name, code: cause.code });
+    return Object.assign(from.call(AxiosError, plain, ...rest), { cause });
+  };
+}
+
 function forHttp(config: Untyped): Untyped {
   const { data, headers, decompress } = config;
+  checkUnread(data, "data");
   if (decompress !== false && acceptsGzip(headers.get("Accept-Encoding"))) headers.set("Accept-Encoding", DECOMPRESSED);
   if (typeof data?.pipe === "function") data.on("error", ignore); // axios listens only for the first
   return isWebStream(data) ? { ...config, data: toNodeStream(data) } : config;
@@ -104,8 +116,9 @@ const withoutCycles = () => ({});
  * for the response type arraybuffer.
  */
 export function adapt(axios: Untyped, { usesFetch, wantsArrayBuffer }: Record<string, boolean>): void {
-  const { defaults, Axios } = axios;
+  const { defaults, Axios, AxiosError } = axios;
   if (Axios) keepCallers(Axios);
+  if (AxiosError) acceptDomExceptions(AxiosError);
   if (!Array.isArray(defaults?.adapter) || !defaults.adapter.includes("fetch")) return;
   const viaHttp = axios.getAdapter("http");
 

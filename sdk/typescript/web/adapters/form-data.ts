@@ -1,8 +1,10 @@
-// Lets a form of the package form-data take a Blob, and be the body of the global fetch.
-import { LENGTH } from "../../runtime/pieces";
+// Lets a form of the package form-data take a Blob, be sent again, and be the body of the global fetch.
+import { concat } from "../../runtime/concat";
+import { LENGTH, PIECES, type Piece } from "../../runtime/pieces";
 import { bytesOf } from "../compute";
 import { toBuffer } from "../node/bytes";
 import { PassThrough, Readable } from "../node/stream";
+import { addEntryMethods, type Part } from "./form-data-entries";
 import { checkUnread, isBlob, type NodeStream, onFailure, toNodeStream } from "./streams";
 
 // biome-ignore lint/suspicious/noExplicitAny: the toolchain does not have the package, or its types
@@ -25,54 +27,95 @@ function contentOf(value: unknown): unknown {
   return hasText(value) ? `${value}` : value;
 }
 
-export function adapt({ prototype }: Untyped): void {
-  if (!prototype?.getBoundary || Symbol.asyncIterator in prototype) return;
-  const { append } = prototype;
+const describe = (blob: Blob) => ({ filename: (blob as File).name ?? "blob", contentType: blob.type || undefined, knownLength: blob.size });
 
-  /** The arguments of each append. */
-  const partsOf = new WeakMap<object, Untyped[][]>();
+function withoutBlob([name, value, options]: Part): Part {
+  if (!isBlob(value)) return [name, value, options];
+  const pieces: Piece[] = Reflect.get(value, PIECES);
+  return [name, concat(pieces.map((piece) => piece.slice())), { ...describe(value), ...options }];
+}
+
+const partsByForm = new WeakMap<object, Part[]>();
+const sent = new WeakSet<object>();
+
+const partsOf = (form: object) => partsByForm.get(form) ?? [];
+
+const streamsOf = (form: object): NodeStream[] => partsOf(form).flatMap(([, value]) => (Object(value).pipe ? [value] : []));
+
+/** Set on the package's prototype, because a subclass may have another constructor. */
+const CLASS = Symbol();
+
+function copyOf(form: Untyped, parts: Part[]): Untyped {
+  const copy = Object.assign(new form[CLASS](), { getBoundary: () => form.getBoundary() });
+  for (const part of parts) copy.append(...part);
+  return copy;
+}
+
+/** Returns a copy of a form that has been sent, whose second pipe would never end. It returns any other body as it is. */
+export function unsent(form: Untyped): Untyped {
+  if (!sent.has(form)) return form;
+  if (streamsOf(form).length > 0) throw new TypeError("this form has already been sent, and its stream can be read only once; make a new one for each try");
+  return copyOf(form, partsOf(form));
+}
+
+function replaceParts(form: Untyped, parts: Part[]): void {
+  for (const stream of streamsOf(form)) delete stream.emit; // that of the earlier append would keep each chunk
+  form[CLASS].call(form, { maxDataSize: form.maxDataSize, pauseStreams: form.pauseStreams });
+  partsByForm.delete(form);
+  for (const part of parts) form.append(...part);
+}
+
+function allowResending(prototype: Untyped): void {
+  const { pipe } = prototype;
+  prototype.pipe = function (...args: unknown[]) {
+    const form = unsent(this);
+    sent.add(this);
+    if (form !== this) form.on("end", () => this.emit("end")).on("error", (error: unknown) => this.emit("error", error));
+    return pipe.apply(form, args);
+  };
+  for (const name of ["getLength", "getLengthSync"]) {
+    const measure = prototype[name];
+    prototype[name] = function (...args: unknown[]) {
+      return measure.apply(streamsOf(this).length > 0 ? this : unsent(this), args);
+    };
+  }
+}
+
+export function adapt(NodeFormData: Untyped): void {
+  const { prototype } = NodeFormData;
+  if (!prototype?.getBoundary || prototype[CLASS]) return;
+  prototype[CLASS] = NodeFormData;
+  const { append, getBuffer } = prototype;
 
   prototype.append = function (name: string, value: unknown, given?: string | object) {
     if (value instanceof Readable) {
       checkUnread(value, `the field ${name}`);
       emitAnyFailure(value);
     }
-    if (!partsOf.has(this)) partsOf.set(this, []);
-    partsOf.get(this)?.push([name, value, given]);
     const options = typeof given === "string" ? { filename: given } : given;
-    if (isBlob(value)) {
-      const described = { filename: (value as File).name ?? "blob", contentType: value.type || undefined, knownLength: value.size };
-      return append.call(this, name, toNodeStream(value), { ...described, ...options });
-    }
+    const content = contentOf(value);
+    if (!partsByForm.has(this)) partsByForm.set(this, []);
+    partsOf(this).push([`${name}`, content, options]);
+    if (isBlob(value)) return append.call(this, name, toNodeStream(value), { ...describe(value), ...options });
     const knownLength = Object(value)[LENGTH];
-    return append.call(this, name, contentOf(value), knownLength ? { knownLength, ...options } : options);
+    return append.call(this, name, content, knownLength ? { knownLength, ...options } : options);
   };
 
-  const sent = new WeakSet<object>();
-  const lengths = new WeakMap<object, number | undefined>();
-
-  /** A second pipe of a form would never end, so a retry would hang. */
-  function copyOf(form: Untyped): Untyped {
-    const parts = partsOf.get(form) ?? [];
-    if (parts.some(([, value]) => value?.pipe)) throw new TypeError("this form has already been sent, and its stream can be read only once; make a new one for each try");
-    const copy = Object.assign(new prototype.constructor(), { getBoundary: () => form.getBoundary() });
-    for (const part of parts) copy.append(...part);
-    return copy;
-  }
-
   prototype[Symbol.asyncIterator] = function () {
-    const form = sent.has(this) ? copyOf(this) : this;
-    sent.add(this);
     const stream = new PassThrough();
-    form.on("error", (error: unknown) => stream.destroy(error));
+    const form = unsent(this).on("error", (error: unknown) => stream.destroy(error));
     return form.pipe(stream)[Symbol.asyncIterator]();
+  };
+
+  prototype.getBuffer = function () {
+    return getBuffer.call(streamsOf(this).length > 0 ? this : copyOf(this, partsOf(this).map(withoutBlob)));
   };
 
   Object.defineProperty(prototype, LENGTH, {
     get() {
-      // A form that has been read no longer counts its last boundary.
-      if (!sent.has(this)) lengths.set(this, this.hasKnownLength() ? this.getLengthSync() : undefined);
-      return lengths.get(this);
+      return this.hasKnownLength() ? this.getLengthSync() : undefined;
     },
   });
+  allowResending(prototype);
+  addEntryMethods(prototype, partsOf, replaceParts);
 }

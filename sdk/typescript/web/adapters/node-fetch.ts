@@ -1,6 +1,8 @@
 // Lets node-fetch take the global Request and the web's bodies, and gives its responses what those of the global fetch have.
 import { acceptsGzip, DECOMPRESSED_AND_NAMED, FORMER_ENCODING } from "../http/encoding";
-import { adaptDownload, checkUnread, failCallWith, isAsyncIterable, isBlob, isWebForm, isWebStream, toNodeStream } from "./streams";
+import { unsent } from "./form-data";
+import { bodyOf, cloneWithTee, isWebBody, withOptions, withWebBodies } from "./node-fetch-classes";
+import { adaptDownload, checkUnread, failCallWith, toNodeStream } from "./streams";
 
 // biome-ignore lint/suspicious/noExplicitAny: the toolchain does not have the package, or its types
 type Untyped = any;
@@ -16,35 +18,6 @@ const WEB_METHODS = {
     return new Response(await this.arrayBuffer(), { headers: [...this.headers] }).formData();
   },
 };
-
-const isWebBody = (body: unknown) => isWebStream(body) || isWebForm(body) || isBlob(body) || (isAsyncIterable(body) && !Object(body).pipe);
-
-const convertedBodies = new WeakSet<object>();
-
-/** Returns the package's Request and Response, which would turn a web body that they do not know into text such as [object FormData]. */
-function withWebBodies({ Request: NodeRequest, Response: NodeResponse }: Untyped) {
-  const isVersion2 = "textConverted" in NodeResponse.prototype;
-  const isUnknown = (body: unknown) => (isBlob(body) || isWebForm(body) ? isVersion2 : isWebBody(body));
-
-  function converted(body: BodyInit, init: Untyped, inherited?: HeadersInit) {
-    const web = new Response(body, { headers: init?.headers ?? inherited });
-    if (isBlob(body)) web.headers.set("Content-Length", `${body.size}`);
-    const stream = toNodeStream(web.body as ReadableStream);
-    convertedBodies.add(stream);
-    return { ...init, headers: [...web.headers], body: stream };
-  }
-
-  const withArguments = (Class: Untyped, convert: (...args: Untyped[]) => unknown[]) =>
-    new Proxy(Class, { construct: (_, args, Subclass) => Reflect.construct(Class, convert(...args), Subclass) });
-  return {
-    Request: withArguments(NodeRequest, (input, init) => [input, isUnknown(init?.body) ? converted(init.body, init, input?.headers) : init]),
-    Response: withArguments(NodeResponse, (body, given) => {
-      if (!isUnknown(body)) return [body, given];
-      const init = converted(body, given);
-      return [init.body, init];
-    }),
-  };
-}
 
 const toWebRequest = ({ url, method, headers, body, redirect, signal }: Untyped) => new Request(url, { method, headers: [...headers], body, redirect, signal });
 
@@ -85,13 +58,12 @@ export function adapt(nodeFetch: Untyped, classes: Untyped, { usesFetch }: Recor
     const headers = new NodeHeaders(init?.headers ?? input?.headers);
     const decompresses = (init?.compress ?? input?.compress) !== false && acceptsGzip(headers.get("Accept-Encoding"));
     if (decompresses) headers.set("Accept-Encoding", DECOMPRESSED_AND_NAMED);
-    // The package would tee a Request's stream, and stall on the half that nobody reads.
-    const body = init?.body ?? (convertedBodies.has(input?.body) ? input.body : undefined);
+    const body = unsent(bodyOf(input, init));
     if (typeof body?.pipe === "function") {
       checkUnread(body, "the request");
       failCallWith(body);
     }
-    const response = await nodeFetch(input, { ...init, body, ...(decompresses && { headers }) });
+    const response = await nodeFetch(input, withOptions(init, { body, ...(decompresses && { headers }) }));
     const encoding = response.headers.get(FORMER_ENCODING);
     if (encoding) {
       response.headers.delete(FORMER_ENCODING);
@@ -107,8 +79,14 @@ export function adapt(nodeFetch: Untyped, classes: Untyped, { usesFetch }: Recor
     return response;
   }
 
-  Object.assign(NodeResponse.prototype, WEB_METHODS);
-  NodeHeaders.prototype.getSetCookie ??= getSetCookie;
-  skipByteOrderMark(NodeResponse);
+  const isExtended = NodeResponse.prototype.bytes === WEB_METHODS.bytes; // one file imports the package, and another requires it
+  if (!isExtended) {
+    for (const Class of [classes.Request, NodeResponse]) {
+      Object.assign(Class.prototype, WEB_METHODS);
+      cloneWithTee(Class);
+    }
+    NodeHeaders.prototype.getSetCookie ??= getSetCookie;
+    skipByteOrderMark(NodeResponse);
+  }
   return Object.assign(adapted, nodeFetch, withWebBodies(classes), { default: adapted });
 }

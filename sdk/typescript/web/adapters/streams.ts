@@ -20,8 +20,8 @@ export const toNodeStream = (body: Blob | ReadableStream): NodeStream => Readabl
 export const ignore = () => {};
 
 /** A client would wait for its end for ever, or send nothing. */
-export function checkUnread(stream: NodeStream, name: string): void {
-  if (stream.readableEnded) throw new TypeError(`the stream in ${name} has already been read; make a new one for each try`);
+export function checkUnread(body: unknown, name: string): void {
+  if (Object(body).readableEnded) throw new TypeError(`the stream in ${name} has already been read; make a new one for each try`);
 }
 
 /** It also tells of an earlier failure, and of a stream that is destroyed without an error. */
@@ -79,5 +79,6 @@ function keepErrorForReader(body: NodeStream): void {
 
 /** Makes a Node stream usable as a web stream too, and leaves other values alone. */
 export function adaptDownload(body: unknown): void {
-  if (body instanceof Readable) keepErrorForReader(Object.assign(body as NodeStream, WEB_METHODS));
+  const isUnadapted = body instanceof Readable && !Object(body).getReader;
+  if (isUnadapted) keepErrorForReader(Object.assign(body as NodeStream, WEB_METHODS));
 }

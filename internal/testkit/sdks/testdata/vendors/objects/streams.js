@@ -2,6 +2,7 @@
 import { Readable } from "node:stream";
 import { buffer } from "node:stream/consumers";
 import { GetObjectCommand, PutObjectCommand, S3Client } from "@aws-sdk/client-s3";
+import { Upload } from "@aws-sdk/lib-storage";
 import { FetchHttpHandler } from "@smithy/fetch-http-handler";
 import axios from "axios";
 import NodeFormData from "form-data";
@@ -16,6 +17,9 @@ const clientOf = (config) => new S3Client({ endpoint: api, region: "eu-west-1", 
 const get = async (Key, abortSignal, config) => (await clientOf(config).send(new GetObjectCommand({ Bucket: "streams", Key }), { abortSignal })).Body;
 const put = async (Body, config, input) => (await clientOf(config).send(new PutObjectCommand({ Bucket: "streams", Key: "a", Body, ContentLength: 100, ...input }))).ETag;
 const roundTrip = async () => (await fetch(`${api}/echo`)).text();
+const requestOf = (body) => new NodeRequest(`${api}/echo`, { method: "PUT", body });
+const megabytes = (count) => Readable.from(Array.from({ length: count * 16 }, () => Buffer.alloc(65536)));
+const megabytesIn = async (response) => (await (await response).arrayBuffer()).byteLength / 2 ** 20;
 
 function formOf(content, Form = NodeFormData) {
   const form = new Form();
@@ -39,6 +43,8 @@ const sources = {
   axiosAborted: async (signal) => (await axios.get(`${api}/streams/stalled`, { responseType: "stream", signal })).data,
   nodeFetch: async () => (await nodeFetch(`${api}/streams/cut`)).body,
   nodeFetchAborted: async (signal) => (await nodeFetch(`${api}/streams/stalled`, { signal })).body,
+  nodeFetchClone: async () => (await nodeFetch(`${api}/streams/cut`)).clone().body,
+  s3TimedOut: (signal) => get("stalled", signal),
   generator: () => Readable.from(generate(new Error("no more rows"))),
   destroyed() {
     const stream = new Readable({ read: () => stream.destroy() });
@@ -54,27 +60,39 @@ const readers = {
   axiosForm: (body) => axios.put(`${api}/echo`, formOf(body)),
   axiosFormViaHttp: (body) => axios.put(`${api}/echo`, formOf(body), { maxRedirects: 0 }),
   nodeFetch: (body) => nodeFetch(`${api}/echo`, { method: "PUT", body }),
+  nodeRequest: (body) => nodeFetch(new NodeRequest(requestOf(body))),
+  upload: (Body) => new Upload({ client: clientOf(), params: { Bucket: "streams", Key: "a", Body } }).done(),
   whole: (body) => body.transformToString?.() ?? buffer(body),
 };
+
+const formSenders = [
+  async (url, body) => (await nodeFetch(url, { method: "POST", body })).text(),
+  async (url, body) => (await fetch(url, { method: "POST", body })).text(),
+  async (url, body) => (await axios.post(url, body)).data,
+  async (url, body) => (await axios.post(url, body, { maxRedirects: 0 })).data,
+];
 
 const verbs = {
   /** A late reader gets a stream that may have failed already. */
   async relay(source, reader, when) {
     const controller = new AbortController();
+    const abort = () => controller.abort(source === "s3TimedOut" ? new Error("too slow") : undefined);
     const body = await sources[source](controller.signal);
     if (when === "late") {
-      controller.abort();
+      abort();
       await roundTrip();
     }
     const outcome = readers[reader](body).then(() => "no error", (error) => error.message);
     await roundTrip();
-    controller.abort();
+    abort();
     return outcome;
   },
   async readTwice() {
     const body = Readable.from(generate());
     await buffer(body);
-    return Promise.all([put, readers.nodeFetch, async () => formOf(body)].map((use) => use(body).catch((error) => error.message.includes("already been read"))));
+    const axiosViaHttp = () => axios.put(`${api}/echo`, body, { maxRedirects: 0 });
+    const uses = [put, readers.upload, readers.axios, axiosViaHttp, readers.nodeFetch, readers.nodeRequest, async () => formOf(body)];
+    return Promise.all(uses.map((use) => use(body).catch((error) => error.message.includes("already been read"))));
   },
   async readSlowly() {
     const body = await get("large-checked");
@@ -92,6 +110,43 @@ const verbs = {
     for (const value of [true, ["x", 1], new URL("a:b"), Uint16Array.of(0x6968)]) form.append("value", value);
     return (await new Response(form.getBuffer(), { headers: form.getHeaders() }).formData()).getAll("value");
   },
+  async formsSentAgain() {
+    const answers = [];
+    for (const send of formSenders) {
+      const form = formOf(new Blob(["a"]));
+      await send(`${api}/reset`, form).catch(() => {});
+      answers.push((await Promise.all([send(`${api}/form`, form), send(`${api}/form`, form)])).join(""));
+      const once = formOf(Readable.from(generate()));
+      await send(`${api}/form`, once);
+      answers.push(await send(`${api}/form`, once).catch((error) => error.message.includes("already been sent") || error));
+    }
+    return answers;
+  },
+  formsRedirected: () => Promise.all(formSenders.slice(0, 3).map(async (send) => (await send(`${api}/moved`, formOf(new Blob(["a".repeat(2e6)])))).length / 1e6)),
+  async formAsBuffer() {
+    const form = formOf(new Blob(["a", "b"]));
+    await axios.post(`${api}/form`, form);
+    return (await axios.post(`${api}/form`, form.getBuffer(), { headers: form.getHeaders() })).data;
+  },
+  async formEntries() {
+    const form = formOf(Readable.from(generate()));
+    for (const name of ["x", "y", "z", "x"]) form.append(name, 1);
+    form.set("x", 2);
+    form.set("bytes", Buffer.from("b"), "b.txt");
+    form.delete("y");
+    const seen = [form.get("x"), form.has("y"), form.has("z"), await form.get("bytes").text(), Object.keys(Object.fromEntries(form)).join("+")];
+    const received = await new Response(await formSenders[0](`${api}/echo`, form), { headers: form.getHeaders() }).formData();
+    return [seen, [...received.keys()].join("+"), received.get("x"), await received.get("file").text()];
+  },
+  async nodeFetchClones() {
+    const response = await nodeFetch(`${api}/streams/large`);
+    const request = requestOf(megabytes(2));
+    const reads = [() => response.clone(), () => response.clone(), () => response, () => nodeFetch(request.clone()), () => nodeFetch(request)];
+    const sizes = [];
+    for (const read of reads) sizes.push(await megabytesIn(read()));
+    return [sizes, await requestOf("text").clone().text()];
+  },
+  nodeRequests: async () => [await megabytesIn(readers.nodeRequest(megabytes(2))), await (await nodeFetch(`${api}/echo`, requestOf("a"))).text()],
   async nodeFetchResponses() {
     const echo = (body) => nodeFetch(`${api}/echo`, { method: "POST", body });
     const file = new File([await (await echo("blob")).blob()], "a.txt");

@@ -1,0 +1,15 @@
+// Keeps Upload of @aws-sdk/lib-storage from storing an empty object when a retry gives it the same stream again.
+import { checkUnread } from "./streams";
+
+interface Upload {
+  params: { Body?: unknown };
+  done(): Promise<unknown>;
+}
+
+export function adapt({ prototype }: { prototype: Upload }): void {
+  const { done } = prototype;
+  prototype.done = async function () {
+    checkUnread(this.params.Body, "Body");
+    return done.call(this);
+  };
+}

@@ -1,0 +1,84 @@
+// Makes node-fetch's Request and Response take the web's bodies, and pass a stream on as the global classes do.
+import { finished } from "../node/stream";
+import { adaptDownload, ignore, isAsyncIterable, isBlob, isWebForm, isWebStream, type NodeStream, toNodeStream } from "./streams";
+
+// biome-ignore lint/suspicious/noExplicitAny: the toolchain does not have the package, or its types
+type Untyped = any;
+
+export const isWebBody = (body: unknown) => isWebStream(body) || isWebForm(body) || isBlob(body) || (isAsyncIterable(body) && !Object(body).pipe);
+
+/** In version 3, the body of a Request is a stream even if it was given a text. */
+const givenStreams = new WeakSet<object>();
+
+/** The package would tee the stream of a Request, and stall on the half that nobody reads. */
+export const bodyOf = (input: Untyped, init: Untyped) => init?.body ?? (givenStreams.has(input?.body) && !input.bodyUsed ? input.body : undefined);
+
+/** A spread would lose the getters of a Request that serves as the options. */
+export function withOptions(init: Untyped, changed: object): Untyped {
+  const holderOf = (name: PropertyKey) => (name in changed ? changed : Object(init));
+  return new Proxy(changed, { get: (_, name) => holderOf(name)[name], has: (_, name) => name in holderOf(name) });
+}
+
+/** Returns the package's Request and Response, which would turn a web body that they do not know into text such as [object FormData]. */
+export function withWebBodies({ Request: NodeRequest, Response: NodeResponse }: Untyped) {
+  const isVersion2 = "textConverted" in NodeResponse.prototype;
+  const isUnknown = (body: unknown) => (isBlob(body) || isWebForm(body) ? isVersion2 : isWebBody(body));
+
+  function converted(body: BodyInit, init: Untyped, inherited?: HeadersInit) {
+    const web = new Response(body, { headers: init?.headers ?? inherited });
+    if (isBlob(body)) web.headers.set("Content-Length", `${body.size}`);
+    return withOptions(init, { headers: [...web.headers], body: toNodeStream(web.body as ReadableStream) });
+  }
+
+  const withArguments = (Class: Untyped, convert: (...args: Untyped[]) => unknown[]) =>
+    new Proxy(Class, { construct: (_, args, Subclass) => Reflect.construct(Class, convert(...args), Subclass) });
+  return {
+    Request: withArguments(NodeRequest, (input, given) => {
+      const body = bodyOf(input, given);
+      const init = isUnknown(body) ? converted(body, given, input?.headers) : withOptions(given, { body });
+      if (init.body?.pipe) givenStreams.add(init.body);
+      return [input, init];
+    }),
+    Response: withArguments(NodeResponse, (body, given) => {
+      if (!isUnknown(body)) return [body, given];
+      const init = converted(body, given);
+      return [init.body, init];
+    }),
+  };
+}
+
+/** The faster reader sets the pace. */
+function tee(source: NodeStream, halves: NodeStream[]): void {
+  const stopIfUnwanted = () => halves.every(({ destroyed }) => destroyed) && source.destroy();
+  for (const half of halves) {
+    givenStreams.add(half);
+    adaptDownload(half);
+    half.on("drain", () => source.resume()).on("close", stopIfUnwanted);
+    finished(source, { writable: false }, (error: unknown) => (error ? half.destroy(error) : half.end()));
+  }
+  source.resume().on("data", (chunk: unknown) => {
+    const haveRoom = halves.map((half) => !half.destroyed && half.write(chunk));
+    if (!haveRoom.includes(true)) source.pause();
+  });
+}
+
+/** The package pipes a stream to both halves. So reading one stalls once the other is full, and neither gets an error. */
+export function cloneWithTee({ prototype }: Untyped): void {
+  const { clone } = prototype;
+  /** Version 3 pipes from this stream for a second clone too. */
+  const firstBodies = new WeakMap<object, NodeStream>();
+  prototype.clone = function () {
+    const source = this.body;
+    if (!source?.pipe) return clone.call(this);
+    if (!firstBodies.has(this)) firstBodies.set(this, source);
+    const piped = [source, firstBodies.get(this)];
+    for (const stream of piped) stream.pipe = ignore;
+    try {
+      const copy = clone.call(this);
+      if (this.body !== source) tee(source, [this.body, copy.body]);
+      return copy;
+    } finally {
+      for (const stream of piped) delete stream.pipe;
+    }
+  };
+}

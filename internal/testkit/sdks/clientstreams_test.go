@@ -12,8 +12,10 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"parley/host/guest"
+	"parley/host/outbound"
 )
 
 // writeObject answers as the key says. A key that ends in -checked has a checksum, which only the large object matches.
@@ -29,6 +31,8 @@ func writeObject(large []byte) http.HandlerFunc {
 			_, _ = w.Write(large)
 		case "corrupt":
 			_, _ = io.WriteString(w, "other bytes")
+		case "marked":
+			_, _ = io.WriteString(w, "\ufeffa")
 		case "cut":
 			w.Header().Set("Content-Length", "100")
 		case "stalled":
@@ -68,19 +72,26 @@ func TestTypeScriptClientStreams(t *testing.T) {
 		t.Run(packages, func(t *testing.T) {
 			dir := withPackages(t, "testdata/vendors/"+packages)
 			putFile(t, dir, "handler.ts", script)
-			p, api := loadCaller(t, dir, clientStreamsMock(), guest.Options{})
+			// The host must not close a stalled call in the plugin's place.
+			limits := guest.Limits{Time: time.Minute, HTTP: outbound.Limits{Time: time.Hour}}
+			p, api := loadCaller(t, dir, clientStreamsMock(), guest.Options{Limits: limits})
 			for verb, want := range map[string]string{
 				"readTwice": "true,true,true,true,true,true,true", "readSlowly": "true,8", "retriedBlob": "blob", "generators": "abc,abc", "forms": "a,a", "responsesAsJson": "200,404",
 				"formValues": "true,x,1,a:b,hi", "nodeFetchResponses": "blob,1,invalid,a=1,b=2", "nodeFetchConstructors": "a,1000000,a", "nodeRequestViaFetch": "a",
 				"formsSentAgain": "aa,true,aa,true,aa,true,aa,true", "formsRedirected": "2,2,2", "formAsBuffer": "ab",
 				"formEntries": "2,false,true,b,file+x+z+bytes,file+x+z+bytes,2,abc", "nodeFetchClones": "8,8,8,2,2,text", "nodeRequests": "2,a",
+				"axiosBodies": "longer,0,true,b,a=1", "axiosQueries": "q=%C3%A9%20%41,q=%C3%A9%20%41",
+				"byteOrderMarks": "a,a", "lineBreaksInHeaders": "a=1,b", "localResponses": "1,2,3,4", "errorAsJson": "{}",
 			} {
 				t.Run(verb, func(t *testing.T) { wantSent(t, run(t, p, plain(verb, api)), want) })
+			}
+			for _, source := range []string{"axiosAborted", "axiosLimited", "s3Aborted", "s3TimedOut", "nodeFetchAborted"} {
+				t.Run("abandon "+source, func(t *testing.T) { wantSent(t, run(t, p, plain("abandon/"+source, api)), "closed") })
 			}
 			const cut = "the response was cut short"
 			for source, want := range map[string]string{
 				"fetch": cut, "s3": cut, "s3Checked": cut, "s3ViaFetch": cut, "axios": cut, "nodeFetch": cut, "nodeFetchClone": cut,
-				"s3Aborted": "aborted", "s3TimedOut": "too slow", "axiosAborted": "canceled", "nodeFetchAborted": "aborted",
+				"s3Aborted": "aborted", "s3TimedOut": "too slow", "axiosAborted": "canceled", "axiosLimited": "canceled", "nodeFetchAborted": "aborted",
 				"s3Corrupt": "Checksum mismatch", "generator": "no more rows", "destroyed": "Premature close",
 			} {
 				t.Run(source, func(t *testing.T) { wantEachReaderToCatch(t, p, api, source, want) })

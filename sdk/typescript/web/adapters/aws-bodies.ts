@@ -1,7 +1,7 @@
 // Lets the AWS SDK take and return the web's bodies, and makes a body that fails reject its call. On Node that call hangs, or the process crashes.
 import { LENGTH } from "../../runtime/pieces";
 import { promises, Readable } from "../node/stream";
-import { adaptDownload, checkUnread, failCallWith, ignore, isAsyncIterable, isBlob, isWebStream, type NodeStream, onFailure, toNodeStream } from "./streams";
+import { adaptDownload, checkUnread, failCallWith, ignore, isAsyncIterable, isBlob, isWebStream, type NodeStream, onFailure, toNodeStream, withoutByteOrderMark } from "./streams";
 
 export type Members = Record<string, unknown>;
 export type Handler = (args: { input: Members; request: { path: string; headers: Members; body: unknown } }) => Promise<{ output?: Members; response: Members }>;
@@ -20,6 +20,13 @@ function streamOf(value: unknown): NodeStream | undefined {
   return isAsyncIterable(value) ? Readable.from(value) : undefined;
 }
 
+/** The build for browsers skips a byte order mark, which would become part of a CSV file's first column. */
+function skipByteOrderMark(body: NodeStream): void {
+  const { transformToString } = body;
+  if (!transformToString) return;
+  body.transformToString = async (encoding?: string) => withoutByteOrderMark(await transformToString.call(body, encoding));
+}
+
 export const convertBodies = (next: Handler): Handler => async (args) => {
   let { input } = args;
   for (const name in input) {
@@ -34,7 +41,12 @@ export const convertBodies = (next: Handler): Handler => async (args) => {
     input = { ...input, [name]: stream.on("error", ignore) }; // sendBody reports it
   }
   const result = await next({ ...args, input });
-  for (const name in result.output) adaptDownload(result.output[name]);
+  for (const name in result.output) {
+    const body = result.output[name];
+    if (!(body instanceof Readable)) continue;
+    adaptDownload(body);
+    skipByteOrderMark(body);
+  }
   return result;
 };
 
@@ -48,6 +60,10 @@ export const restoreBlob = (next: Handler): Handler => (args) => {
 /** Runs for each try. The body may be an encoding of the stream in the input. */
 export const sendBody = (next: Handler): Handler => (args) => {
   const { input, request } = args;
+  for (const name in request.headers) {
+    const value = request.headers[name];
+    if (typeof value === "string") request.headers[name] = value.trim(); // as fetch and the signature do
+  }
   const body: NodeStream = isBlob(request.body) ? toNodeStream(request.body) : request.body;
   if (!(body instanceof Readable)) return next(args);
   for (const source of Object.values(input)) {

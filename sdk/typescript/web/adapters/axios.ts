@@ -3,11 +3,12 @@ import type { Observer } from "../../runtime/exchange";
 import { OBSERVER } from "../../runtime/observer";
 import { LENGTH } from "../../runtime/pieces";
 import { TIMEOUT } from "../../runtime/timeout";
-import { acceptsGzip, DECOMPRESSED } from "../http/encoding";
+import { DECOMPRESSED } from "../http/encoding";
 import { fromFailure } from "../http/errors";
 import { restoredHeaders } from "../http/headers";
 import { toBuffer } from "../node/bytes";
-import { adaptDownload, checkUnread, ignore, isBlob, isWebForm, isWebStream, toNodeStream } from "./streams";
+import { adaptRequest, closeCallWithDownload, forHttp } from "./axios-http";
+import { adaptDownload, checkUnread, isBlob, isWebForm, isWebStream, toNodeStream } from "./streams";
 
 // biome-ignore lint/suspicious/noExplicitAny: the toolchain does not have the package, or its types
 type Untyped = any;
@@ -19,7 +20,8 @@ const isWithinLimit = ({ data, maxBodyLength }: Untyped) => !(maxBodyLength > -1
 
 function needsFetch(config: Untyped): boolean {
   const { data, responseType, fetchOptions, env, httpAgent, httpsAgent, proxy, maxRedirects, transport, socketPath, decompress } = config;
-  if (fetchOptions || env?.fetch || responseType === "blob" || responseType === "formdata") return true;
+  const wantsWebBody = ["blob", "formdata"].includes(responseType?.toLowerCase());
+  if (fetchOptions || env?.fetch || wantsWebBody || `${config.url}`.startsWith("data:")) return true;
   // To follow a redirect, the http adapter keeps all of an upload in memory. But fetch would ignore its options.
   const isStream = typeof data?.pipe === "function" || isWebStream(data);
   const isUpload = (isStream && isWithinLimit(config)) || isBlob(data) || isWebForm(data);
@@ -100,17 +102,6 @@ function acceptDomExceptions(AxiosError: Untyped): void {
   };
 }
 
-function forHttp(config: Untyped): Untyped {
-  const { data, headers, decompress } = config;
-  checkUnread(data, "data");
-  if (decompress !== false && acceptsGzip(headers.get("Accept-Encoding"))) headers.set("Accept-Encoding", DECOMPRESSED);
-  if (typeof data?.pipe === "function") data.on("error", ignore); // axios listens only for the first
-  return isWebStream(data) ? { ...config, data: toNodeStream(data) } : config;
-}
-
-/** The JSON of the fetch adapter's request. That of node:http has cycles, so a response could not be logged or stored. */
-const withoutCycles = () => ({});
-
 /**
  * `usesFetch` is set if the plugin chose the build for browsers, and `wantsArrayBuffer` if its code cannot do with the Buffer that Node gives
  * for the response type arraybuffer.
@@ -133,16 +124,18 @@ export function adapt(axios: Untyped, { usesFetch, wantsArrayBuffer }: Record<st
     const viaFetch = (given: Untyped) => axios.getAdapter("fetch", given)(forFetch(given));
     const answer = usesFetch ? viaFetch(config) : needsFetch(config) ? asOnNode(viaFetch, config) : viaHttp(forHttp(config));
     const convert = (response: Untyped) => {
-      if (response?.request?.res) response.request.toJSON = withoutCycles;
+      adaptRequest(response?.request);
       if (responseType !== "stream" && responseType !== "arraybuffer") return response;
       const body = response?.data;
       if (isWebStream(body)) response.data = toNodeStream(body);
       else if (body instanceof ArrayBuffer && !wantsArrayBuffer) response.data = toBuffer(new Uint8Array(body));
       else if (body instanceof Uint8Array && wantsArrayBuffer) response.data = new Uint8Array(body).buffer;
+      if (response) closeCallWithDownload(response);
       adaptDownload(response?.data);
       return response;
     };
     return answer.then(convert, (error: Untyped) => {
+      adaptRequest(error?.request);
       convert(error?.response);
       throw error;
     });

@@ -2,7 +2,7 @@
 import { acceptsGzip, DECOMPRESSED_AND_NAMED, FORMER_ENCODING } from "../http/encoding";
 import { unsent } from "./form-data";
 import { bodyOf, cloneWithTee, isWebBody, withOptions, withWebBodies } from "./node-fetch-classes";
-import { adaptDownload, checkUnread, failCallWith, toNodeStream } from "./streams";
+import { adaptDownload, checkUnread, failCallWith, toNodeStream, withoutByteOrderMark } from "./streams";
 
 // biome-ignore lint/suspicious/noExplicitAny: the toolchain does not have the package, or its types
 type Untyped = any;
@@ -21,6 +21,12 @@ const WEB_METHODS = {
 
 const toWebRequest = ({ url, method, headers, body, redirect, signal }: Untyped) => new Request(url, { method, headers: [...headers], body, redirect, signal });
 
+/** A token from a file often ends in a line break, which the global fetch removes. */
+function trimmed(headers: Untyped): Untyped {
+  if (!headers || (headers[Symbol.iterator] && !Array.isArray(headers))) return headers;
+  return (Array.isArray(headers) ? headers : Object.entries(headers)).map(([name, value]) => [name, `${value}`.trim()]);
+}
+
 function getSetCookie(this: Untyped): string[] {
   return this.raw()["set-cookie"] ?? [];
 }
@@ -30,8 +36,7 @@ function skipByteOrderMark(NodeResponse: Untyped): void {
   const { prototype } = NodeResponse;
   const { json, text } = prototype;
   prototype.text = async function () {
-    const decoded: string = await text.call(this);
-    return decoded.startsWith("\ufeff") ? decoded.slice(1) : decoded;
+    return withoutByteOrderMark(await text.call(this));
   };
   prototype.json = async function () {
     const decoded = await this.text();
@@ -55,7 +60,7 @@ export function adapt(nodeFetch: Untyped, classes: Untyped, { usesFetch }: Recor
   }
 
   async function viaHttp(input: Untyped, init?: Untyped) {
-    const headers = new NodeHeaders(init?.headers ?? input?.headers);
+    const headers = new NodeHeaders(trimmed(init?.headers ?? input?.headers));
     const decompresses = (init?.compress ?? input?.compress) !== false && acceptsGzip(headers.get("Accept-Encoding"));
     if (decompresses) headers.set("Accept-Encoding", DECOMPRESSED_AND_NAMED);
     const body = unsent(bodyOf(input, init));
@@ -63,7 +68,7 @@ export function adapt(nodeFetch: Untyped, classes: Untyped, { usesFetch }: Recor
       checkUnread(body, "the request");
       failCallWith(body);
     }
-    const response = await nodeFetch(input, withOptions(init, { body, ...(decompresses && { headers }) }));
+    const response = await nodeFetch(input, withOptions(init, { body, headers }));
     const encoding = response.headers.get(FORMER_ENCODING);
     if (encoding) {
       response.headers.delete(FORMER_ENCODING);
@@ -73,7 +78,7 @@ export function adapt(nodeFetch: Untyped, classes: Untyped, { usesFetch }: Recor
   }
 
   async function adapted(input: Untyped, init?: RequestInit) {
-    const isOfWeb = input instanceof Request || isWebBody(init?.body);
+    const isOfWeb = input instanceof Request || isWebBody(init?.body) || `${input}`.startsWith("data:");
     const response = await (usesFetch || isOfWeb ? viaGlobalFetch : viaHttp)(input, init);
     adaptDownload(response.body);
     return response;
@@ -85,6 +90,7 @@ export function adapt(nodeFetch: Untyped, classes: Untyped, { usesFetch }: Recor
       Object.assign(Class.prototype, WEB_METHODS);
       cloneWithTee(Class);
     }
+    NodeResponse.json ??= (value: unknown, init?: ResponseInit) => new NodeResponse(JSON.stringify(value), { ...init, headers: [...Response.json(null, init).headers] });
     NodeHeaders.prototype.getSetCookie ??= getSetCookie;
     skipByteOrderMark(NodeResponse);
   }

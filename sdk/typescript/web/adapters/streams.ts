@@ -16,6 +16,8 @@ export const isAsyncIterable = (value: unknown) => Symbol.asyncIterator in Objec
 
 export const toNodeStream = (body: Blob | ReadableStream): NodeStream => Readable.fromWeb(isBlob(body) ? body.stream() : body);
 
+export const withoutByteOrderMark = (text: string) => (text.startsWith("\ufeff") ? text.slice(1) : text);
+
 /** A listener for errors that are reported elsewhere. */
 export const ignore = () => {};
 
@@ -78,7 +80,9 @@ function keepErrorForReader(body: NodeStream): void {
 }
 
 /** Makes a Node stream usable as a web stream too, and leaves other values alone. */
-export function adaptDownload(body: unknown): void {
-  const isUnadapted = body instanceof Readable && !Object(body).getReader;
-  if (isUnadapted) keepErrorForReader(Object.assign(body as NodeStream, WEB_METHODS));
+export function adaptDownload(body: NodeStream): void {
+  if (!(body instanceof Readable) || body.getReader) return;
+  keepErrorForReader(Object.assign(body, WEB_METHODS));
+  // Older clients pipe the response to the body. Its call would stay open, and count against limits.http_open.
+  body.on("unpipe", (response: NodeStream) => body.destroyed && response.destroy());
 }

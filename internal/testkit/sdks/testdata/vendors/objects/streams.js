@@ -41,6 +41,7 @@ const sources = {
   s3Aborted: (signal) => get("stalled-checked", signal),
   axios: async () => (await axios.get(`${api}/streams/cut`, { responseType: "stream" })).data,
   axiosAborted: async (signal) => (await axios.get(`${api}/streams/stalled`, { responseType: "stream", signal })).data,
+  axiosLimited: async (signal) => (await axios.get(`${api}/streams/stalled`, { responseType: "stream", signal, maxContentLength: 1e8 })).data,
   nodeFetch: async () => (await nodeFetch(`${api}/streams/cut`)).body,
   nodeFetchAborted: async (signal) => (await nodeFetch(`${api}/streams/stalled`, { signal })).body,
   nodeFetchClone: async () => (await nodeFetch(`${api}/streams/cut`)).clone().body,
@@ -159,6 +160,36 @@ const verbs = {
     return [await post("form", formOf(blob, FormData)), (await post("echo", new Blob([new Uint8Array(1e6)]))).length, await new NodeResponse(blob.stream()).text()];
   },
   nodeRequestViaFetch: async () => (await nodeFetch(new NodeRequest(`${api}/echo`, { method: "POST" }), { body: new Blob(["a"]) })).text(),
+  /** It makes more calls than limits.http_open allows at once. */
+  async abandon(source) {
+    for (const method of ["cancel", "destroy"]) {
+      for (let i = 0; i < 17; i++) await (await sources[source]())[method]();
+    }
+    return "closed";
+  },
+  async axiosBodies() {
+    const { config } = await axios.post(`${api}/echo`, "a");
+    const bodies = ["longer", 0, true, Uint8Array.of(97, 98).subarray(1), new URLSearchParams("a=1")];
+    return Promise.all(bodies.map(async (data) => (await axios({ ...config, data, transformRequest: [] })).data));
+  },
+  async axiosQueries() {
+    const serializers = [({ q }) => `q=${q}`, { encode: (text) => text }];
+    const responses = await Promise.all(serializers.map((paramsSerializer) => axios.get(`${api}/echo`, { params: { q: "é %41" }, paramsSerializer })));
+    return responses.map(({ request }) => request.url.split("?")[1]);
+  },
+  async byteOrderMarks() {
+    const { data } = await axios.get(`${api}/streams/marked`, { responseEncoding: "utf-8" });
+    return [data, await (await get("marked")).transformToString()];
+  },
+  async lineBreaksInHeaders() {
+    const response = await nodeFetch(`${api}/cookies`, { headers: { Cookie: "a=1\n" } });
+    return [await response.text(), await put("b", UNCHECKED, { ContentLength: 1, Metadata: { name: "value\n" } })];
+  },
+  async localResponses() {
+    const { data } = await axios.get("data:application/x-www-form-urlencoded,a=1", { responseType: "formData" });
+    return [data.get("a"), (await axios.get("data:,[2]")).data, await (await nodeFetch("data:,3")).text(), await NodeResponse.json(4).json()];
+  },
+  errorAsJson: () => axios.get(`${api}/reset`).catch((error) => JSON.stringify(error.request)),
   async responsesAsJson() {
     const responses = [await axios.get(`${api}/echo`), await axios.get(`${api}/missing`).catch((error) => error.response)];
     return JSON.parse(JSON.stringify(responses)).map(({ status }) => status);

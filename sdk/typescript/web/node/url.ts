@@ -1,4 +1,4 @@
-import { format, Url } from "unenv/node/url";
+import { format as formatParsed, Url } from "unenv/node/url";
 import { fileURLToPath, pathToFileURL } from "../fs/paths";
 import { withAbsent } from "./absent";
 import { urlToHttpOptions } from "./url-options";
@@ -11,9 +11,11 @@ export function parse(url: unknown, parsesQuery?: boolean, slashesDenoteHost?: b
   return parsed;
 }
 
-export const resolve = (from: string, to: string) => parse(from, false, true).resolve(parse(to, false, true));
+export const resolve = (from: string, to: string) => parse(from, false, true).resolveObject(parse(to, false, true)).format();
 
-export { fileURLToPath, format, pathToFileURL, Url, urlToHttpOptions };
+export const format = (url: unknown, options?: object) => formatParsed(typeof url === "string" ? parse(url) : url, options);
+
+export { fileURLToPath, pathToFileURL, Url, urlToHttpOptions };
 export const { URL, URLSearchParams } = globalThis;
 
 export const domainToASCII = (domain: string) => (URL.canParse(`http://${domain}`) ? new URL(`http://${domain}`).hostname : "");

@@ -2,10 +2,12 @@ import { bridge } from "../bridge";
 import { withAbsent } from "./absent";
 import { isDeepEqual } from "./equality";
 import { format, formatWithOptions, inspect, stripVTControlCharacters } from "./inspect";
+import * as legacy from "./util-legacy";
 import types from "./util-types";
 
 type Callable = (this: unknown, ...args: unknown[]) => unknown;
 
+export * from "./util-legacy";
 export { format, formatWithOptions, inspect, stripVTControlCharacters, types };
 export const { TextDecoder, TextEncoder } = globalThis;
 
@@ -49,4 +51,5 @@ export const debuglog = () => Object.assign(() => {}, { enabled: false });
 export default withAbsent("util", {
   ...{ callbackify, debuglog, deprecate, format, formatWithOptions, inherits, inspect, isDeepStrictEqual, parseArgs, promisify },
   ...{ stripVTControlCharacters, TextDecoder, TextEncoder, toUSVString, types },
+  ...legacy,
 });

@@ -73,7 +73,7 @@ func TestTypeScriptClientStreams(t *testing.T) {
 			dir := withPackages(t, "testdata/vendors/"+packages)
 			putFile(t, dir, "handler.ts", script)
 			// The host must not close a stalled call in the plugin's place.
-			limits := guest.Limits{Time: time.Minute, HTTP: outbound.Limits{Time: time.Hour}}
+			limits := guest.Limits{Time: time.Minute, HTTP: outbound.Limits{Time: time.Minute}}
 			p, api := loadCaller(t, dir, clientStreamsMock(), guest.Options{Limits: limits})
 			for verb, want := range map[string]string{
 				"readTwice": "true,true,true,true,true,true,true", "readSlowly": "true,8", "retriedBlob": "blob", "generators": "abc,abc", "forms": "a,a", "responsesAsJson": "200,404",
@@ -82,6 +82,7 @@ func TestTypeScriptClientStreams(t *testing.T) {
 				"formEntries": "2,false,true,b,file+x+z+bytes,file+x+z+bytes,2,abc", "nodeFetchClones": "8,8,8,2,2,text", "nodeRequests": "2,a",
 				"axiosBodies": "longer,0,true,b,a=1", "axiosQueries": "q=%C3%A9%20%41,q=%C3%A9%20%41",
 				"byteOrderMarks": "a,a", "lineBreaksInHeaders": "a=1,b", "localResponses": "1,2,3,4", "errorAsJson": "{}",
+				"formParts": "0,blob,blob,marked,1,true", "uploadOptions": "1,true,/form",
 			} {
 				t.Run(verb, func(t *testing.T) { wantSent(t, run(t, p, plain(verb, api)), want) })
 			}

@@ -61,6 +61,8 @@ export interface Outgoing {
 
 /** For node:http. */
 export interface Observer {
+  /** Gets a streamed request body before fetch reads it. */
+  onBody?(chunks: Chunks): void;
   /** `allowTime` tells the host of a timeout in milliseconds, for as long as the call is open. */
   onStart(allowTime: (ms: number) => void): void;
   /** Gets the headers that the host has removed from a response that it decompresses. */

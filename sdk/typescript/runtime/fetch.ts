@@ -129,13 +129,17 @@ export async function fetch(input: string | URL | Request, init?: RequestInit): 
     url: normalize(url),
     headers: flattenHeaders(options.headers, type, options.cache),
     signal: options.signal,
-    timeout: init && Reflect.get(init, TIMEOUT),
-    observer: init && Reflect.get(init, OBSERVER),
+    timeout: Reflect.get(options, TIMEOUT),
+    observer: Reflect.get(options, OBSERVER),
     origin: new Error(),
     span: activeSpan(),
     body: isPending(content) ? undefined : (content ?? undefined),
   };
-  if (isPending(content)) request.body = await startReading(opened(content), statedLength(request));
+  if (isPending(content)) {
+    const chunks = opened(content);
+    request.observer?.onBody?.(chunks);
+    request.body = await startReading(chunks, statedLength(request));
+  }
   if (request.url.startsWith("data:") && !request.signal?.aborted) return fetchData(request.url);
   for (let redirects = 0; ; redirects++) {
     checkRunning(attempt);

@@ -1,6 +1,8 @@
 // Request of the Fetch standard.
 import { Body, cloneContent, type Extracted, extractBody, headersWith, takeContent } from "./body";
+import { OBSERVER } from "./observer";
 import { checkOptions, methodOf } from "./options";
+import { TIMEOUT } from "./timeout";
 
 const OPTIONS = ["method", "headers", "redirect", "signal", "cache", "credentials", "mode", "keepalive", "referrer", "referrerPolicy"] as const;
 
@@ -27,6 +29,11 @@ export class Request extends Body {
       referrer: init.referrer ?? base?.referrer ?? "about:client",
       referrerPolicy: init.referrerPolicy ?? base?.referrerPolicy ?? "",
     };
+    // Versions of axios such as 1.7 give their options only to the Request, and not to fetch.
+    for (const key of [OBSERVER, TIMEOUT]) {
+      const value = Reflect.get(init, key) ?? (base && Reflect.get(base, key));
+      if (value) Object.defineProperty(this, key, { value });
+    }
   }
 
   declare readonly method: string;

@@ -1,4 +1,5 @@
 // Lets axios take and return the web's bodies, which only its fetch adapter knows.
+import type { Chunks } from "../../runtime/chunks";
 import type { Observer } from "../../runtime/exchange";
 import { OBSERVER } from "../../runtime/observer";
 import { LENGTH } from "../../runtime/pieces";
@@ -18,14 +19,16 @@ const hasBlob = (value: unknown): boolean => isBlob(value) || ((Array.isArray(va
 /** Reports whether maxBodyLength needs no check. The fetch adapter would copy a form for that, and rejects a stream. */
 const isWithinLimit = ({ data, maxBodyLength }: Untyped) => !(maxBodyLength > -1) || maxBodyLength === Number.POSITIVE_INFINITY || data?.[LENGTH] <= maxBodyLength;
 
+const OPTIONS_OF_HTTP = ["beforeRedirect", "httpAgent", "httpsAgent", "maxRate", "proxy", "socketPath", "transport"];
+
 function needsFetch(config: Untyped): boolean {
-  const { data, responseType, fetchOptions, env, httpAgent, httpsAgent, proxy, maxRedirects, transport, socketPath, decompress } = config;
+  const { data, responseType, fetchOptions, env, maxRedirects, decompress } = config;
   const wantsWebBody = ["blob", "formdata"].includes(responseType?.toLowerCase());
   if (fetchOptions || env?.fetch || wantsWebBody || `${config.url}`.startsWith("data:")) return true;
   // To follow a redirect, the http adapter keeps all of an upload in memory. But fetch would ignore its options.
   const isStream = typeof data?.pipe === "function" || isWebStream(data);
   const isUpload = (isStream && isWithinLimit(config)) || isBlob(data) || isWebForm(data);
-  return isUpload && maxRedirects !== 0 && decompress !== false && !(httpAgent || httpsAgent || proxy || transport || socketPath);
+  return isUpload && maxRedirects !== 0 && decompress !== false && !OPTIONS_OF_HTTP.some((name) => config[name]);
 }
 
 /** The fetch adapter of versions such as 1.7 would send a form without its boundary. */
@@ -38,7 +41,9 @@ function forFetch(config: Untyped): Untyped {
   checkUnread(config.data, "data");
   setTypeOfForm(config);
   const timeout = Number(config.timeout);
-  return { ...config, ...(isWithinLimit(config) && { maxBodyLength: -1 }), ...(timeout > 0 && { fetchOptions: { ...config.fetchOptions, [TIMEOUT]: timeout } }) };
+  // Without a tag, versions such as 1.7 would copy the object and lose its symbols.
+  const fetchOptions = { ...config.fetchOptions, ...(timeout > 0 && { [TIMEOUT]: timeout }), [Symbol.toStringTag]: "Object" };
+  return { ...config, fetchOptions, ...(isWithinLimit(config) && { maxBodyLength: -1 }) };
 }
 
 /** By the body that could not be sent. */
@@ -57,10 +62,24 @@ function withNodeCode(error: Untyped, body: object): Untyped {
   return earlier && !code ? Object.assign(error, { code: earlier.code, message: `${earlier.message}; ${error.message}` }) : error;
 }
 
+/** The fetch adapter never calls the listener in a plugin. */
+function reportProgress(chunks: Chunks, listener: (event: object) => void): void {
+  const { read, length: total } = chunks;
+  let loaded = 0;
+  chunks.read = async () => {
+    const chunk = await read.call(chunks);
+    if (!chunk) return undefined;
+    loaded += chunk.length;
+    listener({ loaded, total, progress: total && loaded / total, bytes: chunk.length, lengthComputable: total !== undefined, upload: true });
+    return chunk;
+  };
+}
+
 /** Makes a call with the fetch adapter end as with the http adapter, which keeps the Content-Length of a compressed response. */
 async function asOnNode(viaFetch: (config: Untyped) => Promise<Untyped>, config: Untyped): Promise<Untyped> {
   let restored: string[] = [];
   const observer: Observer = {
+    onBody: (chunks) => config.onUploadProgress && reportProgress(chunks, config.onUploadProgress),
     onStart() {},
     onEnd() {},
     onEncoded(removed) {

@@ -1,7 +1,7 @@
 // Gives a form of the package form-data the methods of the global FormData, which its build for browsers has.
 
 /** The arguments of append. */
-export type Part = [name: string, value: unknown, options?: { filename?: string; contentType?: string }];
+export type Part = [name: string, value: unknown, options?: { filename?: string; contentType?: string; knownLength?: number }];
 
 function toWebForm(parts: Part[]): FormData {
   const form = new FormData();
@@ -15,6 +15,15 @@ function toWebForm(parts: Part[]): FormData {
 export function addEntryMethods(prototype: FormData, partsOf: (form: object) => Part[], replaceParts: (form: object, parts: Part[]) => void): void {
   // With both the tag and these methods, clients would take it for the global class. Versions up to 4.0.1 have no tag either.
   Reflect.deleteProperty(prototype, Symbol.toStringTag);
+
+  // Code that asks this would otherwise send the form as JSON.
+  const hasInstance = FormData[Symbol.hasInstance];
+  Object.defineProperty(FormData, Symbol.hasInstance, {
+    configurable: true,
+    value(value: unknown) {
+      return hasInstance.call(this, value) || (this === FormData && value instanceof prototype.constructor);
+    },
+  });
 
   for (const method of ["entries", "forEach", "keys", "values", Symbol.iterator] as const) {
     prototype[method] = function (...args: unknown[]) {

@@ -29,6 +29,13 @@ function contentOf(value: unknown): unknown {
 
 const describe = (blob: Blob) => ({ filename: (blob as File).name ?? "blob", contentType: blob.type || undefined, knownLength: blob.size });
 
+/** A server takes a part without a file name for a text field. */
+function defaultsFor(content: Untyped): object {
+  const isFile = content instanceof Uint8Array || content.pipe;
+  const hasName = content.name || content.path || content.httpVersion;
+  return { knownLength: content[LENGTH], filename: isFile && !hasName ? "blob" : undefined };
+}
+
 function withoutBlob([name, value, options]: Part): Part {
   if (!isBlob(value)) return [name, value, options];
   const pieces: Piece[] = Reflect.get(value, PIECES);
@@ -51,8 +58,15 @@ function copyOf(form: Untyped, parts: Part[]): Untyped {
   return copy;
 }
 
-/** Returns a copy of a form that has been sent, whose second pipe would never end. It returns any other body as it is. */
+/** The package would send nothing, which servers reject. */
+function withOnlyLastBoundary(form: Untyped): Untyped {
+  const { append: appendRaw } = Object.getPrototypeOf(form[CLASS].prototype);
+  return appendRaw.call(copyOf(form, []), `--${form.getBoundary()}--\r\n`);
+}
+
+/** Returns a copy of a form that is empty, or whose second pipe would never end. It returns any other body as it is. */
 export function unsent(form: Untyped): Untyped {
+  if (form?.[CLASS] && partsOf(form).length === 0) return withOnlyLastBoundary(form);
   if (!sent.has(form)) return form;
   if (streamsOf(form).length > 0) throw new TypeError("this form has already been sent, and its stream can be read only once; make a new one for each try");
   return copyOf(form, partsOf(form));
@@ -97,8 +111,11 @@ export function adapt(NodeFormData: Untyped): void {
     if (!partsByForm.has(this)) partsByForm.set(this, []);
     partsOf(this).push([`${name}`, content, options]);
     if (isBlob(value)) return append.call(this, name, toNodeStream(value), { ...describe(value), ...options });
-    const knownLength = Object(value)[LENGTH];
-    return append.call(this, name, content, knownLength ? { knownLength, ...options } : options);
+    const described: Part[2] = { ...defaultsFor(content), ...options };
+    append.call(this, name, content, described);
+    // Version 2 would count such a stream as empty.
+    const hasUnknownLength = value instanceof Readable && !described.knownLength;
+    if (hasUnknownLength && !this._valuesToMeasure?.includes(value)) this._valuesToMeasure?.push(value);
   };
 
   prototype[Symbol.asyncIterator] = function () {
@@ -107,7 +124,7 @@ export function adapt(NodeFormData: Untyped): void {
     return form.pipe(stream)[Symbol.asyncIterator]();
   };
 
-  prototype.getBuffer = function () {
+  prototype.getBuffer &&= function (this: object) {
     return getBuffer.call(streamsOf(this).length > 0 ? this : copyOf(this, partsOf(this).map(withoutBlob)));
   };
 

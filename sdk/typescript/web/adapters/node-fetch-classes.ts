@@ -82,3 +82,13 @@ export function cloneWithTee({ prototype }: Untyped): void {
     }
   };
 }
+
+/** A form of the package form-data flows only when it is piped, so the package's own methods would wait for ever. */
+export function readForms({ prototype }: Untyped): void {
+  for (const name of ["arrayBuffer", "text"] as const) {
+    const read = prototype[name];
+    prototype[name] = function () {
+      return this.body?.getBoundary ? new Response(this.body)[name]() : read.call(this);
+    };
+  }
+}

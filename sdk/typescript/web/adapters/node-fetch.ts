@@ -1,7 +1,7 @@
 // Lets node-fetch take the global Request and the web's bodies, and gives its responses what those of the global fetch have.
 import { acceptsGzip, DECOMPRESSED_AND_NAMED, FORMER_ENCODING } from "../http/encoding";
 import { unsent } from "./form-data";
-import { bodyOf, cloneWithTee, isWebBody, withOptions, withWebBodies } from "./node-fetch-classes";
+import { bodyOf, cloneWithTee, isWebBody, readForms, withOptions, withWebBodies } from "./node-fetch-classes";
 import { adaptDownload, checkUnread, failCallWith, toNodeStream, withoutByteOrderMark } from "./streams";
 
 // biome-ignore lint/suspicious/noExplicitAny: the toolchain does not have the package, or its types
@@ -89,6 +89,7 @@ export function adapt(nodeFetch: Untyped, classes: Untyped, { usesFetch }: Recor
     for (const Class of [classes.Request, NodeResponse]) {
       Object.assign(Class.prototype, WEB_METHODS);
       cloneWithTee(Class);
+      readForms(Class);
     }
     NodeResponse.json ??= (value: unknown, init?: ResponseInit) => new NodeResponse(JSON.stringify(value), { ...init, headers: [...Response.json(null, init).headers] });
     NodeHeaders.prototype.getSetCookie ??= getSetCookie;

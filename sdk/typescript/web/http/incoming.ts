@@ -50,6 +50,11 @@ export class IncomingMessage extends Readable {
     return this.socket;
   }
 
+  /** Undocumented. form-data names a file after client._httpMessage.path. */
+  get client() {
+    return Object.assign(this.socket, { _httpMessage: this.req });
+  }
+
   get headersDistinct() {
     const headers: Record<string, string[]> = Object.create(null);
     for (let i = 0; i < this.rawHeaders.length; i += 2) {

@@ -38,16 +38,18 @@ export function authorityOf(host: string, port: number | string, defaultPort: nu
 }
 
 /** Returns the URL for the host. */
-export function checkTarget({ host, remotePort, encrypted }: Socket, method: string, path: string, fields: HeaderTable): string {
+export function checkTarget({ host, remotePort, encrypted }: Socket, method: string, target: string, fields: HeaderTable): string {
   // These would make the host read another name from the URL.
   if (/[\s/?#@\\]/.test(host)) throw coded(new Error(`getaddrinfo ENOTFOUND ${host}`), "ENOTFOUND");
   if (method === "CONNECT" || fields.upgrade) throw unsupported(fields.upgrade ? "The header Upgrade" : "The method CONNECT", "a plugin cannot open a socket, so run that work in a Node worker");
-  if (path[0] !== "/" && path[0] !== "?") throw unsupported("A request path that does not begin with /", USE_THE_PROXY);
   const authority = authorityOf(host, remotePort, encrypted ? 443 : 80);
+  const origin = `${encrypted ? "https" : "http"}://${authority}`;
+  const path = target.startsWith(`${origin}/`) ? target.slice(origin.length) : target; // only a URL of another origin asks for a proxy
+  if (path[0] !== "/" && path[0] !== "?") throw unsupported("A request path that does not begin with /", USE_THE_PROXY);
   const named = fields.host ? `${fields.host[1]}` : authority;
   // Some clients leave the port out, and others name the default one.
   if (named !== authority && named.replace(/:\d+$/, "").toLowerCase() !== authority.replace(/:\d+$/, "").toLowerCase()) {
     throw unsupported("A Host header that names another host than the URL", `remove it; ${USE_THE_PROXY}`);
   }
-  return `${encrypted ? "https" : "http"}://${authority}${path.replaceAll("#", "%23")}`;
+  return `${origin}${path.replaceAll("#", "%23")}`;
 }

@@ -1,4 +1,5 @@
 // Passes streams that fail between the HTTP clients. It also runs with the packages of ../older.
+import http from "node:http";
 import { Readable } from "node:stream";
 import { buffer } from "node:stream/consumers";
 import { GetObjectCommand, PutObjectCommand, S3Client } from "@aws-sdk/client-s3";
@@ -109,7 +110,8 @@ const verbs = {
   async formValues() {
     const form = new NodeFormData();
     for (const value of [true, ["x", 1], new URL("a:b"), Uint16Array.of(0x6968)]) form.append("value", value);
-    return (await new Response(form.getBuffer(), { headers: form.getHeaders() }).formData()).getAll("value");
+    const values = (await new Response(form.getBuffer(), { headers: form.getHeaders() }).formData()).getAll("value");
+    return [values.slice(0, 3), await values[3].text()];
   },
   async formsSentAgain() {
     const answers = [];
@@ -138,6 +140,22 @@ const verbs = {
     const seen = [form.get("x"), form.has("y"), form.has("z"), await form.get("bytes").text(), Object.keys(Object.fromEntries(form)).join("+")];
     const received = await new Response(await formSenders[0](`${api}/echo`, form), { headers: form.getHeaders() }).formData();
     return [seen, [...received.keys()].join("+"), received.get("x"), await received.get("file").text()];
+  },
+  async formParts() {
+    const parsed = async (form) => new Response(await formSenders[0](`${api}/echo`, form), { headers: form.getHeaders() }).formData();
+    const form = new NodeFormData();
+    const empty = await parsed(form);
+    const response = await new Promise((resolve) => http.get(api, { path: `${api}/streams/marked` }, resolve));
+    const files = new NodeFormData();
+    for (const value of [Buffer.from("a"), Readable.from(generate()), response]) files.append("file", value);
+    const read = await new NodeResponse(formOf(new Blob(["a"]))).formData();
+    return [[...empty].length, (await parsed(files)).getAll("file").map(({ name }) => name), read.get("file").size, form instanceof FormData];
+  },
+  async uploadOptions() {
+    const seen = {};
+    await axios.post(`${api}/form`, formOf(new Blob([new Uint8Array(2e6)])), { onUploadProgress: (event) => Object.assign(seen, event) });
+    await axios.post(`${api}/moved`, formOf(new Blob(["a"])), { beforeRedirect: ({ path }) => Object.assign(seen, { path }) });
+    return [seen.progress, seen.loaded > 2e6, seen.path];
   },
   async nodeFetchClones() {
     const response = await nodeFetch(`${api}/streams/large`);

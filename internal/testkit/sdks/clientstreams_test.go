@@ -76,7 +76,7 @@ func TestTypeScriptClientStreams(t *testing.T) {
 			limits := guest.Limits{Time: time.Minute, HTTP: outbound.Limits{Time: time.Minute}}
 			p, api := loadCaller(t, dir, clientStreamsMock(), guest.Options{Limits: limits})
 			for verb, want := range map[string]string{
-				"readTwice": "true,true,true,true,true,true,true", "readSlowly": "true,8", "retriedBlob": "blob", "generators": "abc,abc", "forms": "a,a", "responsesAsJson": "200,404",
+				"readTwice": "true,true,true,true,true,true,true,true", "readSlowly": "true,8", "retriedBlob": "blob", "generators": "abc,abc", "forms": "a,a", "responsesAsJson": "200,404",
 				"formValues": "true,x,1,a:b,hi", "nodeFetchResponses": "blob,1,invalid,a=1,b=2", "nodeFetchConstructors": "a,1000000,a", "nodeRequestViaFetch": "a",
 				"formsSentAgain": "aa,true,aa,true,aa,true,aa,true", "formsRedirected": "2,2,2", "formAsBuffer": "ab",
 				"formEntries": "2,false,true,b,file+x+z+bytes,file+x+z+bytes,2,abc", "nodeFetchClones": "8,8,8,2,2,text", "nodeRequests": "2,a",

@@ -1,6 +1,6 @@
 // Makes node-fetch's Request and Response take the web's bodies, and pass a stream on as the global classes do.
 import { finished } from "../node/stream";
-import { adaptDownload, ignore, isAsyncIterable, isBlob, isWebForm, isWebStream, type NodeStream, toNodeStream } from "./streams";
+import { adaptDownload, checkUnread, ignore, isAsyncIterable, isBlob, isWebForm, isWebStream, type NodeStream, toNodeStream } from "./streams";
 
 // biome-ignore lint/suspicious/noExplicitAny: the toolchain does not have the package, or its types
 type Untyped = any;
@@ -69,7 +69,8 @@ export function cloneWithTee({ prototype }: Untyped): void {
   const firstBodies = new WeakMap<object, NodeStream>();
   prototype.clone = function () {
     const source = this.body;
-    if (!source?.pipe) return clone.call(this);
+    if (!source?.pipe || this.bodyUsed) return clone.call(this);
+    checkUnread(source, "the body to clone");
     if (!firstBodies.has(this)) firstBodies.set(this, source);
     const piped = [source, firstBodies.get(this)];
     for (const stream of piped) stream.pipe = ignore;

@@ -93,7 +93,7 @@ const verbs = {
     const body = Readable.from(generate());
     await buffer(body);
     const axiosViaHttp = () => axios.put(`${api}/echo`, body, { maxRedirects: 0 });
-    const uses = [put, readers.upload, readers.axios, axiosViaHttp, readers.nodeFetch, readers.nodeRequest, async () => formOf(body)];
+    const uses = [put, readers.upload, readers.axios, axiosViaHttp, readers.nodeFetch, readers.nodeRequest, async () => formOf(body), async () => requestOf(body).clone()];
     return Promise.all(uses.map((use) => use(body).catch((error) => error.message.includes("already been read"))));
   },
   async readSlowly() {

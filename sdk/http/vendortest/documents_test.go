@@ -17,6 +17,7 @@ import (
 
 	"github.com/go-pdf/fpdf"
 
+	"parley/broker"
 	"parley/host/guest"
 	"parley/host/outbound"
 	"parley/host/pluginbuild"
@@ -89,7 +90,12 @@ func TestDocumentLibrariesGiveTheirNativeResults(t *testing.T) {
 		t.Run(library, func(t *testing.T) {
 			want, err := use(t.Context(), store.URL)
 			check(t, err)
-			wantSent(t, attempt(t, plugin, library, store.URL), want)
+			result := attempt(t, plugin, library, store.URL)
+			// Other libraries may have filled the instance. A host then delivers the message again, uncounted, to another one.
+			if result.Settlement.Verdict == broker.VerdictRelease {
+				result = attempt(t, plugin, library, store.URL)
+			}
+			wantSent(t, result, want)
 		})
 	}
 }

@@ -42,14 +42,22 @@ func writeObject(large []byte) http.HandlerFunc {
 	}
 }
 
+func redirectAfterBody(to string, status int) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		_, _ = io.Copy(io.Discard, r.Body)
+		http.Redirect(w, r, to, status)
+	}
+}
+
 func clientStreamsMock() http.Handler {
 	mux := http.NewServeMux()
 	mux.Handle("/", serviceMock())
 	mux.Handle("GET /streams/{key}", writeObject(make([]byte, 8<<20)))
-	mux.HandleFunc("/moved", func(w http.ResponseWriter, r *http.Request) {
-		_, _ = io.Copy(io.Discard, r.Body)
-		http.Redirect(w, r, "/form", http.StatusTemporaryRedirect)
-	})
+	mux.Handle("/moved", redirectAfterBody("/form", http.StatusTemporaryRedirect))
+	mux.Handle("/done", redirectAfterBody("/streams/marked", http.StatusSeeOther))
+	for _, method := range []string{http.MethodPost, http.MethodPut} {
+		mux.HandleFunc(method+" /streams/rejected", func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusForbidden) })
+	}
 	mux.HandleFunc("POST /reset", func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) })
 	var wasBusy atomic.Bool
 	mux.HandleFunc("PUT /streams/{key}", func(w http.ResponseWriter, r *http.Request) {
@@ -78,11 +86,13 @@ func TestTypeScriptClientStreams(t *testing.T) {
 			for verb, want := range map[string]string{
 				"readTwice": "true,true,true,true,true,true,true,true", "readSlowly": "true,8", "retriedBlob": "blob", "generators": "abc,abc", "forms": "a,a", "responsesAsJson": "200,404",
 				"formValues": "true,x,1,a:b,hi", "nodeFetchResponses": "blob,1,invalid,a=1,b=2", "nodeFetchConstructors": "a,1000000,a", "nodeRequestViaFetch": "a",
-				"formsSentAgain": "aa,true,aa,true,aa,true,aa,true", "formsRedirected": "2,2,2", "formAsBuffer": "ab",
+				"formsSentAgain": "aa,true,aa,true,aa,true,aa,true,aa,true", "formsRedirected": "2,2,2,2", "formAsBuffer": "ab",
 				"formEntries": "2,false,true,b,file+x+z+bytes,file+x+z+bytes,2,abc", "nodeFetchClones": "8,8,8,2,2,text", "nodeRequests": "2,a",
 				"axiosBodies": "longer,0,true,b,a=1", "axiosQueries": "q=%C3%A9%20%41,q=%C3%A9%20%41",
 				"byteOrderMarks": "a,a", "lineBreaksInHeaders": "a=1,b", "localResponses": "1,2,3,4", "errorAsJson": "{}",
-				"formParts": "0,blob,blob,marked,1,true", "uploadOptions": "1,true,/form",
+				"formParts": "0,blob,blob,marked,blob,1,true", "uploadOptions": "1,true,/form,4", "formsChanged": "x!,true,abc,abc,abc,abc,abc",
+				"rejectedUploads": "closed", "uploadsInConstantMemory": "80,80,80,true", "uploadsRedirected": "2000000,3,true,1", "uploadHeaders": "a/b 1,c/d 1",
+				"legacyStream": "old", "retriedConfigs": "true,true", "nodeFetchBodyUsed": "true,true,true", "abortedResult": "too slow",
 			} {
 				t.Run(verb, func(t *testing.T) { wantSent(t, run(t, p, plain(verb, api)), want) })
 			}
@@ -103,7 +113,7 @@ func TestTypeScriptClientStreams(t *testing.T) {
 
 func wantEachReaderToCatch(t *testing.T, p *guest.Plugin, api, source, want string) {
 	t.Helper()
-	for _, reader := range []string{"s3", "s3Unchecked", "s3ViaFetch", "axios", "axiosForm", "axiosFormViaHttp", "nodeFetch", "nodeRequest", "upload", "whole"} {
+	for _, reader := range []string{"s3", "s3Unchecked", "s3ViaFetch", "axios", "axiosWithAgent", "axiosForm", "axiosFormViaHttp", "nodeFetch", "nodeRequest", "upload", "whole"} {
 		for _, when := range []string{"early", "late"} {
 			settlement := run(t, p, plain(path.Join("relay", source, reader, when), api)).Settlement
 			if len(settlement.Effects) == 0 {

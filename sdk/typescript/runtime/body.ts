@@ -1,5 +1,6 @@
 // The body of a Request or Response.
 import { Blobs, encodedByItself, encodeMultipart } from "./blobs";
+import { withoutByteOrderMark } from "./bom";
 import { decode, encode, viewOf } from "./bytes";
 import { Chunks, chunksOf } from "./chunks";
 import type { Bytes } from "./host";
@@ -136,7 +137,7 @@ export abstract class Body {
   async text() {
     const content = takeContent(this) ?? "";
     const text = typeof content === "string" ? content : decode(isPending(content) ? await bytesOf(content) : content);
-    return text.startsWith("\ufeff") ? text.slice(1) : text;
+    return withoutByteOrderMark(text);
   }
 
   async json() {

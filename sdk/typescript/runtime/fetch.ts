@@ -10,6 +10,7 @@ import { fromLatin1, toLatin1 } from "./latin1";
 import { OBSERVER } from "./observer";
 import { checkOptions, methodOf } from "./options";
 import { helper } from "./parts";
+import { TOO_LONG_FOR_REDIRECT } from "./pieces";
 import { Request } from "./request";
 import { hasNoBody, isRedirect, Prepared, Response } from "./response";
 import { activeSpan } from "./spans";
@@ -154,7 +155,7 @@ export async function fetch(input: string | URL | Request, init?: RequestInit): 
     if (redirects === MAX_REDIRECTS) throw failure(request, `more than ${MAX_REDIRECTS} redirects`);
     redirect(request, received.status, location);
     if (!(request.body instanceof Upload)) continue;
-    if (!(content instanceof Blobs)) throw failure(request, "a stream of more than 1 MiB cannot be sent again after a redirect: use the final URL, or fs.openAsBlob");
+    if (!(content instanceof Blobs)) throw failure(request, TOO_LONG_FOR_REDIRECT);
     request.body = await startReading(content.open(), statedLength(request));
   }
 }

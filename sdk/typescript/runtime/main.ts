@@ -3,6 +3,7 @@ import "./generators";
 import type * as declared from "parley";
 import * as api from "./api";
 import { currentAttempt, endAttempt } from "./attempt";
+import { extractBody } from "./body";
 import { replaceBuiltins, replacePerformance } from "./builtins";
 import { carryScopes, currentScope, runAsyncInScope, within } from "./context";
 import { exchange } from "./exchange";
@@ -47,6 +48,7 @@ const bridge = {
   runAsyncInScope,
   /** For web/http. */
   exchange,
+  extractBody,
   startReading,
   /** For web/opentelemetry. */
   telemetry: {

@@ -2,6 +2,11 @@
 
 export const CHUNK_BYTES = 65536;
 
+/** A body up to this size is sent whole: it gets a Content-Length, and can follow a redirect. */
+export const MAX_WHOLE = 1 << 20;
+
+export const TOO_LONG_FOR_REDIRECT = "a stream of more than 1 MiB cannot be sent again after a redirect: use the final URL, or fs.openAsBlob";
+
 /** A range of a file, which is read when its bytes are needed. */
 export interface FileRange {
   readonly length: number;

@@ -3,9 +3,7 @@ import type { Chunks } from "./chunks";
 import { concat } from "./concat";
 import { type Bytes, host } from "./host";
 import { afterNextWait } from "./loop";
-
-/** A body up to this size is sent whole: it gets a Content-Length, and can follow a redirect. */
-const MAX_WHOLE = 1 << 20;
+import { MAX_WHOLE } from "./pieces";
 
 /** Lets the source of a body have the request sent before that is complete. */
 export interface Flush {

@@ -1,7 +1,8 @@
 // Lets the AWS SDK take and return the web's bodies, and makes a body that fails reject its call. On Node that call hangs, or the process crashes.
+import { withoutByteOrderMark } from "../../runtime/bom";
 import { LENGTH } from "../../runtime/pieces";
 import { promises, Readable } from "../node/stream";
-import { adaptDownload, checkUnread, failCallWith, ignore, isAsyncIterable, isBlob, isWebStream, type NodeStream, onFailure, toNodeStream, withoutByteOrderMark } from "./streams";
+import { abandon, adaptDownload, checkUnread, failTogether, ignore, isAsyncIterable, isBlob, isWebStream, type NodeStream, onFailure, toNodeStream } from "./streams";
 
 export type Members = Record<string, unknown>;
 export type Handler = (args: { input: Members; request: { path: string; headers: Members; body: unknown } }) => Promise<{ output?: Members; response: Members }>;
@@ -13,6 +14,8 @@ export interface Derivers {
 }
 
 const blobsByStream = new WeakMap<object, Blob>();
+
+const streamsIn = (members: Members = {}): NodeStream[] => Object.values(members).filter((value) => value instanceof Readable);
 
 function streamOf(value: unknown): NodeStream | undefined {
   if (value instanceof Readable) return value;
@@ -41,20 +44,21 @@ export const convertBodies = (next: Handler): Handler => async (args) => {
     input = { ...input, [name]: stream.on("error", ignore) }; // sendBody reports it
   }
   const result = await next({ ...args, input });
-  for (const name in result.output) {
-    const body = result.output[name];
-    if (!(body instanceof Readable)) continue;
+  for (const body of streamsIn(result.output)) {
     adaptDownload(body);
     skipByteOrderMark(body);
   }
   return result;
 };
 
-/** Runs before the retries, which the SDK denies a stream. */
-export const restoreBlob = (next: Handler): Handler => (args) => {
+/** The SDK does not retry with a stream, so it gets a Blob back. */
+export const aroundRetries = (next: Handler): Handler => (args) => {
   const blob = blobsByStream.get(args.request.body as object);
   if (blob) args.request.body = blob;
-  return next(args);
+  return next(args).catch((error) => {
+    if (!blob) streamsIn(args.input).forEach(abandon);
+    throw error;
+  });
 };
 
 /** Runs for each try. The body may be an encoding of the stream in the input. */
@@ -66,10 +70,10 @@ export const sendBody = (next: Handler): Handler => (args) => {
   }
   const body: NodeStream = isBlob(request.body) ? toNodeStream(request.body) : request.body;
   if (!(body instanceof Readable)) return next(args);
-  for (const source of Object.values(input)) {
-    if (source instanceof Readable && source !== body) onFailure(source, (error) => body.destroy(error));
+  for (const source of streamsIn(input)) {
+    if (source !== body) onFailure(source, (error) => body.destroy(error));
   }
-  failCallWith(body);
+  failTogether(body);
   return next({ ...args, request: { ...request, body } });
 };
 
@@ -104,11 +108,12 @@ export const receiveBody = (next: Handler): Handler => async (args) => {
   return result;
 };
 
-/** Gives a download the signal's reason, as fetch does. Otherwise a timeout would look like a connection that was reset. */
-export function abortDownloadsWith(signal: AbortSignal, output: Members): Members {
-  for (const name in output) {
-    const body: NodeStream = output[name];
-    if (!(body instanceof Readable)) continue;
+/** Gives a response that is aborted the signal's reason, as fetch does. Otherwise a timeout would look like a connection that was reset. */
+export async function withReasonOf(signal: AbortSignal, answer: Promise<Members>): Promise<Members> {
+  const output = await answer.catch((error) => {
+    throw signal.aborted && error?.code === "ECONNRESET" ? (signal.reason ?? error) : error;
+  });
+  for (const body of streamsIn(output)) {
     const abort = () => body.destroy(signal.reason);
     signal.addEventListener("abort", abort);
     body.once("close", () => signal.removeEventListener("abort", abort));

@@ -1,7 +1,7 @@
 // Gives the AWS SDK's clients the middleware of aws-bodies.ts, and keeps them off node:http2.
 import { unsupported } from "../../runtime/unsupported";
 import { bridge } from "../bridge";
-import { abortDownloadsWith, convertBodies, type Derivers, type Handler, ignoreDerivedErrors, type Members, receiveBody, restoreBlob, sendBody } from "./aws-bodies";
+import { aroundRetries, convertBodies, type Derivers, type Handler, ignoreDerivedErrors, type Members, receiveBody, sendBody, withReasonOf } from "./aws-bodies";
 import { isBlob, isWebStream, toNodeStream } from "./streams";
 
 interface Transport {
@@ -37,7 +37,7 @@ function prepare({ config, middlewareStack }: Client): void {
   const { requestHandler: transport = {} } = config;
   ignoreDerivedErrors(config);
   middlewareStack.add(convertBodies, { step: "initialize", priority: "high" });
-  middlewareStack.add(restoreBlob, { step: "build", priority: "low" });
+  middlewareStack.add(aroundRetries, { step: "build", priority: "low" });
   middlewareStack.add((next: Handler) => sendBody(receiveBody(next)), { step: "deserialize", priority: "low" });
   if (usesFetch(transport)) middlewareStack.add(aroundFetch, { step: "deserialize", priority: "low" });
   // The build for browsers throws after requestTimeout, where that for Node only logs a warning.
@@ -61,6 +61,6 @@ export function adapt(__Client: { prototype: Client } | undefined, NodeHttpHandl
     if (transport?.metadata?.handlerProtocol === "h2") this.config.requestHandler = new NodeHttpHandler(async () => transport.configProvider);
     const answer = send.apply(this, args);
     const { abortSignal } = Object(args[1]);
-    return answer && abortSignal?.addEventListener ? answer.then((output) => abortDownloadsWith(abortSignal, output)) : answer;
+    return answer && abortSignal?.addEventListener ? withReasonOf(abortSignal, answer) : answer;
   };
 }

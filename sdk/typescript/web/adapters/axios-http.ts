@@ -2,7 +2,8 @@
 import { bytesOf } from "../compute";
 import { acceptsGzip, DECOMPRESSED } from "../http/encoding";
 import { toBuffer } from "../node/bytes";
-import { checkUnread, ignore, isWebStream, toNodeStream } from "./streams";
+import { isUpload, type Send, upload } from "./axios-upload";
+import { checkUnread } from "./streams";
 
 // biome-ignore lint/suspicious/noExplicitAny: the toolchain does not have the package, or its types
 type Untyped = any;
@@ -11,7 +12,6 @@ function bodyOf(data: unknown): Untyped {
   if (typeof data === "number" || typeof data === "boolean") return `${data}`;
   if (!data || typeof data !== "object") return data;
   if (ArrayBuffer.isView(data)) return toBuffer(bytesOf(data));
-  if (isWebStream(data)) return toNodeStream(data);
   return data instanceof URLSearchParams ? `${data}` : data;
 }
 
@@ -27,16 +27,18 @@ function withEscapes(serializer: Untyped): Untyped {
   return { ...serializer, serialize: escaping(serializer.serialize), encode: escaping(serializer.encode) };
 }
 
-export function forHttp(config: Untyped): Untyped {
+export function viaHttp(send: Send, config: Untyped): Promise<Untyped> {
   const { headers, decompress, paramsSerializer, responseEncoding } = config;
   checkUnread(config.data, "data");
   if (decompress !== false && acceptsGzip(headers.get("Accept-Encoding"))) headers.set("Accept-Encoding", DECOMPRESSED);
   const data = bodyOf(config.data);
-  if (typeof data?.pipe === "function") data.on("error", ignore); // axios listens only for the first
-  else headers.delete("Content-Length"); // it may be that of an earlier call, or of a compressed response
+  const isStream = isUpload(data) || typeof data?.pipe === "function";
+  if (!isStream) headers.delete("Content-Length"); // it may be that of an earlier call, or of a compressed response
   if (responseEncoding === "utf-8") config.responseEncoding = "utf8"; // only this name skips a byte order mark
-  if (paramsSerializer) return { ...config, data, paramsSerializer: withEscapes(paramsSerializer) };
-  return data === config.data ? config : { ...config, data };
+  if (Number(config.httpVersion) === 2) config.httpVersion = 1; // the host chooses the protocol
+  const escaping = paramsSerializer ? { ...config, paramsSerializer: withEscapes(paramsSerializer) } : config;
+  if (isUpload(data)) return upload(send, escaping);
+  return send(data === config.data ? escaping : { ...escaping, data });
 }
 
 const withoutCycles = () => ({});

@@ -53,7 +53,7 @@ export function addEntryMethods(prototype: FormData, partsOf: (form: object) => 
 
   prototype.set = function (name: string, ...rest: unknown[]) {
     const index = indexOf(this, name);
-    if (index < 0) Reflect.apply(this.append, this, [name, ...rest]);
+    if (index < 0) Reflect.apply(prototype.append, this, [name, ...rest]);
     else replaceParts(this, otherParts(this, name).toSpliced(index, 0, [name, ...rest] as Part));
   };
 }

@@ -5,7 +5,7 @@ import { bytesOf } from "../compute";
 import { toBuffer } from "../node/bytes";
 import { PassThrough, Readable } from "../node/stream";
 import { addEntryMethods, type Part } from "./form-data-entries";
-import { checkUnread, isBlob, type NodeStream, onFailure, toNodeStream } from "./streams";
+import { abandon, checkUnread, isBlob, type NodeStream, onFailure, toNodeStream } from "./streams";
 
 // biome-ignore lint/suspicious/noExplicitAny: the toolchain does not have the package, or its types
 type Untyped = any;
@@ -32,7 +32,8 @@ const describe = (blob: Blob) => ({ filename: (blob as File).name ?? "blob", con
 /** A server takes a part without a file name for a text field. */
 function defaultsFor(content: Untyped): object {
   const isFile = content instanceof Uint8Array || content.pipe;
-  const hasName = content.name || content.path || content.httpVersion;
+  const requestedPath = content.httpVersion && content.req?.path;
+  const hasName = content.name || content.path || /[^/]/.test(requestedPath ?? "");
   return { knownLength: content[LENGTH], filename: isFile && !hasName ? "blob" : undefined };
 }
 
@@ -45,16 +46,34 @@ function withoutBlob([name, value, options]: Part): Part {
 const partsByForm = new WeakMap<object, Part[]>();
 const sent = new WeakSet<object>();
 
+/** By stream, the form or the copy that has read it. */
+const senders = new WeakMap<object, object>();
+
+/** What append has added for a part to the package's own list and count. */
+const encodings = new WeakMap<Part, { items: unknown[]; length: number }>();
+
+const countedBytes = (form: Untyped): number => form._overheadLength + form._valueLength;
+
 const partsOf = (form: object) => partsByForm.get(form) ?? [];
 
 const streamsOf = (form: object): NodeStream[] => partsOf(form).flatMap(([, value]) => (Object(value).pipe ? [value] : []));
+
+const senderOf = (form: object) => streamsOf(form).map((stream) => senders.get(stream)).find(Boolean);
+
+/** The package replaces a stream's emit, to keep its events until their turn. */
+function detach(value: unknown): void {
+  if (Object(value).pipe) delete Object(value).emit;
+}
 
 /** Set on the package's prototype, because a subclass may have another constructor. */
 const CLASS = Symbol();
 
 function copyOf(form: Untyped, parts: Part[]): Untyped {
   const copy = Object.assign(new form[CLASS](), { getBoundary: () => form.getBoundary() });
-  for (const part of parts) copy.append(...part);
+  for (const part of parts) {
+    detach(part[1]);
+    copy.append(...part);
+  }
   return copy;
 }
 
@@ -68,29 +87,47 @@ function withOnlyLastBoundary(form: Untyped): Untyped {
 export function unsent(form: Untyped): Untyped {
   if (form?.[CLASS] && partsOf(form).length === 0) return withOnlyLastBoundary(form);
   if (!sent.has(form)) return form;
-  if (streamsOf(form).length > 0) throw new TypeError("this form has already been sent, and its stream can be read only once; make a new one for each try");
+  if (senderOf(form)) throw new TypeError("this form has already been sent, and its stream can be read only once; make a new one for each try");
   return copyOf(form, partsOf(form));
 }
 
-function replaceParts(form: Untyped, parts: Part[]): void {
-  for (const stream of streamsOf(form)) delete stream.emit; // that of the earlier append would keep each chunk
-  form[CLASS].call(form, { maxDataSize: form.maxDataSize, pauseStreams: form.pauseStreams });
-  partsByForm.delete(form);
-  for (const part of parts) form.append(...part);
+function replaceParts(form: Untyped, given: Part[]): void {
+  const target = sent.has(form) ? copyOf(form, []) : form; // it may still be on its way
+  const encode = (part: Part) => {
+    form[CLASS].prototype.append.apply(target, part);
+    return partsOf(target).at(-1) as Part;
+  };
+  const parts = given.map((part) => (encodings.has(part) ? part : encode(part)));
+  const earlier = streamsOf(form);
+  partsByForm.set(form, parts);
+  if (target !== form) return;
+  const streams = streamsOf(form);
+  earlier.filter((stream) => !streams.includes(stream)).forEach(detach);
+  const encoded = parts.flatMap((part) => encodings.get(part) ?? []);
+  form._streams = encoded.flatMap(({ items }) => items);
+  form._valueLength = encoded.reduce((sum, { length }) => sum + length, 0);
+  form._overheadLength = 0;
+  form._valuesToMeasure = form._valuesToMeasure.filter((value: unknown) => streams.includes(value));
 }
 
 function allowResending(prototype: Untyped): void {
   const { pipe } = prototype;
-  prototype.pipe = function (...args: unknown[]) {
+  prototype.pipe = function (destination: NodeStream, options?: object) {
     const form = unsent(this);
+    const streams = streamsOf(form);
     sent.add(this);
+    for (const stream of streams) senders.set(stream, form);
+    destination.once("close", () => {
+      streams.forEach(detach); // the form has no reader left for an error
+      streams.forEach(abandon);
+    });
     if (form !== this) form.on("end", () => this.emit("end")).on("error", (error: unknown) => this.emit("error", error));
-    return pipe.apply(form, args);
+    return pipe.call(form, destination, options);
   };
-  for (const name of ["getLength", "getLengthSync"]) {
+  for (const name of ["getLength", "getLengthSync", "hasKnownLength"]) {
     const measure = prototype[name];
     prototype[name] = function (...args: unknown[]) {
-      return measure.apply(streamsOf(this).length > 0 ? this : unsent(this), args);
+      return measure.apply((sent.has(this) && senderOf(this)) || unsent(this), args);
     };
   }
 }
@@ -108,11 +145,13 @@ export function adapt(NodeFormData: Untyped): void {
     }
     const options = typeof given === "string" ? { filename: given } : given;
     const content = contentOf(value);
+    const described: Part[2] = { ...(isBlob(value) ? describe(value) : defaultsFor(content)), ...options };
+    const before = { items: this._streams.length, length: countedBytes(this) };
+    append.call(this, name, isBlob(value) ? toNodeStream(value) : content, described);
+    const part: Part = [`${name}`, content, options];
+    encodings.set(part, { items: this._streams.slice(before.items), length: countedBytes(this) - before.length });
     if (!partsByForm.has(this)) partsByForm.set(this, []);
-    partsOf(this).push([`${name}`, content, options]);
-    if (isBlob(value)) return append.call(this, name, toNodeStream(value), { ...describe(value), ...options });
-    const described: Part[2] = { ...defaultsFor(content), ...options };
-    append.call(this, name, content, described);
+    partsOf(this).push(part);
     // Version 2 would count such a stream as empty.
     const hasUnknownLength = value instanceof Readable && !described.knownLength;
     if (hasUnknownLength && !this._valuesToMeasure?.includes(value)) this._valuesToMeasure?.push(value);
@@ -125,7 +164,8 @@ export function adapt(NodeFormData: Untyped): void {
   };
 
   prototype.getBuffer &&= function (this: object) {
-    return getBuffer.call(streamsOf(this).length > 0 ? this : copyOf(this, partsOf(this).map(withoutBlob)));
+    const needsCopy = streamsOf(this).length === 0 && (sent.has(this) || partsOf(this).some(([, value]) => isBlob(value)));
+    return getBuffer.call(needsCopy ? copyOf(this, partsOf(this).map(withoutBlob)) : this);
   };
 
   Object.defineProperty(prototype, LENGTH, {

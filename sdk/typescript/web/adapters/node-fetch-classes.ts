@@ -1,4 +1,5 @@
 // Makes node-fetch's Request and Response take the web's bodies, and pass a stream on as the global classes do.
+import { toBuffer } from "../node/bytes";
 import { finished } from "../node/stream";
 import { adaptDownload, checkUnread, ignore, isAsyncIterable, isBlob, isWebForm, isWebStream, type NodeStream, toNodeStream } from "./streams";
 
@@ -77,19 +78,34 @@ export function cloneWithTee({ prototype }: Untyped): void {
     try {
       const copy = clone.call(this);
       if (this.body !== source) tee(source, [this.body, copy.body]);
-      return copy;
+      return this.redirected ? Object.defineProperty(copy, "redirected", { value: true }) : copy;
     } finally {
       for (const stream of piped) delete stream.pipe;
     }
   };
 }
 
-/** A form of the package form-data flows only when it is piped, so the package's own methods would wait for ever. */
-export function readForms({ prototype }: Untyped): void {
-  for (const name of ["arrayBuffer", "text"] as const) {
+const descriptorOf = (holder: object, name: string): PropertyDescriptor => Object.getOwnPropertyDescriptor(holder, name) ?? descriptorOf(Object.getPrototypeOf(holder), name);
+
+/** The package's methods would wait for ever or return nothing for a stream that has ended, and for a form of form-data, which flows only when piped. */
+export function readAnyBody({ prototype }: Untyped): void {
+  const { get: isUsedByMethod }: Untyped = descriptorOf(prototype, "bodyUsed");
+  for (const name of ["arrayBuffer", "buffer", "text"] as const) {
     const read = prototype[name];
-    prototype[name] = function () {
-      return this.body?.getBoundary ? new Response(this.body)[name]() : read.call(this);
+    prototype[name] = async function () {
+      if (this.body?.getBoundary) return name === "buffer" ? toBuffer(await this.bytes()) : new Response(this.body)[name]();
+      if (!isUsedByMethod.call(this)) checkUnread(this.body, "the body");
+      return read.call(this);
     };
   }
+}
+
+export function countStreamAsUse({ prototype }: Untyped): void {
+  const { get: isUsedByMethod, ...descriptor }: Untyped = descriptorOf(prototype, "bodyUsed");
+  Object.defineProperty(prototype, "bodyUsed", {
+    ...descriptor,
+    get() {
+      return isUsedByMethod.call(this) || Boolean(this.body?.readableEnded);
+    },
+  });
 }

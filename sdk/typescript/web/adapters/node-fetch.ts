@@ -1,8 +1,9 @@
 // Lets node-fetch take the global Request and the web's bodies, and gives its responses what those of the global fetch have.
+import { withoutByteOrderMark } from "../../runtime/bom";
 import { acceptsGzip, DECOMPRESSED_AND_NAMED, FORMER_ENCODING } from "../http/encoding";
 import { unsent } from "./form-data";
-import { bodyOf, cloneWithTee, isWebBody, readForms, withOptions, withWebBodies } from "./node-fetch-classes";
-import { adaptDownload, checkUnread, failCallWith, toNodeStream, withoutByteOrderMark } from "./streams";
+import { bodyOf, cloneWithTee, countStreamAsUse, isWebBody, readAnyBody, withOptions, withWebBodies } from "./node-fetch-classes";
+import { adaptDownload, checkUnread, failTogether, toNodeStream } from "./streams";
 
 // biome-ignore lint/suspicious/noExplicitAny: the toolchain does not have the package, or its types
 type Untyped = any;
@@ -66,7 +67,7 @@ export function adapt(nodeFetch: Untyped, classes: Untyped, { usesFetch }: Recor
     const body = unsent(bodyOf(input, init));
     if (typeof body?.pipe === "function") {
       checkUnread(body, "the request");
-      failCallWith(body);
+      failTogether(body);
     }
     const response = await nodeFetch(input, withOptions(init, { body, headers }));
     const encoding = response.headers.get(FORMER_ENCODING);
@@ -89,11 +90,12 @@ export function adapt(nodeFetch: Untyped, classes: Untyped, { usesFetch }: Recor
     for (const Class of [classes.Request, NodeResponse]) {
       Object.assign(Class.prototype, WEB_METHODS);
       cloneWithTee(Class);
-      readForms(Class);
+      readAnyBody(Class);
     }
     NodeResponse.json ??= (value: unknown, init?: ResponseInit) => new NodeResponse(JSON.stringify(value), { ...init, headers: [...Response.json(null, init).headers] });
     NodeHeaders.prototype.getSetCookie ??= getSetCookie;
     skipByteOrderMark(NodeResponse);
+    countStreamAsUse(NodeResponse);
   }
   return Object.assign(adapted, nodeFetch, withWebBodies(classes), { default: adapted });
 }

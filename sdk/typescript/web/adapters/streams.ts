@@ -16,14 +16,21 @@ export const isAsyncIterable = (value: unknown) => Symbol.asyncIterator in Objec
 
 export const toNodeStream = (body: Blob | ReadableStream): NodeStream => Readable.fromWeb(isBlob(body) ? body.stream() : body);
 
-export const withoutByteOrderMark = (text: string) => (text.startsWith("\ufeff") ? text.slice(1) : text);
-
 /** A listener for errors that are reported elsewhere. */
 export const ignore = () => {};
 
+const abandoned = new WeakSet<object>();
+
+/** Ends the source of an upload that failed, as fetch does. A download would keep its call open, and a retry would send only the rest. */
+export function abandon(stream: NodeStream): void {
+  if (stream.readableEnded) return;
+  abandoned.add(stream);
+  stream.destroy?.();
+}
+
 /** A client would wait for its end for ever, or send nothing. */
 export function checkUnread(body: unknown, name: string): void {
-  if (Object(body).readableEnded) throw new TypeError(`the stream in ${name} has already been read; make a new one for each try`);
+  if (Object(body).readableEnded || abandoned.has(Object(body))) throw new TypeError(`the stream in ${name} has already been read; make a new one for each try`);
 }
 
 /** It also tells of an earlier failure, and of a stream that is destroyed without an error. */
@@ -31,8 +38,8 @@ export function onFailure(stream: NodeStream, listener: (error: unknown) => void
   finished(stream, { writable: false }, (error: unknown) => error && listener(error));
 }
 
-/** For a client that sends a body with pipe, which passes no error on. */
-export function failCallWith(body: NodeStream): void {
+/** For a client that sends a body with pipe, which passes no failure on in either direction. */
+export function failTogether(body: NodeStream): void {
   let call: NodeStream | undefined;
   let failure: unknown;
   onFailure(body, (error) => {
@@ -42,7 +49,10 @@ export function failCallWith(body: NodeStream): void {
   const { pipe } = body;
   body.pipe = (request: NodeStream, options?: object) => {
     body.pipe = pipe;
-    call = request;
+    call = request.once("close", () => {
+      const wasAccepted = request.res?.statusCode < 300; // with a Content-Length, that can be before the stream's end
+      if (!wasAccepted && !body.getBoundary) abandon(body);
+    });
     return failure ? request.destroy(failure) : body.pipe(request, options);
   };
 }

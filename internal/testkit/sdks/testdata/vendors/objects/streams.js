@@ -1,8 +1,8 @@
 // Passes streams that fail between the HTTP clients. It also runs with the packages of ../older.
 import http from "node:http";
-import { Readable } from "node:stream";
+import { Readable, Stream } from "node:stream";
 import { buffer } from "node:stream/consumers";
-import { GetObjectCommand, PutObjectCommand, S3Client } from "@aws-sdk/client-s3";
+import { GetObjectCommand, GetObjectTaggingCommand, PutObjectCommand, S3Client } from "@aws-sdk/client-s3";
 import { Upload } from "@aws-sdk/lib-storage";
 import { FetchHttpHandler } from "@smithy/fetch-http-handler";
 import axios from "axios";
@@ -12,6 +12,7 @@ import nodeFetch, { Request as NodeRequest, Response as NodeResponse } from "nod
 let api;
 
 const UNCHECKED = { requestChecksumCalculation: "WHEN_REQUIRED" };
+const WITH_AGENT = { httpAgent: new http.Agent({ keepAlive: true }) };
 const VIA_FETCH = { requestHandler: new FetchHttpHandler() };
 
 const clientOf = (config) => new S3Client({ endpoint: api, region: "eu-west-1", forcePathStyle: true, credentials: { accessKeyId: "mock", secretAccessKey: "mock" }, ...config });
@@ -31,6 +32,13 @@ function formOf(content, Form = NodeFormData) {
 async function* generate(failure) {
   yield Buffer.from("abc");
   if (failure) throw failure;
+}
+
+async function* endless() {
+  for (;;) {
+    yield Buffer.alloc(65536);
+    await roundTrip();
+  }
 }
 
 const sources = {
@@ -59,6 +67,7 @@ const readers = {
   s3Unchecked: (body) => put(body, UNCHECKED),
   s3ViaFetch: (body) => put(body, VIA_FETCH),
   axios: (body) => axios.put(`${api}/echo`, body),
+  axiosWithAgent: (body) => axios.put(`${api}/echo`, body, WITH_AGENT),
   axiosForm: (body) => axios.put(`${api}/echo`, formOf(body)),
   axiosFormViaHttp: (body) => axios.put(`${api}/echo`, formOf(body), { maxRedirects: 0 }),
   nodeFetch: (body) => nodeFetch(`${api}/echo`, { method: "PUT", body }),
@@ -71,6 +80,7 @@ const formSenders = [
   async (url, body) => (await nodeFetch(url, { method: "POST", body })).text(),
   async (url, body) => (await fetch(url, { method: "POST", body })).text(),
   async (url, body) => (await axios.post(url, body)).data,
+  async (url, body) => (await axios.post(url, body, { ...WITH_AGENT, maxRate: 1e10 })).data,
   async (url, body) => (await axios.post(url, body, { maxRedirects: 0 })).data,
 ];
 
@@ -125,7 +135,7 @@ const verbs = {
     }
     return answers;
   },
-  formsRedirected: () => Promise.all(formSenders.slice(0, 3).map(async (send) => (await send(`${api}/moved`, formOf(new Blob(["a".repeat(2e6)])))).length / 1e6)),
+  formsRedirected: () => Promise.all(formSenders.slice(0, -1).map(async (send) => (await send(`${api}/moved`, formOf(new Blob(["a".repeat(2e6)])))).length / 1e6)),
   async formAsBuffer() {
     const form = formOf(new Blob(["a", "b"]));
     await axios.post(`${api}/form`, form);
@@ -141,13 +151,86 @@ const verbs = {
     const received = await new Response(await formSenders[0](`${api}/echo`, form), { headers: form.getHeaders() }).formData();
     return [seen, [...received.keys()].join("+"), received.get("x"), await received.get("file").text()];
   },
+  async formsChanged() {
+    class Marked extends NodeFormData {
+      append(name, value) {
+        super.append(name, `${value}!`);
+      }
+    }
+    const marked = new Marked();
+    for (const name of ["x", "y"]) marked.append(name, name);
+    marked.delete("y");
+    const answers = [marked.get("x"), marked.getLengthSync() === marked.getBuffer().length];
+    for (const send of formSenders) {
+      const form = formOf(megabytes(4));
+      await send(`${api}/reset`, form).catch(() => {});
+      form.set("file", Readable.from(generate()), "a.txt");
+      answers.push(await send(`${api}/form`, form));
+    }
+    return answers;
+  },
+  /** Each source closes, and a retry does not send its rest. */
+  async rejectedUploads() {
+    const url = `${api}/streams/rejected`;
+    const sendToS3 = (config) => (body) => put(body, config, { Key: "rejected", ContentLength: 2 ** 30 });
+    const sendForms = formSenders.map((send) => (body) => send(url, formOf(body)));
+    const lenient = (body) => axios.post(url, body, { ...WITH_AGENT, validateStatus: null });
+    for (const send of [...formSenders.map((each) => (body) => each(url, body)), ...sendForms, lenient, sendToS3(), sendToS3(UNCHECKED)]) {
+      const body = Readable.from(endless()).on("error", () => {});
+      const closed = new Promise((resolve) => body.on("close", resolve));
+      await send(body).catch(() => {});
+      await closed;
+      if (await readers.nodeFetch(body).catch(() => false)) return `${send} left a stream that can be sent`;
+    }
+    return "closed";
+  },
+  async uploadsInConstantMemory() {
+    const before = process.memoryUsage().rss;
+    const sizes = [];
+    for (const options of [WITH_AGENT, { maxRate: 1e10 }, { maxBodyLength: 1e9 }]) {
+      sizes.push((await axios.put(`${api}/large/a`, (await fetch(`${api}/download/80`)).body, options)).headers.etag);
+    }
+    return [sizes, process.memoryUsage().rss - before < 40 << 20];
+  },
+  async uploadsRedirected() {
+    const post = (path, body) => axios.post(`${api}/${path}`, body, WITH_AGENT).then(({ data }) => data.length, ({ message }) => message.includes("use the final URL"));
+    const blob = new Blob(["a".repeat(2e6)]);
+    return [await post("moved", formOf(blob, FormData)), await post("moved", formOf(Readable.from(generate()))), await post("moved", megabytes(2)), await post("done", megabytes(2))];
+  },
+  async uploadHeaders() {
+    const sent = async (headers) => (await axios.put(`${api}/echo`, new Blob(["a"], { type: "a/b" }), { ...WITH_AGENT, headers })).request.getHeaders();
+    return [await sent(), await sent({ "Content-Type": "c/d" })].map((headers) => `${headers["content-type"]} ${headers["content-length"]}`);
+  },
+  async legacyStream() {
+    const stream = new Stream();
+    stream.pipe = (request) => request.end("old");
+    return (await readers.axios(stream)).data;
+  },
+  async retriedConfigs() {
+    const given = { url: `${api}/echo`, method: "PUT", data: new Blob(["a"]), paramsSerializer: { serialize: String }, httpVersion: 2, ...WITH_AGENT };
+    const outcomes = [await axios(given), await axios({ ...given, url: `${api}/missing` }).catch((error) => error)];
+    return outcomes.map(({ config }) => config.data === given.data && config.paramsSerializer.serialize === String);
+  },
+  async nodeFetchBodyUsed() {
+    const response = await nodeFetch(`${api}/done`);
+    const { redirected } = response.clone();
+    await buffer(response.body);
+    return [redirected, response.bodyUsed, await response.text().catch(({ message }) => message.includes("already been read"))];
+  },
+  async abortedResult() {
+    const controller = new AbortController();
+    const client = clientOf({ maxAttempts: 1 });
+    const abortAfterHeaders = (next) => (args) => next(args).finally(() => void roundTrip().then(() => controller.abort(new Error("too slow"))));
+    client.middlewareStack.add(abortAfterHeaders, { step: "deserialize", priority: "low" });
+    return client.send(new GetObjectTaggingCommand({ Bucket: "streams", Key: "stalled" }), { abortSignal: controller.signal }).catch(({ message }) => message);
+  },
   async formParts() {
     const parsed = async (form) => new Response(await formSenders[0](`${api}/echo`, form), { headers: form.getHeaders() }).formData();
     const form = new NodeFormData();
     const empty = await parsed(form);
-    const response = await new Promise((resolve) => http.get(api, { path: `${api}/streams/marked` }, resolve));
+    const responses = await Promise.all([`${api}/streams/marked`, "/"].map((path) => new Promise((resolve) => http.get(api, { path }, resolve))));
     const files = new NodeFormData();
-    for (const value of [Buffer.from("a"), Readable.from(generate()), response]) files.append("file", value);
+    for (const value of [Buffer.from("a"), Readable.from(generate()), ...responses]) files.append("file", value);
     const read = await new NodeResponse(formOf(new Blob(["a"]))).formData();
     return [[...empty].length, (await parsed(files)).getAll("file").map(({ name }) => name), read.get("file").size, form instanceof FormData];
   },
@@ -155,7 +238,8 @@ const verbs = {
     const seen = {};
     await axios.post(`${api}/form`, formOf(new Blob([new Uint8Array(2e6)])), { onUploadProgress: (event) => Object.assign(seen, event) });
     await axios.post(`${api}/moved`, formOf(new Blob(["a"])), { beforeRedirect: ({ path }) => Object.assign(seen, { path }) });
-    return [seen.progress, seen.loaded > 2e6, seen.path];
+    await axios.post(`${api}/echo`, "text", { responseType: "blob", onUploadProgress: ({ loaded }) => Object.assign(seen, { ofText: loaded }) });
+    return [seen.progress, seen.loaded > 2e6, seen.path, seen.ofText];
   },
   async nodeFetchClones() {
     const response = await nodeFetch(`${api}/streams/large`);

@@ -3,6 +3,7 @@
 package sdks
 
 import (
+	"compress/gzip"
 	"crypto/sha256"
 	"encoding/base64"
 	"io"
@@ -33,6 +34,11 @@ func writeObject(large []byte) http.HandlerFunc {
 			_, _ = io.WriteString(w, "other bytes")
 		case "marked":
 			_, _ = io.WriteString(w, "\ufeffa")
+		case "gzip":
+			w.Header().Set("Content-Encoding", "gzip")
+			compressor := gzip.NewWriter(w)
+			_, _ = compressor.Write(large[:1000])
+			_ = compressor.Close()
 		case "cut":
 			w.Header().Set("Content-Length", "100")
 		case "stalled":
@@ -92,6 +98,7 @@ func TestTypeScriptClientStreams(t *testing.T) {
 				"byteOrderMarks": "a,a", "lineBreaksInHeaders": "a=1,b", "localResponses": "1,2,3,4", "errorAsJson": "{}",
 				"formParts": "0,blob,blob,marked,blob,1,true", "uploadOptions": "1,true,/form,4", "formsChanged": "x!,true,abc,abc,abc,abc,abc",
 				"rejectedUploads": "closed", "uploadsInConstantMemory": "80,80,80,true", "uploadsRedirected": "2000000,3,true,1", "uploadHeaders": "a/b 1,c/d 1",
+				"stalledSources": "true,true,true,true,true", "s3WaitsForServer": "false,4", "s3FlowingStream": "true", "decompressedInForm": "Unknown stream",
 				"legacyStream": "old", "retriedConfigs": "true,true", "nodeFetchBodyUsed": "true,true,true", "abortedResult": "too slow",
 			} {
 				t.Run(verb, func(t *testing.T) { wantSent(t, run(t, p, plain(verb, api)), want) })

@@ -98,6 +98,20 @@ function statedLength({ headers }: Outgoing): string | undefined {
   return typeof value === "object" ? toLatin1(value) : value;
 }
 
+/** The source may stall before the call has started. */
+function readUnlessAborted(chunks: Chunks, request: Outgoing): Promise<Outgoing["body"]> {
+  const { signal } = request;
+  return new Promise((resolve, reject) => {
+    const abort = () => {
+      reject(signal?.reason);
+      chunks.cancel(signal?.reason).catch(() => {}); // the call has its own outcome
+    };
+    if (signal?.aborted) return abort();
+    signal?.addEventListener("abort", abort);
+    startReading(chunks, statedLength(request)).finally(() => signal?.removeEventListener("abort", abort)).then(resolve, reject);
+  });
+}
+
 function fetchData(url: string): Response {
   const { type, body } = helper("formats").parseDataUrl(url);
   const headers = Object.freeze(new Headers({ "content-type": type }));
@@ -139,7 +153,7 @@ export async function fetch(input: string | URL | Request, init?: RequestInit): 
   if (isPending(content)) {
     const chunks = opened(content);
     request.observer?.onBody?.(chunks);
-    request.body = await startReading(chunks, statedLength(request));
+    request.body = await readUnlessAborted(chunks, request);
   }
   if (request.url.startsWith("data:") && !request.signal?.aborted) return fetchData(request.url);
   for (let redirects = 0; ; redirects++) {
@@ -156,6 +170,6 @@ export async function fetch(input: string | URL | Request, init?: RequestInit): 
     redirect(request, received.status, location);
     if (!(request.body instanceof Upload)) continue;
     if (!(content instanceof Blobs)) throw failure(request, TOO_LONG_FOR_REDIRECT);
-    request.body = await startReading(content.open(), statedLength(request));
+    request.body = await readUnlessAborted(content.open(), request);
   }
 }

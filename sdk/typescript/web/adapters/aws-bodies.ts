@@ -1,16 +1,14 @@
 // Lets the AWS SDK take and return the web's bodies, and makes a body that fails reject its call. On Node that call hangs, or the process crashes.
 import { withoutByteOrderMark } from "../../runtime/bom";
 import { LENGTH } from "../../runtime/pieces";
-import { promises, Readable } from "../node/stream";
+import { PassThrough, promises, Readable } from "../node/stream";
 import { abandon, adaptDownload, checkUnread, failTogether, ignore, isAsyncIterable, isBlob, isWebStream, type NodeStream, onFailure, toNodeStream } from "./streams";
 
 export type Members = Record<string, unknown>;
 export type Handler = (args: { input: Members; request: { path: string; headers: Members; body: unknown } }) => Promise<{ output?: Members; response: Members }>;
 
-/** The members of a client's config that derive something from an upload's stream. */
-export interface Derivers {
-  getAwsChunkedEncodingStream?(...args: unknown[]): NodeStream;
-  streamHasher?(...args: unknown[]): Promise<unknown>;
+export interface Encoding {
+  getAwsChunkedEncodingStream?(source: NodeStream, options: unknown): NodeStream;
 }
 
 const blobsByStream = new WeakMap<object, Blob>();
@@ -77,21 +75,27 @@ export const sendBody = (next: Handler): Handler => (args) => {
   return next({ ...args, request: { ...request, body } });
 };
 
-/** In versions such as 3.750, a download is piped to the stream that verifies it, which has neither backpressure nor the download's errors. */
-function connectVerifier(download: NodeStream, verifier: NodeStream): void {
-  onFailure(download, (error) => verifier.destroy(error));
-  const { _read: read, _write: write } = verifier;
+/** Holds the writes to a stream back while the one that their bytes end up in is full. */
+function addBackpressure(input: NodeStream, output: NodeStream): void {
+  const { _write: write } = input;
+  const { _read: read } = output;
   const heldWrites: (() => void)[] = [];
-  verifier._write = (chunk: unknown, encoding: string, done: (error?: unknown) => void) =>
-    write.call(verifier, chunk, encoding, (error?: unknown) => {
-      const isFull = verifier.readableLength > verifier.readableHighWaterMark;
+  input._write = (chunk: unknown, encoding: string, done: (error?: unknown) => void) =>
+    write.call(input, chunk, encoding, (error?: unknown) => {
+      const isFull = output.readableLength > output.readableHighWaterMark;
       if (isFull && !error) heldWrites.push(done);
       else done(error);
     });
-  verifier._read = (size: number) => {
-    read.call(verifier, size);
+  output._read = (size: number) => {
+    read.call(output, size);
     heldWrites.shift()?.();
   };
+}
+
+/** In versions such as 3.750, a download is piped to the stream that verifies it, which has neither backpressure nor the download's errors. */
+function connectVerifier(download: NodeStream, verifier: NodeStream): void {
+  onFailure(download, (error) => verifier.destroy(error));
+  addBackpressure(verifier, verifier);
 }
 
 /** The SDK replaces a response's body with a stream that verifies it. That one can fail before the call returns. */
@@ -121,17 +125,18 @@ export async function withReasonOf(signal: AbortSignal, answer: Promise<Members>
   return output;
 }
 
-/** What is derived from a stream fails with it, and may do so before sendBody runs. */
-export function ignoreDerivedErrors(config: Derivers): void {
-  const { getAwsChunkedEncodingStream: encode, streamHasher: hash } = config;
-  if (!encode || !hash) return;
-  config.getAwsChunkedEncodingStream = (...args) => {
-    const encoded = encode(...args);
-    return encoded instanceof Readable ? encoded.on("error", ignore) : encoded;
-  };
-  config.streamHasher = (...args) => {
-    const digest = hash(...args);
-    digest.catch(ignore);
-    return digest;
+/** The SDK's encoder reads an upload as fast as it can hash it. */
+export function paceEncoder(config: Encoding): void {
+  const { getAwsChunkedEncodingStream: encode } = config;
+  if (!encode) return;
+  config.getAwsChunkedEncodingStream = (source, options) => {
+    const hasLostBytes = source.readableFlowing && source.readableDidRead; // the SDK rejects it
+    if (hasLostBytes || !(source instanceof Readable)) return encode(source, options);
+    const input = new PassThrough();
+    const encoded = encode(input, options).on("error", ignore); // sendBody reports it
+    addBackpressure(input, encoded);
+    source.pipe(input);
+    onFailure(source, (error) => encoded.destroy(error));
+    return encoded;
   };
 }

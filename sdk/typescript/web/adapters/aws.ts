@@ -1,7 +1,7 @@
 // Gives the AWS SDK's clients the middleware of aws-bodies.ts, and keeps them off node:http2.
 import { unsupported } from "../../runtime/unsupported";
 import { bridge } from "../bridge";
-import { aroundRetries, convertBodies, type Derivers, type Handler, ignoreDerivedErrors, type Members, receiveBody, sendBody, withReasonOf } from "./aws-bodies";
+import { aroundRetries, convertBodies, type Encoding, type Handler, type Members, paceEncoder, receiveBody, sendBody, withReasonOf } from "./aws-bodies";
 import { isBlob, isWebStream, toNodeStream } from "./streams";
 
 interface Transport {
@@ -11,7 +11,7 @@ interface Transport {
 }
 
 interface Client {
-  config: Derivers & { requestHandler?: Transport };
+  config: Encoding & { requestHandler?: Transport };
   middlewareStack: { add(middleware: unknown, options: object): void };
   /** With a callback, it returns nothing. */
   send(...args: unknown[]): Promise<Members> | undefined;
@@ -35,7 +35,7 @@ const usesFetch = (transport: object | null): boolean => transport !== null && (
 
 function prepare({ config, middlewareStack }: Client): void {
   const { requestHandler: transport = {} } = config;
-  ignoreDerivedErrors(config);
+  paceEncoder(config);
   middlewareStack.add(convertBodies, { step: "initialize", priority: "high" });
   middlewareStack.add(aroundRetries, { step: "build", priority: "low" });
   middlewareStack.add((next: Handler) => sendBody(receiveBody(next)), { step: "deserialize", priority: "low" });

@@ -136,7 +136,7 @@ export function adapt(NodeFormData: Untyped): void {
   const { prototype } = NodeFormData;
   if (!prototype?.getBoundary || prototype[CLASS]) return;
   prototype[CLASS] = NodeFormData;
-  const { append, getBuffer } = prototype;
+  const { append, getBuffer, _lengthRetriever: measure } = prototype;
 
   prototype.append = function (name: string, value: unknown, given?: string | object) {
     if (value instanceof Readable) {
@@ -155,6 +155,11 @@ export function adapt(NodeFormData: Untyped): void {
     // Version 2 would count such a stream as empty.
     const hasUnknownLength = value instanceof Readable && !described.knownLength;
     if (hasUnknownLength && !this._valuesToMeasure?.includes(value)) this._valuesToMeasure?.push(value);
+  };
+
+  prototype._lengthRetriever = function (value: Untyped, done: (error: string) => void) {
+    const isDecompressed = value.req?.restoredHeaders?.length > 0; // its Content-Length is that of the compressed bytes
+    return isDecompressed ? done("Unknown stream") : measure.call(this, value, done);
   };
 
   prototype[Symbol.asyncIterator] = function () {

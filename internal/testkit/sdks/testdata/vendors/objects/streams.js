@@ -192,6 +192,33 @@ const verbs = {
     }
     return [sizes, process.memoryUsage().rss - before < 40 << 20];
   },
+  async stalledSources() {
+    const url = `${api}/echo`;
+    const sends = [fetch, nodeFetch].map((send) => (body, signal) => send(url, { method: "PUT", body, signal }));
+    sends.push((body, signal) => axios.put(url, body, { signal }), (body, signal) => axios.put(url, body, { signal, ...WITH_AGENT }), (body) => axios.put(url, body, { timeout: 1 }));
+    return Promise.all(sends.map((send) => send(new ReadableStream(), AbortSignal.timeout(1)).catch(({ message }) => /abort|cancel|timeout/.test(message))));
+  },
+  async s3WaitsForServer() {
+    const [body, client] = [megabytes(4), clientOf()];
+    let wasRead;
+    const delay = (next) => async (args) => {
+      for (let i = 0; i < 20; i++) await roundTrip();
+      wasRead = body.readableEnded;
+      return next(args);
+    };
+    client.middlewareStack.add(delay, { step: "finalizeRequest" });
+    const { ETag } = await client.send(new PutObjectCommand({ Bucket: "large", Key: "a", Body: body, ContentLength: 4 << 20 }));
+    return [wasRead, ETag];
+  },
+  async s3FlowingStream() {
+    const body = new Readable({ read() {} });
+    await new Promise((resolve) => body.on("data", resolve).push("lost"));
+    return put(body).catch(({ message }) => message.includes("flowing"));
+  },
+  async decompressedInForm() {
+    const form = formOf((await axios.get(`${api}/streams/gzip`, { responseType: "stream" })).data);
+    return new Promise((resolve) => form.getLength((error, length) => resolve(error ?? length)));
+  },
   async uploadsRedirected() {
     const post = (path, body) => axios.post(`${api}/${path}`, body, WITH_AGENT).then(({ data }) => data.length, ({ message }) => message.includes("use the final URL"));
     const blob = new Blob(["a".repeat(2e6)]);

@@ -99,7 +99,7 @@ func TestTypeScriptClientStreams(t *testing.T) {
 				"formParts": "0,blob,blob,marked,blob,1,true", "uploadOptions": "1,true,/form,4", "formsChanged": "x!,true,abc,abc,abc,abc,abc",
 				"rejectedUploads": "closed", "uploadsInConstantMemory": "80,80,80,true", "uploadsRedirected": "2000000,3,true,1", "uploadHeaders": "a/b 1,c/d 1",
 				"stalledSources": "true,true,true,true,true", "s3WaitsForServer": "false,4", "s3FlowingStream": "true", "decompressedInForm": "Unknown stream",
-				"legacyStream": "old", "retriedConfigs": "true,true", "nodeFetchBodyUsed": "true,true,true", "abortedResult": "too slow",
+				"legacyStream": "old", "retriedConfigs": "true,true", "nodeFetchBodyUsed": "true,true,true", "abortedResult": "too slow,1",
 			} {
 				t.Run(verb, func(t *testing.T) { wantSent(t, run(t, p, plain(verb, api)), want) })
 			}

@@ -115,7 +115,9 @@ export const receiveBody = (next: Handler): Handler => async (args) => {
 /** Gives a response that is aborted the signal's reason, as fetch does. Otherwise a timeout would look like a connection that was reset. */
 export async function withReasonOf(signal: AbortSignal, answer: Promise<Members>): Promise<Members> {
   const output = await answer.catch((error) => {
-    throw signal.aborted && error?.code === "ECONNRESET" ? (signal.reason ?? error) : error;
+    if (!signal.aborted || error?.code !== "ECONNRESET") throw error;
+    Reflect.set(Object(signal.reason), "$metadata", error.$metadata);
+    throw signal.reason ?? error;
   });
   for (const body of streamsIn(output)) {
     const abort = () => body.destroy(signal.reason);

@@ -3,7 +3,7 @@ import { bytesOf } from "../compute";
 import { acceptsGzip, DECOMPRESSED } from "../http/encoding";
 import { toBuffer } from "../node/bytes";
 import { isUpload, type Send, upload } from "./axios-upload";
-import { checkUnread } from "./streams";
+import { checkUnread, ignore } from "./streams";
 
 // biome-ignore lint/suspicious/noExplicitAny: the toolchain does not have the package, or its types
 type Untyped = any;
@@ -31,13 +31,13 @@ export function viaHttp(send: Send, config: Untyped): Promise<Untyped> {
   const { headers, decompress, paramsSerializer, responseEncoding } = config;
   checkUnread(config.data, "data");
   if (decompress !== false && acceptsGzip(headers.get("Accept-Encoding"))) headers.set("Accept-Encoding", DECOMPRESSED);
-  const data = bodyOf(config.data);
-  const isStream = isUpload(data) || typeof data?.pipe === "function";
-  if (!isStream) headers.delete("Content-Length"); // it may be that of an earlier call, or of a compressed response
   if (responseEncoding === "utf-8") config.responseEncoding = "utf8"; // only this name skips a byte order mark
   if (Number(config.httpVersion) === 2) config.httpVersion = 1; // the host chooses the protocol
   const escaping = paramsSerializer ? { ...config, paramsSerializer: withEscapes(paramsSerializer) } : config;
-  if (isUpload(data)) return upload(send, escaping);
+  if (isUpload(config.data)) return upload(send, escaping);
+  const data = bodyOf(config.data);
+  if (typeof data?.pipe === "function") data.on("error", ignore); // axios listens only for the first
+  else headers.delete("Content-Length"); // it may be that of an earlier call, or of a compressed response
   return send(data === config.data ? escaping : { ...escaping, data });
 }
 

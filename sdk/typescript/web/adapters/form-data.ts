@@ -68,12 +68,16 @@ function detach(value: unknown): void {
 /** Set on the package's prototype, because a subclass may have another constructor. */
 const CLASS = Symbol();
 
+/** It bypasses the append of a subclass, and returns the part as the form has recorded it. */
+function moveTo(form: Untyped, part: Part): Part {
+  detach(part[1]);
+  form[CLASS].prototype.append.apply(form, part);
+  return partsOf(form).at(-1) as Part;
+}
+
 function copyOf(form: Untyped, parts: Part[]): Untyped {
   const copy = Object.assign(new form[CLASS](), { getBoundary: () => form.getBoundary() });
-  for (const part of parts) {
-    detach(part[1]);
-    copy.append(...part);
-  }
+  for (const part of parts) moveTo(copy, part);
   return copy;
 }
 
@@ -93,11 +97,7 @@ export function unsent(form: Untyped): Untyped {
 
 function replaceParts(form: Untyped, given: Part[]): void {
   const target = sent.has(form) ? copyOf(form, []) : form; // it may still be on its way
-  const encode = (part: Part) => {
-    form[CLASS].prototype.append.apply(target, part);
-    return partsOf(target).at(-1) as Part;
-  };
-  const parts = given.map((part) => (encodings.has(part) ? part : encode(part)));
+  const parts = given.map((part) => (encodings.has(part) ? part : moveTo(target, part)));
   const earlier = streamsOf(form);
   partsByForm.set(form, parts);
   if (target !== form) return;

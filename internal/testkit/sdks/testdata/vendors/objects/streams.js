@@ -249,7 +249,7 @@ const verbs = {
     const client = clientOf({ maxAttempts: 1 });
     const abortAfterHeaders = (next) => (args) => next(args).finally(() => void roundTrip().then(() => controller.abort(new Error("too slow"))));
     client.middlewareStack.add(abortAfterHeaders, { step: "deserialize", priority: "low" });
-    return client.send(new GetObjectTaggingCommand({ Bucket: "streams", Key: "stalled" }), { abortSignal: controller.signal }).catch(({ message }) => message);
+    return client.send(new GetObjectTaggingCommand({ Bucket: "streams", Key: "stalled" }), { abortSignal: controller.signal }).catch(({ message, $metadata }) => [message, $metadata.attempts]);
   },
   async formParts() {
     const parsed = async (form) => new Response(await formSenders[0](`${api}/echo`, form), { headers: form.getHeaders() }).formData();

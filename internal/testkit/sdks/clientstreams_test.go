@@ -6,6 +6,7 @@ import (
 	"compress/gzip"
 	"crypto/sha256"
 	"encoding/base64"
+	"fmt"
 	"io"
 	"net/http"
 	"os"
@@ -29,6 +30,7 @@ func writeObject(large []byte) http.HandlerFunc {
 		}
 		switch kind {
 		case "large":
+			w.Header().Set("Content-Length", fmt.Sprint(len(large)))
 			_, _ = w.Write(large)
 		case "corrupt":
 			_, _ = io.WriteString(w, "other bytes")
@@ -37,7 +39,7 @@ func writeObject(large []byte) http.HandlerFunc {
 		case "gzip":
 			w.Header().Set("Content-Encoding", "gzip")
 			compressor := gzip.NewWriter(w)
-			_, _ = compressor.Write(large[:1000])
+			_, _ = compressor.Write(large[:1<<20])
 			_ = compressor.Close()
 		case "cut":
 			w.Header().Set("Content-Length", "100")
@@ -64,6 +66,10 @@ func clientStreamsMock() http.Handler {
 	for _, method := range []string{http.MethodPost, http.MethodPut} {
 		mux.HandleFunc(method+" /streams/rejected", func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusForbidden) })
 	}
+	mux.HandleFunc("POST /length", func(w http.ResponseWriter, r *http.Request) {
+		_, _ = io.Copy(io.Discard, r.Body)
+		_, _ = fmt.Fprint(w, r.ContentLength)
+	})
 	mux.HandleFunc("POST /reset", func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) })
 	var wasBusy atomic.Bool
 	mux.HandleFunc("PUT /streams/{key}", func(w http.ResponseWriter, r *http.Request) {
@@ -97,8 +103,10 @@ func TestTypeScriptClientStreams(t *testing.T) {
 				"axiosBodies": "longer,0,true,b,a=1", "axiosQueries": "q=%C3%A9%20%41,q=%C3%A9%20%41",
 				"byteOrderMarks": "a,a", "lineBreaksInHeaders": "a=1,b", "localResponses": "1,2,3,4", "errorAsJson": "{}",
 				"formParts": "0,blob,blob,marked,blob,1,true", "uploadOptions": "1,true,/form,4", "formsChanged": "x!,true,abc,abc,abc,abc,abc",
-				"rejectedUploads": "closed", "uploadsInConstantMemory": "80,80,80,true", "uploadsRedirected": "2000000,3,true,1", "uploadHeaders": "a/b 1,c/d 1",
-				"stalledSources": "true,true,true,true,true", "s3WaitsForServer": "false,4", "s3FlowingStream": "true", "decompressedInForm": "Unknown stream",
+				"rejectedUploads": "closed", "uploadsInConstantMemory": "80,80,80,true", "uploadsRedirected": "2000000,3,true,true,1", "uploadHeaders": "a/b 1,c/d 1",
+				"stalledSources": "true,true,true,true,true", "s3WaitsForServer": "false,4", "s3FlowingStream": "true", "decompressedInForm": "true",
+				"watchedSources": "aa,aa,aa,aa,aa", "sharedSources": "ab,true,ab,true,ab,true,ab,true", "formsReused": "0,1,2,3,4,true", "formPipedTwice": "true",
+				"relayedLengths": "8888888888,1",
 				"legacyStream": "old", "retriedConfigs": "true,true", "nodeFetchBodyUsed": "true,true,true", "abortedResult": "too slow,1",
 			} {
 				t.Run(verb, func(t *testing.T) { wantSent(t, run(t, p, plain(verb, api)), want) })

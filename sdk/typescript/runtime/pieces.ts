@@ -23,5 +23,5 @@ export const PIECES = Symbol.for("parley.pieces");
 /** The key of a method that iterates over a Blob's chunks without loading ReadableStream. */
 export const CHUNKS = Symbol.for("parley.chunks");
 
-/** The key of the number of bytes that a file stream will give, if it knows. */
+/** The key of the number of bytes that a file stream or a download will give, if it knows. */
 export const LENGTH = Symbol.for("parley.length");

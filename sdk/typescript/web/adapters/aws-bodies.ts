@@ -2,7 +2,7 @@
 import { withoutByteOrderMark } from "../../runtime/bom";
 import { LENGTH } from "../../runtime/pieces";
 import { PassThrough, promises, Readable } from "../node/stream";
-import { abandon, adaptDownload, checkUnread, failTogether, ignore, isAsyncIterable, isBlob, isWebStream, type NodeStream, onFailure, toNodeStream } from "./streams";
+import { abandon, adaptDownload, checkUnread, failTogether, holdUntilRead, ignore, isAsyncIterable, isBlob, isWebStream, type NodeStream, onFailure, toNodeStream } from "./streams";
 
 export type Members = Record<string, unknown>;
 export type Handler = (args: { input: Members; request: { path: string; headers: Members; body: unknown } }) => Promise<{ output?: Members; response: Members }>;
@@ -37,6 +37,7 @@ export const convertBodies = (next: Handler): Handler => async (args) => {
     const stream = streamOf(value);
     if (!stream) continue;
     checkUnread(stream, name);
+    holdUntilRead(stream);
     if (stream.destroyed) await promises.finished(stream); // throws its error
     if (isBlob(value)) blobsByStream.set(stream, value);
     input = { ...input, [name]: stream.on("error", ignore) }; // sendBody reports it

@@ -1,5 +1,5 @@
 // Keeps Upload of @aws-sdk/lib-storage from storing an empty object when a retry gives it the same stream again.
-import { checkUnread } from "./streams";
+import { checkUnread, holdUntilRead } from "./streams";
 
 interface Upload {
   params: { Body?: unknown };
@@ -10,6 +10,7 @@ export function adapt({ prototype }: { prototype: Upload }): void {
   const { done } = prototype;
   prototype.done = async function () {
     checkUnread(this.params.Body, "Body");
+    holdUntilRead(this.params.Body);
     return done.call(this);
   };
 }

@@ -46,6 +46,7 @@ function withNodeCode(error: Untyped, body: object): Untyped {
     networkErrors.set(body, failure);
     return Object.assign(error, { code: failure.code, message: failure.message });
   }
+  if (code === "ERR_NETWORK" && cause?.message) return Object.assign(error, { message: cause.message });
   if (code === "ETIMEDOUT" && !error.config?.transitional?.clarifyTimeoutError) return Object.assign(error, { code: "ECONNABORTED" });
   return earlier && !code ? Object.assign(error, { code: earlier.code, message: `${earlier.message}; ${error.message}` }) : error;
 }

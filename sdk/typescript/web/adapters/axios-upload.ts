@@ -27,6 +27,7 @@ function startReading(chunks: Chunks) {
       );
     },
   });
+  stream.on("error", ignore).read(0); // now, because the caller may go on to change its form
   const stop = () => {
     isStopped = true;
     chunks.cancel().catch(ignore);

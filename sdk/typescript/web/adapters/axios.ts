@@ -2,19 +2,19 @@
 import { toBuffer } from "../node/bytes";
 import { needsFetch, viaFetch, viaFetchAsOnNode } from "./axios-fetch";
 import { adaptRequest, closeCallWithDownload, viaHttp } from "./axios-http";
-import { adaptDownload, isBlob, isWebStream, toNodeStream } from "./streams";
+import { adaptDownload, holdUntilRead, isBlob, isWebStream, toNodeStream } from "./streams";
 
 // biome-ignore lint/suspicious/noExplicitAny: the toolchain does not have the package, or its types
 type Untyped = any;
 
 const hasBlob = (value: unknown): boolean => isBlob(value) || ((Array.isArray(value) || Object(value).constructor === Object) && Object.values(value ?? {}).some(hasBlob));
 
-/** axios adds the caller to an error's stack after an await, where only V8 still knows it. */
-function keepCallers({ prototype }: Untyped): void {
+function aroundInterceptors({ prototype }: Untyped): void {
   const name = prototype._request ? "_request" : "request"; // only the first sees calls such as axios(config)
   const request = prototype[name];
   prototype[name] = function (...args: unknown[]) {
-    const caller = new Error();
+    holdUntilRead(Object(args.findLast(Boolean)).data);
+    const caller = new Error(); // axios adds it to an error's stack after an await, where only V8 still knows it
     return request.apply(this, args).catch((error: Untyped) => {
       if (error?.isAxiosError) Reflect.set(error, "stack", `${error.stack}\n${caller.stack}`.replaceAll("\n\n", "\n"));
       throw error;
@@ -38,7 +38,7 @@ function acceptDomExceptions(AxiosError: Untyped): void {
  */
 export function adapt(axios: Untyped, { usesFetch, wantsArrayBuffer }: Record<string, boolean>): void {
   const { defaults, Axios, AxiosError } = axios;
-  if (Axios) keepCallers(Axios);
+  if (Axios) aroundInterceptors(Axios);
   if (AxiosError) acceptDomExceptions(AxiosError);
   if (!Array.isArray(defaults?.adapter) || !defaults.adapter.includes("fetch")) return;
   const httpAdapter = axios.getAdapter("http");

@@ -22,8 +22,18 @@ function emitAnyFailure(stream: NodeStream): void {
 /** The global FormData sends these as text, where the package throws. */
 const hasText = (value: unknown): boolean => Object(value) !== value || value instanceof Date || value instanceof URL || (Array.isArray(value) && value.every(hasText));
 
+const ownBuffers = new WeakSet<object>();
+
+/** As with the global FormData, the caller may reuse its buffer. The package names a file after these two members. */
+function ownBufferOf(view: Untyped): object {
+  if (ownBuffers.has(view)) return view;
+  const copy = Object.assign(toBuffer(new Uint8Array(bytesOf(view))), { name: view.name, path: view.path });
+  ownBuffers.add(copy);
+  return copy;
+}
+
 function contentOf(value: unknown): unknown {
-  if (ArrayBuffer.isView(value)) return toBuffer(bytesOf(value));
+  if (ArrayBuffer.isView(value)) return ownBufferOf(value);
   return hasText(value) ? `${value}` : value;
 }
 
@@ -87,11 +97,13 @@ function withOnlyLastBoundary(form: Untyped): Untyped {
   return appendRaw.call(copyOf(form, []), `--${form.getBoundary()}--\r\n`);
 }
 
+const sentAlready = () => new TypeError("this form has already been sent, and its stream can be read only once; make a new one for each try");
+
 /** Returns a copy of a form that is empty, or whose second pipe would never end. It returns any other body as it is. */
 export function unsent(form: Untyped): Untyped {
   if (form?.[CLASS] && partsOf(form).length === 0) return withOnlyLastBoundary(form);
   if (!sent.has(form)) return form;
-  if (senderOf(form)) throw new TypeError("this form has already been sent, and its stream can be read only once; make a new one for each try");
+  if (senderOf(form)) throw sentAlready();
   return copyOf(form, partsOf(form));
 }
 
@@ -113,6 +125,8 @@ function replaceParts(form: Untyped, given: Part[]): void {
 function allowResending(prototype: Untyped): void {
   const { pipe } = prototype;
   prototype.pipe = function (destination: NodeStream, options?: object) {
+    const isSpent = sent.has(this) && senderOf(this);
+    if (isSpent && destination.destroy) return destination.destroy(sentAlready()); // a client's retry would not catch an exception
     const form = unsent(this);
     const streams = streamsOf(form);
     sent.add(this);

@@ -1,5 +1,6 @@
 // Lets node-fetch take the global Request and the web's bodies, and gives its responses what those of the global fetch have.
 import { withoutByteOrderMark } from "../../runtime/bom";
+import { LENGTH } from "../../runtime/pieces";
 import { acceptsGzip, DECOMPRESSED_AND_NAMED, FORMER_ENCODING } from "../http/encoding";
 import { unsent } from "./form-data";
 import { bodyOf, cloneWithTee, countStreamAsUse, isWebBody, readAnyBody, withOptions, withWebBodies } from "./node-fetch-classes";
@@ -68,6 +69,8 @@ export function adapt(nodeFetch: Untyped, classes: Untyped, { usesFetch }: Recor
     if (typeof body?.pipe === "function") {
       checkUnread(body, "the request");
       failTogether(body);
+      const length = headers.has("Content-Length") || body.getBoundary ? undefined : body[LENGTH];
+      if (length !== undefined) headers.set("Content-Length", `${length}`);
     }
     const response = await nodeFetch(input, withOptions(init, { body, headers }));
     const encoding = response.headers.get(FORMER_ENCODING);

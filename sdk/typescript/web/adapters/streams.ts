@@ -19,6 +19,11 @@ export const toNodeStream = (body: Blob | ReadableStream): NodeStream => Readabl
 /** A listener for errors that are reported elsewhere. */
 export const ignore = () => {};
 
+/** A listener for progress or a hash makes a stream flow. Its first bytes would be gone by the time that a client reads it. */
+export function holdUntilRead(body: NodeStream): void {
+  if (body?.readableFlowing && !body.readableDidRead) body.pause();
+}
+
 const abandoned = new WeakSet<object>();
 
 /** Ends the source of an upload that failed, as fetch does. A download would keep its call open, and a retry would send only the rest. */

@@ -1,6 +1,7 @@
 // A response. Its body is read from the host as the stream asks for it.
 import type { Chunks } from "../../runtime/chunks";
 import type { Received } from "../../runtime/exchange";
+import { LENGTH } from "../../runtime/pieces";
 import { PHRASES } from "../../runtime/status";
 import { toBuffer } from "../node/bytes";
 import { Readable } from "../node/stream";
@@ -53,6 +54,15 @@ export class IncomingMessage extends Readable {
   /** Undocumented. form-data names a file after client._httpMessage.path. */
   get client() {
     return Object.assign(this.socket, { _httpMessage: this.req });
+  }
+
+  /** For an upload of this response. */
+  get [LENGTH](): number | undefined {
+    if (this.readableDidRead || this.readableEncoding) return undefined;
+    if (this.#body instanceof Uint8Array) return this.#body.length;
+    const stated = this.headers["content-length"];
+    const isDecompressed = this.req.restoredHeaders.length > 0;
+    return stated && !isDecompressed ? Number(stated) : undefined;
   }
 
   get headersDistinct() {

@@ -20,7 +20,7 @@ const get = async (Key, abortSignal, config) => (await clientOf(config).send(new
 const put = async (Body, config, input) => (await clientOf(config).send(new PutObjectCommand({ Bucket: "streams", Key: "a", Body, ContentLength: 100, ...input }))).ETag;
 const roundTrip = async () => (await fetch(`${api}/echo`)).text();
 const requestOf = (body) => new NodeRequest(`${api}/echo`, { method: "PUT", body });
-const megabytes = (count) => Readable.from(Array.from({ length: count * 16 }, () => Buffer.alloc(65536)));
+const megabytes = (count) => Readable.from(zeros(count));
 const megabytesIn = async (response) => (await (await response).arrayBuffer()).byteLength / 2 ** 20;
 
 function formOf(content, Form = NodeFormData) {
@@ -34,11 +34,8 @@ async function* generate(failure) {
   if (failure) throw failure;
 }
 
-async function* endless() {
-  for (;;) {
-    yield Buffer.alloc(65536);
-    await roundTrip();
-  }
+function* zeros(mebibytes) {
+  for (let i = 0; i < mebibytes * 16; i++) yield Buffer.alloc(65536);
 }
 
 const sources = {
@@ -172,14 +169,15 @@ const verbs = {
   /** Each source closes, and a retry does not send its rest. */
   async rejectedUploads() {
     const url = `${api}/streams/rejected`;
-    const sendToS3 = (config) => (body) => put(body, config, { Key: "rejected", ContentLength: 2 ** 30 });
+    const sendToS3 = (config) => (body) => put(body, config, { Key: "rejected", ContentLength: 200 << 20 });
     const sendForms = formSenders.map((send) => (body) => send(url, formOf(body)));
     const lenient = (body) => axios.post(url, body, { ...WITH_AGENT, validateStatus: null });
     for (const send of [...formSenders.map((each) => (body) => each(url, body)), ...sendForms, lenient, sendToS3(), sendToS3(UNCHECKED)]) {
-      const body = Readable.from(endless()).on("error", () => {});
+      const body = megabytes(200).on("error", () => {});
       const closed = new Promise((resolve) => body.on("close", resolve));
       await send(body).catch(() => {});
       await closed;
+      if (body.readableEnded) return `${send} read all of its stream`;
       if (await readers.nodeFetch(body).catch(() => false)) return `${send} left a stream that can be sent`;
     }
     return "closed";
@@ -196,7 +194,7 @@ const verbs = {
     const url = `${api}/echo`;
     const sends = [fetch, nodeFetch].map((send) => (body, signal) => send(url, { method: "PUT", body, signal }));
     sends.push((body, signal) => axios.put(url, body, { signal }), (body, signal) => axios.put(url, body, { signal, ...WITH_AGENT }), (body) => axios.put(url, body, { timeout: 1 }));
-    return Promise.all(sends.map((send) => send(new ReadableStream(), AbortSignal.timeout(1)).catch(({ message }) => /abort|cancel|timeout/.test(message))));
+    return Promise.all(sends.map((send) => send(new Readable({ read() {} }), AbortSignal.timeout(1)).catch(({ message }) => /abort|cancel|timeout/.test(message))));
   },
   async s3WaitsForServer() {
     const [body, client] = [megabytes(4), clientOf()];
@@ -215,14 +213,57 @@ const verbs = {
     await new Promise((resolve) => body.on("data", resolve).push("lost"));
     return put(body).catch(({ message }) => message.includes("flowing"));
   },
+  async watchedSources() {
+    const client = axios.create();
+    client.interceptors.request.use((config) => roundTrip().then(() => config));
+    const viaAxios = [{}, WITH_AGENT].map((options) => async (body) => (await client.put(`${api}/echo`, body, options)).data);
+    const others = [(body) => put(body, UNCHECKED, { ContentLength: 1 }), async (body) => (await readers.upload(body)).ETag, (body) => formSenders[0](`${api}/echo`, body)];
+    const answers = [];
+    for (const send of [...viaAxios, ...others]) {
+      let watched = "";
+      const body = Readable.from([Buffer.from("a")]).on("data", (chunk) => {
+        watched += chunk;
+      });
+      answers.push((await send(body)) + watched);
+    }
+    return answers;
+  },
+  async sharedSources() {
+    const answers = [];
+    for (const send of formSenders.slice(1)) {
+      const body = Readable.from(["a", "b"]);
+      answers.push(await Promise.all([send(`${api}/echo`, body), send(`${api}/echo`, body).catch(({ message }) => message.includes("already been read"))]));
+    }
+    return answers;
+  },
+  async formsReused() {
+    const [form, bytes] = [new NodeFormData(), Object.assign(Buffer.from("a"), { name: "a.txt" })];
+    const answers = formSenders.map((send, i) => {
+      form.set("file", bytes.fill(`${i}`));
+      return send(`${api}/form`, form);
+    });
+    return [await Promise.all(answers), `${form.getBuffer()}`.includes("a.txt")];
+  },
+  async formPipedTwice() {
+    const form = formOf(Readable.from(generate()));
+    await buffer(form);
+    return new Promise((resolve) => form.pipe(http.request(`${api}/echo`, { method: "PUT" }).on("error", ({ message }) => resolve(message.includes("already been sent")))));
+  },
+  async relayedLengths() {
+    const download = async (key) => (await axios.get(`${api}/streams/${key}`, { responseType: "stream" })).data;
+    const lengths = [];
+    for (const send of formSenders) lengths.push((await send(`${api}/length`, await download("large"))) >> 20, (await send(`${api}/length`, formOf(await download("large")))) >> 20);
+    return [lengths.join(""), (await axios.put(`${api}/large/a`, await download("gzip"))).headers.etag];
+  },
   async decompressedInForm() {
     const form = formOf((await axios.get(`${api}/streams/gzip`, { responseType: "stream" })).data);
-    return new Promise((resolve) => form.getLength((error, length) => resolve(error ?? length)));
+    const length = await new Promise((resolve) => form.getLength((_, known) => resolve(known)));
+    return length === undefined || length === (await buffer(form)).length;
   },
   async uploadsRedirected() {
-    const post = (path, body) => axios.post(`${api}/${path}`, body, WITH_AGENT).then(({ data }) => data.length, ({ message }) => message.includes("use the final URL"));
+    const post = (path, body, options = WITH_AGENT) => axios.post(`${api}/${path}`, body, options).then(({ data }) => data.length, ({ message }) => message.includes("use the final URL"));
     const blob = new Blob(["a".repeat(2e6)]);
-    return [await post("moved", formOf(blob, FormData)), await post("moved", formOf(Readable.from(generate()))), await post("moved", megabytes(2)), await post("done", megabytes(2))];
+    return [await post("moved", formOf(blob, FormData)), await post("moved", formOf(Readable.from(generate()))), await post("moved", megabytes(2)), await post("moved", megabytes(2), {}), await post("done", megabytes(2))];
   },
   async uploadHeaders() {
     const sent = async (headers) => (await axios.put(`${api}/echo`, new Blob(["a"], { type: "a/b" }), { ...WITH_AGENT, headers })).request.getHeaders();

@@ -3,6 +3,7 @@
 package sdks
 
 import (
+	"bytes"
 	"compress/gzip"
 	"crypto/sha256"
 	"encoding/base64"
@@ -38,9 +39,12 @@ func writeObject(large []byte) http.HandlerFunc {
 			_, _ = io.WriteString(w, "\ufeffa")
 		case "gzip":
 			w.Header().Set("Content-Encoding", "gzip")
-			compressor := gzip.NewWriter(w)
-			_, _ = compressor.Write(large[:1<<20])
+			var compressed bytes.Buffer
+			compressor := gzip.NewWriter(&compressed)
+			_, _ = compressor.Write(large)
 			_ = compressor.Close()
+			w.Header().Set("Content-Length", fmt.Sprint(compressed.Len()))
+			_, _ = compressed.WriteTo(w)
 		case "cut":
 			w.Header().Set("Content-Length", "100")
 		case "stalled":
@@ -106,7 +110,7 @@ func TestTypeScriptClientStreams(t *testing.T) {
 				"rejectedUploads": "closed", "uploadsInConstantMemory": "80,80,80,true", "uploadsRedirected": "2000000,3,true,true,1", "uploadHeaders": "a/b 1,c/d 1",
 				"stalledSources": "true,true,true,true,true", "s3WaitsForServer": "false,4", "s3FlowingStream": "true", "decompressedInForm": "true",
 				"watchedSources": "aa,aa,aa,aa,aa", "sharedSources": "ab,true,ab,true,ab,true,ab,true", "formsReused": "0,1,2,3,4,true", "formPipedTwice": "true",
-				"relayedLengths": "8888888888,1",
+				"relayedLengths": "8888888888,8",
 				"legacyStream": "old", "retriedConfigs": "true,true", "nodeFetchBodyUsed": "true,true,true", "abortedResult": "too slow,1",
 			} {
 				t.Run(verb, func(t *testing.T) { wantSent(t, run(t, p, plain(verb, api)), want) })

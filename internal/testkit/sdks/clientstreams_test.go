@@ -110,8 +110,8 @@ func TestTypeScriptClientStreams(t *testing.T) {
 				"rejectedUploads": "closed", "uploadsInConstantMemory": "80,80,80,true", "uploadsRedirected": "2000000,3,true,true,1", "uploadHeaders": "a/b 1,c/d 1",
 				"stalledSources": "true,true,true,true,true", "s3WaitsForServer": "false,4", "s3FlowingStream": "true", "decompressedInForm": "true",
 				"watchedSources": "aa,aa,aa,aa,aa", "sharedSources": "ab,true,ab,true,ab,true,ab,true", "formsReused": "0,1,2,3,4,true", "formPipedTwice": "true",
-				"relayedLengths": "8888888888,8",
-				"legacyStream": "old", "retriedConfigs": "true,true", "nodeFetchBodyUsed": "true,true,true", "abortedResult": "too slow,1",
+				"relayedLengths": "8888888888,8", "legacyStream": "old",
+				"retriedConfigs": "true,true", "nodeFetchBodyUsed": "true,true,true", "abortedResult": "too slow,1",
 			} {
 				t.Run(verb, func(t *testing.T) { wantSent(t, run(t, p, plain(verb, api)), want) })
 			}

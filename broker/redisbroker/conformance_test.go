@@ -7,7 +7,6 @@ import (
 	goflag "flag"
 	"os"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -184,47 +183,28 @@ func (fx *fixture) hinted(t testing.TB, alone bool) {
 // hears waits until the client was told all that was published so far. A Cluster keeps the order of one node's messages only.
 func (fx *fixture) hears(t testing.TB) {
 	t.Helper()
-	cluster, isCluster := fx.server().(*redis.ClusterClient)
-	if !isCluster {
-		fx.hearsFrom(t, fx.server())
-		return
-	}
-	var (
-		mu    sync.Mutex
-		nodes []*redis.Client
-	)
-	err := cluster.ForEachMaster(t.Context(), func(_ context.Context, node *redis.Client) error {
-		mu.Lock()
-		defer mu.Unlock()
-		nodes = append(nodes, node)
-		return nil
-	})
-	if err != nil {
-		t.Fatalf("list the nodes: %v", err)
-	}
-	for _, node := range nodes {
-		fx.hearsFrom(t, node)
+	ctx, cancel := context.WithTimeout(t.Context(), redistest.EventuallyTimeout)
+	defer cancel()
+	if err := fx.b.conn.EachMaster(ctx, func(node redis.Cmdable) error { return fx.hearsFrom(ctx, node) }); err != nil {
+		t.Fatalf("wait for the client to hear what is published: %v", err)
 	}
 }
 
-func (fx *fixture) hearsFrom(t testing.TB, node redistest.Client) {
-	t.Helper()
+func (fx *fixture) hearsFrom(ctx context.Context, node redis.Cmdable) error {
 	mark := rand.Text() // those of an earlier call may still be on their way
 	woken, stop := fx.b.hub.Watch(mark)
 	defer stop()
-	for range 2 { // once may only say that the subscription stands
-		redistest.Eventually(t, "the client to hear what is published", func() bool {
-			if err := node.Do(t.Context(), "PUBLISH", fx.b.conn.Keys().Channel(), "w "+mark).Err(); err != nil {
-				t.Fatalf("publish: %v", err)
-			}
-			select {
-			case <-woken:
-				return true
-			default:
-				return false
-			}
-		})
+	for heard := 0; heard < 2; { // once may only say that the subscription stands
+		if err := node.Publish(ctx, fx.b.conn.Keys().Channel(), "w "+mark).Err(); err != nil {
+			return err
+		}
+		select {
+		case <-woken:
+			heard++
+		case <-time.After(5 * time.Millisecond): // it may not have subscribed yet
+		}
 	}
+	return nil
 }
 
 // entry returns the stream and the id of the message ref.

@@ -67,12 +67,16 @@ func clientStreamsMock() http.Handler {
 	mux.Handle("GET /streams/{key}", writeObject(make([]byte, 8<<20)))
 	mux.Handle("/moved", redirectAfterBody("/form", http.StatusTemporaryRedirect))
 	mux.Handle("/done", redirectAfterBody("/streams/marked", http.StatusSeeOther))
+	mux.Handle("/done-early", http.RedirectHandler("/streams/marked", http.StatusSeeOther))
 	for _, method := range []string{http.MethodPost, http.MethodPut} {
 		mux.HandleFunc(method+" /streams/rejected", func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusForbidden) })
 	}
 	mux.HandleFunc("POST /length", func(w http.ResponseWriter, r *http.Request) {
 		_, _ = io.Copy(io.Discard, r.Body)
 		_, _ = fmt.Fprint(w, r.ContentLength)
+	})
+	mux.HandleFunc("POST /type", func(w http.ResponseWriter, r *http.Request) {
+		_, _ = fmt.Fprintf(w, "%s %d", r.Header.Get("Content-Type"), r.ContentLength)
 	})
 	mux.HandleFunc("POST /reset", func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) })
 	var wasBusy atomic.Bool
@@ -107,10 +111,11 @@ func TestTypeScriptClientStreams(t *testing.T) {
 				"axiosBodies": "longer,0,true,b,a=1", "axiosQueries": "q=%C3%A9%20%41,q=%C3%A9%20%41",
 				"byteOrderMarks": "a,a", "lineBreaksInHeaders": "a=1,b", "localResponses": "1,2,3,4", "errorAsJson": "{}",
 				"formParts": "0,blob,blob,marked,blob,1,true", "uploadOptions": "1,true,/form,4", "formsChanged": "x!,true,abc,abc,abc,abc,abc",
-				"rejectedUploads": "closed", "uploadsInConstantMemory": "80,80,80,true", "uploadsRedirected": "2000000,3,true,true,1", "uploadHeaders": "a/b 1,c/d 1",
-				"stalledSources": "true,true,true,true,true", "s3WaitsForServer": "false,4", "s3FlowingStream": "true", "decompressedInForm": "true",
-				"watchedSources": "aa,aa,aa,aa,aa", "sharedSources": "ab,true,ab,true,ab,true,ab,true", "formsReused": "0,1,2,3,4,true", "formPipedTwice": "true",
-				"relayedLengths": "8888888888,8", "legacyStream": "old",
+				"rejectedUploads": "closed", "uploadsInConstantMemory": "80,80,80,80,true", "uploadsRedirected": "2000000,3,true,true,1",
+				"stalledSources": "true,true,true,true,true", "s3WaitsForServer": "false,4", "partlyReadSources": "rejected", "decompressedInForm": "true",
+				"watchedSources": "aa,aa,aa,aa,aa,aa,aa,aa,aa", "sharedSources": "ab,true,ab,true,ab,true,ab,true", "formsReused": "0,1,2,3,4,true", "formPipedTwice": "true",
+				"relayedLengths": "8888888888,8", "legacyStream": "old,true,a,a", "fileLengths": "2,2,2,2,2", "sharedGenerator": "abc,true",
+				"skippedHeaders": "aaaaaaaaaa", "uploadHeaders": "a/b 1,c/d 1,application/octet-stream 1,a/b 1,c/d 1,application/octet-stream 1",
 				"retriedConfigs": "true,true", "nodeFetchBodyUsed": "true,true,true", "abortedResult": "too slow,1",
 			} {
 				t.Run(verb, func(t *testing.T) { wantSent(t, run(t, p, plain(verb, api)), want) })

@@ -1,5 +1,6 @@
 // A body that arrives in chunks, from the host or from a script's stream.
 import { encode, viewOf } from "./bytes";
+import { claim, holdUntilRead } from "./claims";
 import { concat } from "./concat";
 import type { Bytes } from "./host";
 import { LENGTH } from "./pieces";
@@ -57,21 +58,13 @@ function iterate(body: AsyncIterable<unknown>): { next(): Promise<{ done?: boole
   return reader ? { next: () => reader.read(), return: (reason) => reader.cancel(reason) } : body[Symbol.asyncIterator]();
 }
 
-const claimed = new WeakSet<object>();
-
-/** A second reader of a Node stream or a generator would get nothing, or every other chunk. A web stream has a lock for this. */
-function claim(body: AsyncIterable<unknown>): void {
-  if (!("pipe" in body || "next" in body)) return;
-  if (claimed.has(body) || Reflect.get(body, "readableEnded")) throw new TypeError("the stream in the body has already been read; make a new one for each request");
-  claimed.add(body);
-}
-
 export function chunksOf(body: AsyncIterable<unknown>, length: number | undefined = Reflect.get(body, LENGTH)): Chunks {
+  holdUntilRead(body);
   let iterator: ReturnType<typeof iterate> | undefined;
   const source: Source = {
     length,
     async read() {
-      if (!iterator) claim(body);
+      if (!iterator) claim(body, "the body");
       iterator ??= iterate(body);
       const { done, value } = await iterator.next();
       if (done) return undefined;

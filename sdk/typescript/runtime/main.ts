@@ -5,6 +5,7 @@ import * as api from "./api";
 import { currentAttempt, endAttempt } from "./attempt";
 import { extractBody } from "./body";
 import { replaceBuiltins, replacePerformance } from "./builtins";
+import * as claims from "./claims";
 import { carryScopes, currentScope, runAsyncInScope, within } from "./context";
 import { exchange } from "./exchange";
 import { assumeHeapIsLive, collectGarbage } from "./garbage";
@@ -39,6 +40,7 @@ const { metric_record, span_attribute, span_event, span_get, span_link, span_set
 const bridge = {
   api: api satisfies Omit<typeof declared, "HostError" | "SqlError">,
   host: { addressOf, compute_read, compute_run, config, isProxy, memoryPages, packList, readPart, transcode, wasi },
+  claims,
   defineLazily,
   isStray,
   makeGlobalsReplayable,

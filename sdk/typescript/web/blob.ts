@@ -1,6 +1,7 @@
 // Blob, File and FormData. The polyfills on npm reorder the entries of a form and drop options.
 import { concat } from "../runtime/concat";
 import { CHUNK_BYTES, CHUNKS, LENGTH, PIECES, type Piece } from "../runtime/pieces";
+import { bridge } from "./bridge";
 
 function piecesOf(part: unknown, endings: EndingType): Piece[] {
   if (part instanceof ArrayBuffer) return [new Uint8Array(part).slice()];
@@ -112,6 +113,7 @@ class StreamedFile extends File {
   constructor(stream: NodeStream, name: unknown, type: unknown) {
     super([], `${name ?? stream.path?.split("/").pop() ?? "blob"}`, { type: type as string });
     this.#stream = stream;
+    bridge.claims.holdUntilRead(stream);
     stream.on("error", () => {}); // reading it throws the error
   }
 
@@ -127,6 +129,7 @@ class StreamedFile extends File {
     const stream = this.#stream;
     if (!stream) throw new TypeError(`${this.name} is a stream, which can be sent only once: use fs.openAsBlob`);
     this.#stream = undefined;
+    bridge.claims.claim(stream, `the file ${this.name}`);
     yield* stream;
   }
 }

@@ -2,7 +2,7 @@
 import { withoutByteOrderMark } from "../../runtime/bom";
 import { LENGTH } from "../../runtime/pieces";
 import { PassThrough, promises, Readable } from "../node/stream";
-import { abandon, adaptDownload, checkUnread, failTogether, holdUntilRead, ignore, isAsyncIterable, isBlob, isWebStream, type NodeStream, onFailure, toNodeStream } from "./streams";
+import { abandon, adaptDownload, checkUnread, claim, failTogether, holdUntilRead, ignore, isAsyncIterable, isBlob, isWebStream, type NodeStream, onFailure, toNodeStream } from "./streams";
 
 export type Members = Record<string, unknown>;
 export type Handler = (args: { input: Members; request: { path: string; headers: Members; body: unknown } }) => Promise<{ output?: Members; response: Members }>;
@@ -36,7 +36,8 @@ export const convertBodies = (next: Handler): Handler => async (args) => {
     if (length !== undefined) input = { ...input, ContentLength: input.ContentLength ?? length };
     const stream = streamOf(value);
     if (!stream) continue;
-    checkUnread(stream, name);
+    if (stream === value) checkUnread(value, name); // it is piped, so calls that start together can share it
+    else claim(value, name);
     holdUntilRead(stream);
     if (stream.destroyed) await promises.finished(stream); // throws its error
     if (isBlob(value)) blobsByStream.set(stream, value);
@@ -139,7 +140,6 @@ export function paceEncoder(config: Encoding): void {
     const encoded = encode(input, options).on("error", ignore); // sendBody reports it
     addBackpressure(input, encoded);
     source.pipe(input);
-    onFailure(source, (error) => encoded.destroy(error));
     return encoded;
   };
 }

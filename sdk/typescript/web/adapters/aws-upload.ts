@@ -1,5 +1,5 @@
 // Keeps Upload of @aws-sdk/lib-storage from storing an empty object when a retry gives it the same stream again.
-import { checkUnread, holdUntilRead } from "./streams";
+import { claim, holdUntilRead } from "./streams";
 
 interface Upload {
   params: { Body?: unknown };
@@ -9,7 +9,7 @@ interface Upload {
 export function adapt({ prototype }: { prototype: Upload }): void {
   const { done } = prototype;
   prototype.done = async function () {
-    checkUnread(this.params.Body, "Body");
+    claim(this.params.Body, "Body");
     holdUntilRead(this.params.Body);
     return done.call(this);
   };

@@ -7,8 +7,8 @@ import { TIMEOUT } from "../../runtime/timeout";
 import { DECOMPRESSED } from "../http/encoding";
 import { fromFailure } from "../http/errors";
 import { restoredHeaders } from "../http/headers";
-import { isUpload, type Send } from "./axios-upload";
-import { checkUnread, isAsyncIterable, isWebForm } from "./streams";
+import { isUpload, type Send, typedHeaders } from "./axios-upload";
+import { checkUnread, isAsyncIterable } from "./streams";
 
 // biome-ignore lint/suspicious/noExplicitAny: the toolchain does not have the package, or its types
 type Untyped = any;
@@ -26,12 +26,6 @@ export function needsFetch(config: Untyped): boolean {
   // fetch takes less CPU time for an upload, but would ignore these options.
   const limitsStream = isAsyncIterable(data) && !isWithinLimit(config);
   return !limitsStream && maxRedirects !== 0 && decompress !== false && !OPTIONS_OF_HTTP.some((name) => config[name]);
-}
-
-/** The fetch adapter of versions such as 1.7 would send a form without its boundary. */
-function setTypeOfForm({ data, headers }: Untyped): void {
-  if (isWebForm(data)) headers.setContentType(false); // fetch sets it
-  else if (data?.getBoundary && !headers.hasContentType(/boundary=/)) headers.set(data.getHeaders());
 }
 
 /** By the body that could not be sent. */
@@ -67,13 +61,12 @@ function reportProgress(chunks: Chunks, listener: (event: object) => void): void
 function forFetch(config: Untyped, onEncoded?: Observer["onEncoded"]): Untyped {
   const { data, onUploadProgress } = config;
   checkUnread(data, "data");
-  setTypeOfForm(config);
   const timeout = Number(config.timeout);
   const observer: Observer = { onBody: (chunks) => onUploadProgress && reportProgress(chunks, onUploadProgress), onStart() {}, onEnd() {}, onEncoded };
   // Without a tag, versions such as 1.7 would copy the object and lose its symbols.
   const fetchOptions = { ...config.fetchOptions, ...(timeout > 0 && { [TIMEOUT]: timeout }), [OBSERVER]: observer, [Symbol.toStringTag]: "Object" };
   const needsChunks = onUploadProgress && (typeof data === "string" || data instanceof ArrayBuffer || data instanceof Uint8Array);
-  return { ...config, fetchOptions, ...(needsChunks && { data: new Blob([data as BlobPart]) }), ...(isWithinLimit(config) && { maxBodyLength: -1 }) };
+  return { ...config, headers: typedHeaders(config), fetchOptions, ...(needsChunks && { data: new Blob([data as BlobPart]) }), ...(isWithinLimit(config) && { maxBodyLength: -1 }) };
 }
 
 export const viaFetch = (send: Send, config: Untyped) => send(forFetch(config));

@@ -2,7 +2,7 @@
 import { bytesOf } from "../compute";
 import { acceptsGzip, DECOMPRESSED } from "../http/encoding";
 import { toBuffer } from "../node/bytes";
-import { isUpload, type Send, upload } from "./axios-upload";
+import { isUpload, pipeInConstantMemory, type Send, upload } from "./axios-upload";
 import { checkUnread, ignore } from "./streams";
 
 // biome-ignore lint/suspicious/noExplicitAny: the toolchain does not have the package, or its types
@@ -36,7 +36,7 @@ export function viaHttp(send: Send, config: Untyped): Promise<Untyped> {
   const escaping = paramsSerializer ? { ...config, paramsSerializer: withEscapes(paramsSerializer) } : config;
   if (isUpload(config.data)) return upload(send, escaping);
   const data = bodyOf(config.data);
-  if (typeof data?.pipe === "function") data.on("error", ignore); // axios listens only for the first
+  if (typeof data?.pipe === "function") pipeInConstantMemory(data.on("error", ignore)); // axios listens only for the first error
   else headers.delete("Content-Length"); // it may be that of an earlier call, or of a compressed response
   return send(data === config.data ? escaping : { ...escaping, data });
 }

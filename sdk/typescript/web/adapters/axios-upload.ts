@@ -13,7 +13,7 @@ type Untyped = any;
 /** Calls an adapter of axios. */
 export type Send = (config: Untyped) => Promise<Untyped>;
 
-/** The streams of older packages cannot be iterated, and are left to axios. */
+/** The streams of older packages cannot be iterated, so axios pipes them. */
 export const isUpload = (data: unknown) => isAsyncIterable(data) || isBlob(data) || isWebForm(data);
 
 /** axios takes the end of its stream for a cancellation of the call, so `stop` only ends the source. */
@@ -62,7 +62,8 @@ function keepOnlyShortBody(request: Untyped, source: NodeStream, reopen: () => N
 
   request._performRequest = () => {
     if (!isLong()) return follow.call(request);
-    source.unpipe(request);
+    if (source.unpipe) source.unpipe(request);
+    else request.write = () => false; // pauses a stream of an older package
     const hasBecomeGet = request._requestBodyBuffers !== kept;
     const body = hasBecomeGet ? undefined : reopen();
     request._ended = hasBecomeGet;
@@ -72,27 +73,38 @@ function keepOnlyShortBody(request: Untyped, source: NodeStream, reopen: () => N
   };
 }
 
-function headersOf({ data, headers: given }: Untyped, type: string | undefined, length: number | undefined): Untyped {
-  const headers = given.concat();
+/** Each adapter and version of axios has its own rule, and some send a form without its boundary. Without `formType`, fetch types the global FormData. */
+export function typedHeaders({ data, headers }: Untyped, formType?: string): Untyped {
+  const typed = headers.concat();
   const hasOwnType = headers.hasContentType() && headers.getContentType() !== "application/x-www-form-urlencoded"; // the default of axios
-  const keepsType = isBlob(data) ? hasOwnType : data.getBoundary && headers.hasContentType(/boundary=/);
-  if (type !== undefined && !keepsType) headers.setContentType(type || "application/octet-stream");
-  if (length !== undefined) headers.setContentLength(length);
-  return headers;
+  if (isWebForm(data)) typed.setContentType(formType ?? false, true);
+  else if (isBlob(data) && !hasOwnType) typed.setContentType(data.type || "application/octet-stream");
+  else if (data?.getBoundary && !headers.hasContentType(/boundary=/)) typed.set(data.getHeaders());
+  return typed;
+}
+
+function rejectRedirect(): never {
+  throw new TypeError(TOO_LONG_FOR_REDIRECT);
+}
+
+export function pipeInConstantMemory(stream: NodeStream, reopen: () => NodeStream = rejectRedirect): void {
+  onPipeToRequest(stream, (request, last) => keepOnlyShortBody(request, last, reopen));
 }
 
 export async function upload(send: Send, config: Untyped): Promise<Untyped> {
   const { content, type } = bridge.extractBody(config.data) as { content: Blobs | Chunks; type?: string };
   let reading = startReading("open" in content ? content.open() : content);
   const reopen = () => {
-    if (!("open" in content)) throw new TypeError(TOO_LONG_FOR_REDIRECT);
+    if (!("open" in content)) rejectRedirect();
     reading.stop();
     reading = startReading(content.open());
     return reading.stream;
   };
-  onPipeToRequest(reading.stream, (request, last) => keepOnlyShortBody(request, last, reopen));
+  pipeInConstantMemory(reading.stream, reopen);
+  const headers = typedHeaders(config, type);
+  if (reading.length !== undefined) headers.setContentLength(reading.length);
   try {
-    const response = await send({ ...config, data: reading.stream, headers: headersOf(config, type, reading.length) });
+    const response = await send({ ...config, data: reading.stream, headers });
     const download = response.request?.res;
     const mayStillUpload = download && !download.complete && !download.destroyed;
     if (mayStillUpload) response.request.once("close", reading.stop);

@@ -107,6 +107,8 @@ export function unsent(form: Untyped): Untyped {
   return copyOf(form, partsOf(form));
 }
 
+const measurable = (form: Untyped): Untyped => (sent.has(form) && senderOf(form)) || unsent(form);
+
 function replaceParts(form: Untyped, given: Part[]): void {
   const target = sent.has(form) ? copyOf(form, []) : form; // it may still be on its way
   const parts = given.map((part) => (encodings.has(part) ? part : moveTo(target, part)));
@@ -141,7 +143,7 @@ function allowResending(prototype: Untyped): void {
   for (const name of ["getLength", "getLengthSync", "hasKnownLength"]) {
     const measure = prototype[name];
     prototype[name] = function (...args: unknown[]) {
-      return measure.apply((sent.has(this) && senderOf(this)) || unsent(this), args);
+      return measure.apply(measurable(this), args);
     };
   }
 }
@@ -172,8 +174,8 @@ export function adapt(NodeFormData: Untyped): void {
   };
 
   prototype._lengthRetriever = function (value: Untyped, done: (error: string) => void) {
-    const isDecompressed = value.req?.restoredHeaders?.length > 0; // its Content-Length is that of the compressed bytes
-    return isDecompressed ? done("Unknown stream") : measure.call(this, value, done);
+    const hasNoUsableHeader = value.httpVersion && value[LENGTH] === undefined; // a response's Content-Length may be that of its compressed bytes
+    return hasNoUsableHeader ? done("Unknown stream") : measure.call(this, value, done);
   };
 
   prototype[Symbol.asyncIterator] = function () {
@@ -189,7 +191,8 @@ export function adapt(NodeFormData: Untyped): void {
 
   Object.defineProperty(prototype, LENGTH, {
     get() {
-      return this.hasKnownLength() ? this.getLengthSync() : undefined;
+      const form = measurable(this);
+      return form.hasKnownLength() ? form.getLengthSync() : undefined;
     },
   });
   allowResending(prototype);

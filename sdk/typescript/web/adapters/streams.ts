@@ -1,4 +1,5 @@
 // Plugins have fetch, so their code also gives web streams to clients that are written for Node's, and expects them back.
+import { bridge } from "../bridge";
 import { finished, Readable } from "../node/stream";
 
 export type NodeStream = InstanceType<typeof Readable>;
@@ -19,23 +20,13 @@ export const toNodeStream = (body: Blob | ReadableStream): NodeStream => Readabl
 /** A listener for errors that are reported elsewhere. */
 export const ignore = () => {};
 
-/** A listener for progress or a hash makes a stream flow. Its first bytes would be gone by the time that a client reads it. */
-export function holdUntilRead(body: NodeStream): void {
-  if (body?.readableFlowing && !body.readableDidRead) body.pause();
-}
-
-const abandoned = new WeakSet<object>();
+export const { checkUnread, claim, holdUntilRead } = bridge.claims;
 
 /** Ends the source of an upload that failed, as fetch does. A download would keep its call open, and a retry would send only the rest. */
 export function abandon(stream: NodeStream): void {
   if (stream.readableEnded) return;
-  abandoned.add(stream);
+  bridge.claims.markRead(stream);
   stream.destroy?.();
-}
-
-/** A client would wait for its end for ever, or send nothing. */
-export function checkUnread(body: unknown, name: string): void {
-  if (Object(body).readableEnded || abandoned.has(Object(body))) throw new TypeError(`the stream in ${name} has already been read; make a new one for each try`);
 }
 
 /** It also tells of an earlier failure, and of a stream that is destroyed without an error. */

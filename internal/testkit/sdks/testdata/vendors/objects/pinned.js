@@ -26,6 +26,11 @@ const verbs = {
   fetchHandler: (api) => transfer(storeOf(api, new FetchHttpHandler())),
   dotsInKey: (api) => storeOf(api, new FetchHttpHandler()).get("a/../b").then(() => "another object", (error) => error.name),
   requestTimeout: (api) => storeOf(api, { requestTimeout: 20 }).get("hang").catch((error) => `${error.name} ${error.message.includes("20 ms")}`),
+  async progress(api) {
+    const loaded = [];
+    for (const body of ["text", new Blob(["a"]), streamOf("stream")]) await axios.post(`${api}/echo`, body, { onUploadProgress: (event) => loaded.push(event.loaded) });
+    return loaded;
+  },
   async axios(api) {
     const form = new FormData();
     form.append("file", Buffer.from("form"), "a.txt");

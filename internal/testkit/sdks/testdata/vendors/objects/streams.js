@@ -1,6 +1,7 @@
 // Passes streams that fail between the HTTP clients. It also runs with the packages of ../older.
+import { createReadStream, writeFileSync } from "node:fs";
 import http from "node:http";
-import { Readable, Stream } from "node:stream";
+import { Readable, Stream, Writable } from "node:stream";
 import { buffer } from "node:stream/consumers";
 import { GetObjectCommand, GetObjectTaggingCommand, PutObjectCommand, S3Client } from "@aws-sdk/client-s3";
 import { Upload } from "@aws-sdk/lib-storage";
@@ -38,6 +39,16 @@ function* zeros(mebibytes) {
   for (let i = 0; i < mebibytes * 16; i++) yield Buffer.alloc(65536);
 }
 
+/** Like the streams of older packages, it has neither an iterator nor unpipe. */
+function legacy(source) {
+  const stream = Object.assign(new Stream(), { readable: true, pause: () => source.pause(), resume: () => source.resume() });
+  stream.pipe = (destination) => {
+    for (const event of ["data", "end"]) source.on(event, (chunk) => stream.emit(event, chunk));
+    return Stream.prototype.pipe.call(stream, destination);
+  };
+  return stream;
+}
+
 const sources = {
   fetch: async () => (await fetch(`${api}/streams/cut`)).body,
   s3: () => get("cut"),
@@ -59,7 +70,7 @@ const sources = {
   },
 };
 
-const readers = {
+const uploaders = {
   s3: (body) => put(body),
   s3Unchecked: (body) => put(body, UNCHECKED),
   s3ViaFetch: (body) => put(body, VIA_FETCH),
@@ -70,8 +81,9 @@ const readers = {
   nodeFetch: (body) => nodeFetch(`${api}/echo`, { method: "PUT", body }),
   nodeRequest: (body) => nodeFetch(new NodeRequest(requestOf(body))),
   upload: (Body) => new Upload({ client: clientOf(), params: { Bucket: "streams", Key: "a", Body } }).done(),
-  whole: (body) => body.transformToString?.() ?? buffer(body),
 };
+
+const readers = { ...uploaders, whole: (body) => body.transformToString?.() ?? buffer(body) };
 
 const formSenders = [
   async (url, body) => (await nodeFetch(url, { method: "POST", body })).text(),
@@ -80,6 +92,8 @@ const formSenders = [
   async (url, body) => (await axios.post(url, body, { ...WITH_AGENT, maxRate: 1e10 })).data,
   async (url, body) => (await axios.post(url, body, { maxRedirects: 0 })).data,
 ];
+
+const viaFetch = (body) => formSenders[1](`${api}/echo`, body);
 
 const verbs = {
   /** A late reader gets a stream that may have failed already. */
@@ -188,6 +202,7 @@ const verbs = {
     for (const options of [WITH_AGENT, { maxRate: 1e10 }, { maxBodyLength: 1e9 }]) {
       sizes.push((await axios.put(`${api}/large/a`, (await fetch(`${api}/download/80`)).body, options)).headers.etag);
     }
+    sizes.push((await axios.put(`${api}/large/a`, legacy(megabytes(80)))).headers.etag);
     return [sizes, process.memoryUsage().rss - before < 40 << 20];
   },
   async stalledSources() {
@@ -208,18 +223,51 @@ const verbs = {
     const { ETag } = await client.send(new PutObjectCommand({ Bucket: "large", Key: "a", Body: body, ContentLength: 4 << 20 }));
     return [wasRead, ETag];
   },
-  async s3FlowingStream() {
-    const body = new Readable({ read() {} });
-    await new Promise((resolve) => body.on("data", resolve).push("lost"));
-    return put(body).catch(({ message }) => message.includes("flowing"));
+  async partlyReadSources() {
+    const whileWatched = (body) => body.on("data", () => {});
+    const whilePiped = (body) => body.pipe(new Writable({ highWaterMark: 1, write() {} }));
+    const sends = [...Object.values(uploaders), viaFetch, (body) => viaFetch(formOf(body, FormData))];
+    for (const read of [whileWatched, whilePiped, viaFetch, readers.upload]) {
+      for (const send of sends) {
+        const body = new Readable({ read() {} });
+        body.push("lost");
+        const first = read(body);
+        await roundTrip();
+        const outcome = (async () => send(body))().catch(({ message }) => message);
+        body.push(null);
+        if (!/already been read|lost its first bytes/.test(await outcome)) return `${send} after ${read}: ${await outcome}`;
+        await first;
+      }
+    }
+    return "rejected";
+  },
+  /** Code that has read a header on purpose may upload the rest. */
+  async skippedHeaders() {
+    const skips = [(body, done) => body.once("data", done), (body, done) => body.on("data", (chunk) => `${chunk}` === "header" && done(body.pause()))];
+    const answers = [];
+    for (const skip of skips) {
+      for (const send of formSenders) {
+        const body = new Readable({ read() {} });
+        await new Promise((resolve) => skip(body, resolve).push("header"));
+        const answer = send(`${api}/echo`, body);
+        await roundTrip();
+        for (const chunk of ["a", null]) body.push(chunk);
+        answers.push(await answer);
+      }
+    }
+    return answers.join("");
   },
   async watchedSources() {
     const client = axios.create();
     client.interceptors.request.use((config) => roundTrip().then(() => config));
     const viaAxios = [{}, WITH_AGENT].map((options) => async (body) => (await client.put(`${api}/echo`, body, options)).data);
     const others = [(body) => put(body, UNCHECKED, { ContentLength: 1 }), async (body) => (await readers.upload(body)).ETag, (body) => formSenders[0](`${api}/echo`, body)];
+    const inObject = async (file) => (await client.postForm(`${api}/form`, { file: [file] }, { formSerializer: { indexes: null } })).data;
+    const sendLater = async (...args) => (await roundTrip().then(() => fetch(...args))).text();
+    const inRequest = (body) => sendLater(new Request(`${api}/echo`, { method: "PUT", body }));
+    const inForms = [FormData, NodeFormData].map((Form) => (body) => sendLater(`${api}/form`, { method: "POST", body: formOf(body, Form) }));
     const answers = [];
-    for (const send of [...viaAxios, ...others]) {
+    for (const send of [...viaAxios, ...others, inObject, inRequest, ...inForms]) {
       let watched = "";
       const body = Readable.from([Buffer.from("a")]).on("data", (chunk) => {
         watched += chunk;
@@ -227,6 +275,11 @@ const verbs = {
       answers.push((await send(body)) + watched);
     }
     return answers;
+  },
+  async sharedGenerator() {
+    const body = generate();
+    const send = () => put(body, UNCHECKED, { ContentLength: 3 });
+    return [await send(), await send().catch(({ message }) => message.includes("already been read"))];
   },
   async sharedSources() {
     const answers = [];
@@ -255,6 +308,10 @@ const verbs = {
     for (const send of formSenders) lengths.push((await send(`${api}/length`, await download("large"))) >> 20, (await send(`${api}/length`, formOf(await download("large")))) >> 20);
     return [lengths.join(""), (await axios.put(`${api}/large/a`, await download("gzip"))).headers.etag];
   },
+  fileLengths() {
+    writeFileSync("/tmp/upload", Buffer.alloc(2e6));
+    return Promise.all(formSenders.map(async (send) => (await send(`${api}/length`, createReadStream("/tmp/upload"))) / 1e6));
+  },
   async decompressedInForm() {
     const form = formOf((await axios.get(`${api}/streams/gzip`, { responseType: "stream" })).data);
     const length = await new Promise((resolve) => form.getLength((_, known) => resolve(known)));
@@ -266,13 +323,13 @@ const verbs = {
     return [await post("moved", formOf(blob, FormData)), await post("moved", formOf(Readable.from(generate()))), await post("moved", megabytes(2)), await post("moved", megabytes(2), {}), await post("done", megabytes(2))];
   },
   async uploadHeaders() {
-    const sent = async (headers) => (await axios.put(`${api}/echo`, new Blob(["a"], { type: "a/b" }), { ...WITH_AGENT, headers })).request.getHeaders();
-    return [await sent(), await sent({ "Content-Type": "c/d" })].map((headers) => `${headers["content-type"]} ${headers["content-length"]}`);
+    const sent = async (type, options) => (await axios.post(`${api}/type`, new Blob(["a"], { type }), options)).data;
+    const headers = { "Content-Type": "c/d" };
+    return Promise.all([{}, WITH_AGENT].flatMap((options) => [sent("a/b", options), sent("a/b", { ...options, headers }), sent("", options)]));
   },
   async legacyStream() {
-    const stream = new Stream();
-    stream.pipe = (request) => request.end("old");
-    return (await readers.axios(stream)).data;
+    const post = (path, source) => axios.post(`${api}/${path}`, legacy(source)).then(({ data }) => data, ({ message }) => message.includes("use the final URL") || message);
+    return [await post("echo", Readable.from(["old"])), await post("moved", megabytes(2)), await post("done", megabytes(2)), await post("done-early", megabytes(200))];
   },
   async retriedConfigs() {
     const given = { url: `${api}/echo`, method: "PUT", data: new Blob(["a"]), paramsSerializer: { serialize: String }, httpVersion: 2, ...WITH_AGENT };

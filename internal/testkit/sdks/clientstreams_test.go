@@ -114,7 +114,7 @@ func TestTypeScriptClientStreams(t *testing.T) {
 				"rejectedUploads": "closed", "uploadsInConstantMemory": "80,80,80,80,true", "uploadsRedirected": "2000000,3,true,true,1",
 				"stalledSources": "true,true,true,true,true", "s3WaitsForServer": "false,4", "partlyReadSources": "rejected", "decompressedInForm": "true",
 				"watchedSources": "aa,aa,aa,aa,aa,aa,aa,aa,aa", "sharedSources": "ab,true,ab,true,ab,true,ab,true", "formsReused": "0,1,2,3,4,true", "formPipedTwice": "true",
-				"relayedLengths": "8888888888,8", "legacyStream": "old,true,a,a", "fileLengths": "2,2,2,2,2", "sharedGenerator": "abc,true",
+				"relayedLengths": "8888888888,8", "legacyStream": "old,true,a,a", "fileLengths": "2,2,2,2,2", "sharedGenerator": "abc,true", "pausedSources": "aaaaaaaaaaaa",
 				"skippedHeaders": "aaaaaaaaaa", "uploadHeaders": "a/b 1,c/d 1,application/octet-stream 1,a/b 1,c/d 1,application/octet-stream 1",
 				"retriedConfigs": "true,true", "nodeFetchBodyUsed": "true,true,true", "abortedResult": "too slow,1",
 			} {

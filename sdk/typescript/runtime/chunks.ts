@@ -1,6 +1,6 @@
 // A body that arrives in chunks, from the host or from a script's stream.
 import { encode, viewOf } from "./bytes";
-import { claim, holdUntilRead } from "./claims";
+import { claim } from "./claims";
 import { concat } from "./concat";
 import type { Bytes } from "./host";
 import { LENGTH } from "./pieces";
@@ -59,7 +59,6 @@ function iterate(body: AsyncIterable<unknown>): { next(): Promise<{ done?: boole
 }
 
 export function chunksOf(body: AsyncIterable<unknown>, length: number | undefined = Reflect.get(body, LENGTH)): Chunks {
-  holdUntilRead(body);
   let iterator: ReturnType<typeof iterate> | undefined;
   const source: Source = {
     length,

@@ -23,9 +23,3 @@ export function claim(body: unknown, name: string): void {
   checkUnread(body, name);
   markRead(body as object);
 }
-
-/** A listener for progress or a hash makes a stream flow. Its first bytes would be gone by the time that a client reads it. */
-export function holdUntilRead(body: unknown): void {
-  const stream = Object(body);
-  if (stream.readableFlowing && !stream.readableDidRead) stream.pause();
-}

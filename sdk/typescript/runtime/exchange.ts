@@ -10,6 +10,7 @@ import { type Bytes, host, type Input } from "./host";
 import { addCall, type Call, calls, paused, waiting } from "./loop";
 import { activate } from "./spans";
 import { placeOf } from "./stack";
+import { asIO } from "./ticks";
 import { TIMEOUT } from "./timeout";
 import { Upload } from "./upload";
 
@@ -266,7 +267,7 @@ class Exchange implements Call, Source {
       });
       this.wakeReader = undefined;
     }
-    if (this.unread.length > 0) return this.takeUnread();
+    if (this.unread.length > 0) return asIO(() => this.takeUnread());
     if (this.failed) throw this.failed.reason;
     if (!this.ended) throw failure(this.request, "the response body was cut off when its attempt or step ended; read it there");
     return undefined;

@@ -3,6 +3,7 @@ import { isDetached } from "./attempt";
 import { bound } from "./context";
 import { host, LEVEL_WARN } from "./host";
 import { addLeftover, clearLeftover, leftovers, runLeftover, type Timer } from "./leftovers";
+import { runCallback, runJobs } from "./ticks";
 
 const MAX_DELAY = 2 ** 31 - 1;
 const UNTIL_DONE = -1;
@@ -59,7 +60,7 @@ function addTimer(repeats: boolean, callback: unknown, delay: unknown, args: unk
     id: ++lastTimer,
     due: performance.now() + ms,
     interval: repeats ? Math.max(ms, 1) : undefined,
-    run: bound(() => callback(...args)),
+    run: bound(() => runCallback(() => callback(...args))),
     origin: args.length === 0 && isResolver(callback) ? new Error() : undefined,
     mayResume: !repeats && !("abortsSignal" in callback),
   };
@@ -127,7 +128,7 @@ export function runNextEvent(): boolean {
   const wait = Math.max(Math.ceil(timer.due - performance.now()), 0);
   if (calls.size > 0) {
     advanceCalls(wait);
-    host.runJobs();
+    runJobs();
     const isStillSet = timers.has(timer.id) || timer === leftovers[0];
     if (wait > 0 || !isStillSet) return true;
   } else if (wait > 0) {

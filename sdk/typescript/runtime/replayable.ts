@@ -11,6 +11,8 @@ export interface Timeline {
 /** Of the function whose own code runs now. It is undefined inside a step. */
 let running: Timeline | undefined;
 
+export const isOnTimeline = (): boolean => running !== undefined;
+
 /** Calls work with that time and those random numbers, or with the real ones. */
 export function onTimeline<Result>(timeline: Timeline | undefined, work: () => Result): Result {
   const outer = running;

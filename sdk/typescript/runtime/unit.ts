@@ -10,6 +10,7 @@ import { Conversation, Message, peekedMessages } from "./message";
 import { encodeBody, STANDARD_FIELDS, stageProperties } from "./outgoing";
 import { runInSpan } from "./spans";
 import { runStatement, templateText } from "./sql";
+import { asIO } from "./ticks";
 
 const FOREVER = -1;
 
@@ -72,11 +73,11 @@ export class Unit implements api.Unit {
   }
 
   get sql(): api.Sql {
-    return async (text, ...values) => runStatement(this.#attempt, templateText(text), values);
+    return (text, ...values) => asIO(() => runStatement(this.#attempt, templateText(text), values));
   }
 
-  async query<Row>(text: string, values: readonly api.SqlValue[] = [], options: api.QueryOptions = {}) {
-    return runStatement<Row>(this.#attempt, text, values, options);
+  query<Row>(text: string, values: readonly api.SqlValue[] = [], options: api.QueryOptions = {}) {
+    return asIO(() => runStatement<Row>(this.#attempt, text, values, options));
   }
 
   send(queue: string, body?: api.Body, options?: api.SendOptions) {

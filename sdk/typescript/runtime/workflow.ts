@@ -17,6 +17,7 @@ import { unhandled } from "./rejections";
 import { onTimeline, type Timeline } from "./replayable";
 import { settle } from "./settle";
 import { placeOf } from "./stack";
+import { runJobs } from "./ticks";
 import { endWork, reportUnfinished } from "./unfinished";
 import { Unit } from "./unit";
 import { decodeFailure, decodeValue, encodeFailure, encodeResult, encodeValue, requestTypes, watchRows, withOptionalResult } from "./values";
@@ -244,7 +245,7 @@ class Run implements Timeline {
     observePromises(this.observeRace);
     try {
       if (begin) onTimeline(this, begin);
-      onTimeline(this, host.runJobs);
+      onTimeline(this, runJobs);
     } finally {
       observePromises(undefined);
     }

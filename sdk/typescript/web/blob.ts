@@ -1,7 +1,7 @@
 // Blob, File and FormData. The polyfills on npm reorder the entries of a form and drop options.
 import { concat } from "../runtime/concat";
 import { CHUNK_BYTES, CHUNKS, LENGTH, PIECES, type Piece } from "../runtime/pieces";
-import { bridge } from "./bridge";
+import { asIO, bridge } from "./bridge";
 
 function piecesOf(part: unknown, endings: EndingType): Piece[] {
   if (part instanceof ArrayBuffer) return [new Uint8Array(part).slice()];
@@ -27,7 +27,7 @@ export class Blob {
 
   async *[CHUNKS](): AsyncGenerator<Uint8Array> {
     for (const piece of this.#pieces) {
-      for (let at = 0; at < piece.length; at += CHUNK_BYTES) yield piece.subarray(at, at + CHUNK_BYTES).slice();
+      for (let at = 0; at < piece.length; at += CHUNK_BYTES) yield asIO(() => piece.subarray(at, at + CHUNK_BYTES).slice());
     }
   }
 
@@ -113,7 +113,6 @@ class StreamedFile extends File {
   constructor(stream: NodeStream, name: unknown, type: unknown) {
     super([], `${name ?? stream.path?.split("/").pop() ?? "blob"}`, { type: type as string });
     this.#stream = stream;
-    bridge.claims.holdUntilRead(stream);
     stream.on("error", () => {}); // reading it throws the error
   }
 

@@ -2,3 +2,5 @@
 import type { Bridge } from "../runtime/main";
 
 export const bridge: Bridge = Reflect.get(globalThis, Symbol.for("parley"));
+
+export const { asIO, nextTick } = bridge.ticks;

@@ -1,6 +1,6 @@
 // The global process: what packages read of it without an operating system.
 import { unsupported } from "../runtime/unsupported";
-import { bridge } from "./bridge";
+import { bridge, nextTick } from "./bridge";
 
 const { env, argv } = bridge.helper("environment");
 
@@ -26,7 +26,7 @@ const outputTo = (fd: number, log: (text: string) => void) => ({
   write(data: string | Uint8Array, ...rest: unknown[]) {
     log((typeof data === "string" ? data : new TextDecoder().decode(data)).replace(/\n$/, ""));
     const done = rest.at(-1);
-    if (typeof done === "function") queueMicrotask(() => done());
+    if (typeof done === "function") nextTick(() => done());
     return true;
   },
 });
@@ -54,6 +54,6 @@ export const process = {
   emitWarning: (warning: unknown) => console.warn(warning),
   nextTick(callback: (...args: unknown[]) => void, ...args: unknown[]) {
     if (typeof callback !== "function") throw new TypeError("the callback of nextTick must be a function");
-    queueMicrotask(() => callback(...args));
+    nextTick(() => callback(...args));
   },
 };

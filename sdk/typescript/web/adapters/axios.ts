@@ -7,19 +7,13 @@ import { adaptDownload, holdUntilRead, isBlob, isWebStream, toNodeStream } from 
 // biome-ignore lint/suspicious/noExplicitAny: the toolchain does not have the package, or its types
 type Untyped = any;
 
-const isContainer = (value: unknown) => Array.isArray(value) || value?.constructor === Object;
-
-const leavesOf = (value: unknown): unknown[] => (isContainer(value) ? Object.values(value as object).flatMap(leavesOf) : [value]);
-
-/** Returns the values of an object that axios will turn into a form. */
-const formValues = (data: unknown, type: unknown) => (`${type}`.includes("multipart/form-data") && isContainer(data) ? leavesOf(data) : []);
+const hasBlob = (value: unknown): boolean => isBlob(value) || ((Array.isArray(value) || Object(value).constructor === Object) && Object.values(value ?? {}).some(hasBlob));
 
 function aroundInterceptors({ prototype }: Untyped): void {
   const name = prototype._request ? "_request" : "request"; // only the first sees calls such as axios(config)
   const request = prototype[name];
   prototype[name] = function (...args: unknown[]) {
-    const { data, headers } = Object(args.findLast(Boolean));
-    if (data) [data, ...formValues(data, headers?.["Content-Type"] ?? headers?.["content-type"])].forEach(holdUntilRead);
+    holdUntilRead(Object(args.findLast(Boolean)).data);
     const caller = new Error(); // axios adds it to an error's stack after an await, where only V8 still knows it
     return request.apply(this, args).catch((error: Untyped) => {
       if (error?.isAxiosError) Reflect.set(error, "stack", `${error.stack}\n${caller.stack}`.replaceAll("\n\n", "\n"));
@@ -51,7 +45,7 @@ export function adapt(axios: Untyped, { usesFetch, wantsArrayBuffer }: Record<st
 
   // The package form-data, which axios would make the form with, rejects a Blob.
   defaults.transformRequest.unshift(function (this: Untyped, data: unknown, headers: Untyped) {
-    const isFormWithBlob = formValues(data, headers.getContentType()).some(isBlob);
+    const isFormWithBlob = `${headers.getContentType()}`.includes("multipart/form-data") && !isBlob(data) && hasBlob(data);
     return isFormWithBlob ? axios.toFormData(data, new FormData(), this.formSerializer) : data;
   });
 

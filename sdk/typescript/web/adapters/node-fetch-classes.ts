@@ -95,6 +95,7 @@ export function readAnyBody({ prototype }: Untyped): void {
     prototype[name] = async function () {
       if (this.body?.getBoundary) return name === "buffer" ? toBuffer(await this.bytes()) : new Response(this.body)[name]();
       if (!isUsedByMethod.call(this)) checkUnread(this.body, "the body");
+      if (this.body?.isPaused?.()) this.body.resume(); // version 2 would wait for ever
       return read.call(this);
     };
   }

@@ -20,7 +20,12 @@ export const toNodeStream = (body: Blob | ReadableStream): NodeStream => Readabl
 /** A listener for errors that are reported elsewhere. */
 export const ignore = () => {};
 
-export const { checkUnread, claim, holdUntilRead } = bridge.claims;
+export const { checkUnread, claim } = bridge.claims;
+
+/** A listener for progress or a hash makes a stream flow. Its first bytes would be gone if the client first fetches a token. */
+export function holdUntilRead(body: NodeStream): void {
+  if (body?.readableFlowing && !body.readableDidRead) body.pause();
+}
 
 /** Ends the source of an upload that failed, as fetch does. A download would keep its call open, and a retry would send only the rest. */
 export function abandon(stream: NodeStream): void {

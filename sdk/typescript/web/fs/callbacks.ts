@@ -1,4 +1,5 @@
 // The calls in their callback form.
+import { asIO, nextTick } from "../bridge";
 import { type CopyOptions, cp as copy } from "./copy";
 import { invalidType } from "./errors";
 import { readInto, writeFrom } from "./handle";
@@ -16,13 +17,13 @@ function withCallback<Args extends unknown[], Result>(work: (...args: Args) => R
     if (typeof callback !== "function") throw invalidType("the last argument must be a callback");
     try {
       const values = valuesOf(work(...(args as Args)));
-      queueMicrotask(() => callback(null, ...values));
+      nextTick(() => callback(null, ...values));
     } catch (error) {
       if (error instanceof TypeError || error instanceof RangeError) throw error; // as on Node, an invalid argument throws at once
-      queueMicrotask(() => callback(error));
+      nextTick(() => callback(error));
     }
   };
-  return Object.assign(call, { [PROMISIFIED]: async (...args: Args) => work(...args) });
+  return Object.assign(call, { [PROMISIFIED]: (...args: Args) => asIO(() => work(...args)) });
 }
 
 export const access = withCallback(sync.accessSync);
@@ -65,6 +66,6 @@ export function cp(from: PathLike, to: PathLike, ...rest: unknown[]): void {
 
 export function exists(path: PathLike, callback: (found: boolean) => void): void {
   const found = sync.existsSync(path);
-  queueMicrotask(() => callback(found));
+  nextTick(() => callback(found));
 }
-Object.assign(exists, { [PROMISIFIED]: async (path: PathLike) => sync.existsSync(path) });
+Object.assign(exists, { [PROMISIFIED]: (path: PathLike) => asIO(() => sync.existsSync(path)) });

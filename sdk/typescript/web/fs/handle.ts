@@ -1,5 +1,6 @@
 // The FileHandle of node:fs/promises.
 import { unsupported } from "../../runtime/unsupported";
+import { asIO } from "../bridge";
 import { type Options, toBuffer } from "./encoding";
 import { systemError } from "./errors";
 import * as sync from "./sync";
@@ -34,20 +35,20 @@ export class FileHandle {
     return this.fd;
   }
 
-  async read(...args: unknown[]) {
-    return readInto(this.#open("read"), ...args);
+  read(...args: unknown[]) {
+    return asIO(() => readInto(this.#open("read"), ...args));
   }
 
-  async write(data: unknown, ...rest: unknown[]) {
-    return writeFrom(this.#open("write"), data, ...rest);
+  write(data: unknown, ...rest: unknown[]) {
+    return asIO(() => writeFrom(this.#open("write"), data, ...rest));
   }
 
-  async readFile(options?: Options) {
-    return sync.readFileSync(this.#open("readFile"), options);
+  readFile(options?: Options) {
+    return asIO(() => sync.readFileSync(this.#open("readFile"), options));
   }
 
   async writeFile(data: unknown, options?: Options) {
-    if (!isChunked(data)) sync.writeFileSync(this.#open("writeFile"), data, options);
+    if (!isChunked(data)) await asIO(() => sync.writeFileSync(this.#open("writeFile"), data, options));
     else for await (const chunk of data) sync.writeFileSync(this.#open("writeFile"), chunk, options);
   }
 
@@ -55,22 +56,22 @@ export class FileHandle {
     return this.writeFile(data, options);
   }
 
-  async stat(options?: { bigint?: boolean }) {
-    return sync.fstatSync(this.#open("fstat"), options);
+  stat(options?: { bigint?: boolean }) {
+    return asIO(() => sync.fstatSync(this.#open("fstat"), options));
   }
 
-  async truncate(length?: number) {
-    sync.ftruncateSync(this.#open("ftruncate"), length);
+  truncate(length?: number) {
+    return asIO(() => sync.ftruncateSync(this.#open("ftruncate"), length));
   }
 
-  async sync() {
-    sync.fsyncSync(this.#open("fsync"));
+  sync() {
+    return asIO(() => sync.fsyncSync(this.#open("fsync")));
   }
 
-  async close() {
+  close() {
     const fd = this.fd;
     this.fd = CLOSED;
-    if (fd !== CLOSED) sync.closeSync(fd);
+    return asIO(() => (fd === CLOSED ? undefined : sync.closeSync(fd)));
   }
 
   [Symbol.asyncDispose ?? Symbol.for("Symbol.asyncDispose")]() {

@@ -1,4 +1,5 @@
 // The calls in their promise form. They do their work at once, so none is left over when an attempt ends.
+import { asIO } from "../bridge";
 import { type Options, optionsOf } from "./encoding";
 import { appending } from "./files";
 import { FileHandle, isChunked } from "./handle";
@@ -9,9 +10,9 @@ export { constants } from "./constants";
 export { cp } from "./copy";
 
 const promised =
-  <Args extends unknown[], Result>(work: (...args: Args) => Result) =>
-  async (...args: Args) =>
-    work(...args);
+  <Args extends unknown[], Result>(work: (...args: Args) => Result | Promise<Result>) =>
+  (...args: Args) =>
+    asIO(() => work(...args));
 
 export const access = promised(sync.accessSync);
 export const chmod = promised(sync.chmodSync);
@@ -31,15 +32,18 @@ export const truncate = promised(sync.truncateSync);
 export const unlink = promised(sync.unlinkSync);
 export const utimes = promised(sync.utimesSync);
 
-export const open = async (path: PathLike, flags?: string | number) => new FileHandle(sync.openSync(path, flags));
+export const open = promised((path: PathLike, flags?: string | number) => new FileHandle(sync.openSync(path, flags)));
 
-export const readFile = async (file: PathLike | FileHandle, options?: Options) => (file instanceof FileHandle ? file.readFile(options) : sync.readFileSync(file, options));
+export const readFile = promised((file: PathLike | FileHandle, options?: Options) => (file instanceof FileHandle ? file.readFile(options) : sync.readFileSync(file, options)));
 
-export async function writeFile(file: PathLike | FileHandle, data: unknown, options?: Options): Promise<void> {
-  if (file instanceof FileHandle) return file.writeFile(data, options);
-  if (!isChunked(data)) return sync.writeFileSync(file, data, options);
-  const handle = await open(file, optionsOf(options).flag ?? "w");
+async function writeChunks(path: PathLike, data: unknown, options?: Options): Promise<void> {
+  const handle = await open(path, optionsOf(options).flag ?? "w");
   await handle.writeFile(data, options).finally(() => handle.close());
 }
 
-export const appendFile = async (file: PathLike | FileHandle, data: unknown, options?: Options) => writeFile(file, data, appending(options));
+export const writeFile = promised((file: PathLike | FileHandle, data: unknown, options?: Options) => {
+  if (file instanceof FileHandle) return file.writeFile(data, options);
+  return isChunked(data) ? writeChunks(file, data, options) : sync.writeFileSync(file, data, options);
+});
+
+export const appendFile = promised((file: PathLike | FileHandle, data: unknown, options?: Options) => writeFile(file, data, appending(options)));

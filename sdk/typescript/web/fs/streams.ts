@@ -1,6 +1,7 @@
 // File streams. Their constructors are functions, as on Node, so that they can be called without new by a subclass.
 import { CHUNK_BYTES, LENGTH } from "../../runtime/pieces";
 import { unsupported } from "../../runtime/unsupported";
+import { nextTick } from "../bridge";
 import { Readable, Writable } from "../node/stream";
 import { closeSync, openSync, transfer, writeAll } from "./descriptors";
 import { bytesOf, type Options, optionsOf, toBuffer } from "./encoding";
@@ -52,7 +53,7 @@ const lifecycle = {
   },
 
   close(this: FileStream, done?: Done) {
-    if (done && this.closed) queueMicrotask(done);
+    if (done && this.closed) nextTick(done);
     else if (done) this.once("close", done);
     if (this._writableState) this.end(() => this.destroy());
     else this.destroy();
@@ -72,8 +73,9 @@ Object.assign(Object.setPrototypeOf(ReadStream.prototype, Readable.prototype), l
     const chunk = new Uint8Array(Math.min(size, this.end + 1 - position));
     const count = transfer("read", this.fd, chunk, this.start === undefined ? null : position);
     this.bytesRead += count;
-    // Pushing at once would join the chunks that are read ahead.
-    queueMicrotask(() => this.push(count === 0 ? null : toBuffer(count === chunk.length ? chunk : chunk.slice(0, count))));
+    const bytes = count === 0 ? null : toBuffer(count === chunk.length ? chunk : chunk.slice(0, count));
+    // Pushing at once would join the chunks that are read ahead. As on Node, a read ends after the promise jobs, even if a tick began it.
+    queueMicrotask(() => nextTick(() => this.push(bytes)));
   },
 });
 

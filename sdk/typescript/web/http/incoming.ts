@@ -3,6 +3,7 @@ import type { Chunks } from "../../runtime/chunks";
 import type { Received } from "../../runtime/exchange";
 import { LENGTH } from "../../runtime/pieces";
 import { PHRASES } from "../../runtime/status";
+import { nextTick } from "../bridge";
 import { toBuffer } from "../node/bytes";
 import { Readable } from "../node/stream";
 import { fromFailure } from "./errors";
@@ -109,8 +110,8 @@ export class IncomingMessage extends Readable {
     if (this.#body instanceof Uint8Array) return;
     // Listeners run outside the promise, so that their exceptions are uncaught as on Node.
     (this.#body as Chunks).read().then(
-      (bytes) => queueMicrotask(() => this.#arrived(bytes)),
-      (reason) => queueMicrotask(() => this.req.destroyed || this.req.close(undefined, fromFailure(reason))),
+      (bytes) => nextTick(() => this.#arrived(bytes)),
+      (reason) => nextTick(() => this.req.destroyed || this.req.close(undefined, fromFailure(reason))),
     );
   }
 

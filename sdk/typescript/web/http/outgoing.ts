@@ -1,6 +1,7 @@
 // The headers and the body of a request, up to where the host takes them.
 import Stream from "readable-stream/lib/stream.js";
 import { concat } from "../../runtime/concat";
+import { nextTick } from "../bridge";
 import { Buffer } from "../node/buffer";
 import { coded } from "./errors";
 import { type HeaderTable, type HeaderValue, validateHeaderName, validateHeaderValue } from "./headers";
@@ -115,7 +116,7 @@ export abstract class OutgoingMessage extends Stream {
     if (this.finished || this.destroyed) {
       const error = this.finished ? coded(new Error("write after end"), "ERR_STREAM_WRITE_AFTER_END") : coded(new Error("Cannot call write after a stream was destroyed"), "ERR_STREAM_DESTROYED");
       const isEmitted = !this.destroyed;
-      queueMicrotask(() => {
+      nextTick(() => {
         done?.(error);
         if (isEmitted) this.emit("error", error);
       });
@@ -156,8 +157,8 @@ export abstract class OutgoingMessage extends Stream {
     const bytes = taken.length === 1 && !taken[0].done ? taken[0].bytes : concat(taken.map((each) => each.bytes));
     this.#sentBytes += bytes.length;
     this.writableLength = 0;
-    for (const { done } of taken) if (done) queueMicrotask(() => done(null));
-    if (this.writableNeedDrain && !this.finished) queueMicrotask(() => this.emit("drain"));
+    for (const { done } of taken) if (done) nextTick(() => done(null));
+    if (this.writableNeedDrain && !this.finished) nextTick(() => this.emit("drain"));
     this.writableNeedDrain = false;
     return bytes;
   }
@@ -174,7 +175,7 @@ export abstract class OutgoingMessage extends Stream {
   }
 
   protected dropUnsent(error: unknown): void {
-    for (const { done } of this.#unsent.splice(0)) if (done) queueMicrotask(() => done(error));
+    for (const { done } of this.#unsent.splice(0)) if (done) nextTick(() => done(error));
     this.wakeReader?.();
   }
 }

@@ -5,7 +5,7 @@ import type { Observer, Outgoing, Received } from "../../runtime/exchange";
 import { TIMEOUT } from "../../runtime/timeout";
 import { unsupported } from "../../runtime/unsupported";
 import type { Flush } from "../../runtime/upload";
-import { bridge } from "../bridge";
+import { bridge, nextTick } from "../bridge";
 import { abortError } from "../fs/errors";
 import { Buffer } from "../node/buffer";
 import type { AnyAgent } from "./agent";
@@ -124,7 +124,7 @@ export class ClientRequest extends OutgoingMessage {
       this.close(error || unsupported("An agent that opens its own connection", "for a proxy, set host.outbound.proxy"));
       return;
     }
-    queueMicrotask(() => {
+    nextTick(() => {
       if (this.destroyed) return;
       this.socket = socket;
       socket.onDestroy = (cause) => this.close(cause ?? (this.res ? undefined : connectionReset("socket hang up")));
@@ -149,16 +149,16 @@ export class ClientRequest extends OutgoingMessage {
   }
 
   protected begin(): void {
-    if (this.socket) queueMicrotask(() => this.#send());
+    if (this.socket) nextTick(() => this.#send());
   }
 
   #send(): void {
     if (!this.socket || !this.headersSent || this.#isSent || this.destroyed) return;
     this.#isSent = true;
-    if (/^100-continue$/i.test(`${this.fields.expect?.[1]}`)) Object.assign(this.#flush, { isDue: true, onContinue: () => queueMicrotask(() => this.emit("continue")) });
+    if (/^100-continue$/i.test(`${this.fields.expect?.[1]}`)) Object.assign(this.#flush, { isDue: true, onContinue: () => nextTick(() => this.emit("continue")) });
     // Listeners run outside the promise, so that their exceptions are uncaught as on Node.
     this.#exchange(this.socket).then(
-      (received) => queueMicrotask(() => this.#respond(received)),
+      (received) => nextTick(() => this.#respond(received)),
       (reason) => this.destroyed || this.close(reason instanceof TypeError ? fromFailure(reason) : reason),
     );
   }
@@ -228,7 +228,7 @@ export class ClientRequest extends OutgoingMessage {
   #finishIfTaken(): void {
     if (!this.#isTaken || !this.finished || this.writableFinished) return;
     this.writableFinished = true;
-    queueMicrotask(() => this.emit("finish"));
+    nextTick(() => this.emit("finish"));
   }
 
   override end(...args: unknown[]): this {
@@ -259,7 +259,7 @@ export class ClientRequest extends OutgoingMessage {
     const { res, socket } = this;
     socket?.release();
     if (!res?.complete) socket?.destroy();
-    queueMicrotask(() => {
+    nextTick(() => {
       if (error) this.emit("error", error);
       if (res && !res.complete) res.destroy(cutOff ?? connectionReset("aborted"));
       this.closed = true;
@@ -278,7 +278,7 @@ export class ClientRequest extends OutgoingMessage {
     if (this.aborted) return;
     this.aborted = true;
     if (!this.socket) this.destroy(); // Node then closes it first
-    queueMicrotask(() => this.emit("abort"));
+    nextTick(() => this.emit("abort"));
     this.destroy();
   }
 

@@ -1,6 +1,6 @@
 // Stands for a connection, which the host owns. It carries no data: it has the destination and the idle timeout of one request.
 import { unsupported } from "../../runtime/unsupported";
-import { bridge } from "../bridge";
+import { bridge, nextTick } from "../bridge";
 import { EventEmitter } from "../node/events";
 import { STUB_OF } from "../node/stub";
 
@@ -94,7 +94,7 @@ export class Socket extends EventEmitter {
     this.readable = this.writable = false;
     this.onDestroy?.(error);
     this.release();
-    queueMicrotask(() => this.emit("close", Boolean(error)));
+    nextTick(() => this.emit("close", Boolean(error)));
     return this;
   }
 

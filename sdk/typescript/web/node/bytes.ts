@@ -1,4 +1,5 @@
 // What crypto and zlib share.
+import { nextTick } from "../bridge";
 import { bytesOf as bytesOfBuffer } from "../compute";
 import { Buffer } from "./buffer";
 
@@ -16,7 +17,7 @@ export const withCallback =
     if (typeof callback !== "function") throw new TypeError("the last argument must be a callback");
     // The callback runs outside the promise, so that its own exception is uncaught as on Node.
     (async () => work(...(args as Args)))().then(
-      (result) => queueMicrotask(() => callback(null, result)),
-      (error) => queueMicrotask(() => callback(error)),
+      (result) => nextTick(() => callback(null, result)),
+      (error) => nextTick(() => callback(error)),
     );
   };

@@ -1,4 +1,5 @@
 // Reads a stream line by line. There is no terminal to ask questions on.
+import { nextTick } from "../bridge";
 import { withAbsent } from "./absent";
 import { EventEmitter } from "./events";
 import { StringDecoder } from "./string_decoder";
@@ -77,7 +78,7 @@ export class Interface extends EventEmitter {
 
 export function createInterface(options: { input?: Input; signal?: AbortSignal }): Interface {
   const lines = new Interface(options.input ?? options);
-  if (options.signal?.aborted) queueMicrotask(() => lines.close());
+  if (options.signal?.aborted) nextTick(() => lines.close());
   options.signal?.addEventListener("abort", () => lines.close(), { once: true });
   return lines;
 }

@@ -1,4 +1,4 @@
-import { bridge } from "../bridge";
+import { bridge, nextTick } from "../bridge";
 import { withAbsent } from "./absent";
 import { isDeepEqual } from "./equality";
 import { format, formatWithOptions, inspect, stripVTControlCharacters } from "./inspect";
@@ -27,7 +27,7 @@ promisify.custom = Symbol.for("nodejs.util.promisify.custom");
 export const callbackify = (original: Callable): Callable =>
   function (this: unknown, ...args: unknown[]) {
     const callback = args.pop() as Callable;
-    const report = (...results: unknown[]) => queueMicrotask(() => callback.apply(this, results));
+    const report = (...results: unknown[]) => nextTick(() => callback.apply(this, results));
     (original.apply(this, args) as Promise<unknown>).then((value) => report(null, value), (error) => report(error || new Error("Promise was rejected with falsy value")));
   };
 

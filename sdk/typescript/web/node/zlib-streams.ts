@@ -1,6 +1,7 @@
 // node:zlib for a file that uses its streams. Their constructors are functions, as on Node, so that a subclass can call them without new.
 import { concat } from "../../runtime/concat";
 import { CHUNK_BYTES } from "../../runtime/pieces";
+import { nextTick } from "../bridge";
 import { Converter, Deflater } from "../converter";
 import { canInflate, Inflater } from "../inflater";
 import { Buffer } from "./buffer";
@@ -39,7 +40,7 @@ function convert(stream: Stream, chunk: Uint8Array, done: Done): void {
   for (let at = 0; at < output.length; at += CHUNK_BYTES) wantsMore = stream.push(output.subarray(at, at + CHUNK_BYTES));
   const resume = () => stream.destroyed || convert(stream, NOTHING, done);
   if (!stream._converter.hasMore) done();
-  else if (wantsMore) queueMicrotask(resume);
+  else if (wantsMore) nextTick(resume);
   else stream._resume = resume;
 }
 
@@ -101,11 +102,11 @@ const methods = {
   flush(this: Stream, ...args: unknown[]) {
     const done = args.find((value) => typeof value === "function") as Done | undefined;
     if (!this.writableEnded) this.write(FLUSH, done);
-    else if (done) queueMicrotask(done);
+    else if (done) nextTick(done);
   },
 
   close(this: Stream, done?: Done) {
-    if (done && this.closed) queueMicrotask(done);
+    if (done && this.closed) nextTick(done);
     else if (done) this.once("close", done);
     this.destroy();
   },

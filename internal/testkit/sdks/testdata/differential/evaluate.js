@@ -39,6 +39,15 @@ const helpers = {
   sorted: (object) => Object.entries(object).sort(),
   gunzipStream: () => new DecompressionStream("gzip"),
   sleep: (ms) => new Promise((resolve) => setTimeout(resolve, ms)),
+  async manyJobs() {
+    for (let i = 0; i < 50; i++) await null;
+  },
+  async ticksDuring(work) {
+    let ticks = 0;
+    process.nextTick(() => ticks++);
+    await work();
+    return ticks;
+  },
   pick: (object, ...names) => names.map((name) => object[name]),
   streamOf: (...chunks) =>
     new ReadableStream({

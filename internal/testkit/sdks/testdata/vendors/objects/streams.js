@@ -35,6 +35,10 @@ async function* generate(failure) {
   if (failure) throw failure;
 }
 
+async function afterPromises() {
+  for (let i = 0; i < 30; i++) await null;
+}
+
 function* zeros(mebibytes) {
   for (let i = 0; i < mebibytes * 16; i++) yield Buffer.alloc(65536);
 }
@@ -241,6 +245,17 @@ const verbs = {
     }
     return "rejected";
   },
+  /** It follows the advice in the error of partlyReadSources. */
+  async pausedSources() {
+    const sends = formSenders.flatMap((send) => [(body) => send(`${api}/echo`, body), (body) => send(`${api}/form`, formOf(body))]);
+    let answers = "";
+    for (const send of [...sends, (body) => put(body, UNCHECKED, { ContentLength: 1 }), (body) => new NodeResponse(body).text()]) {
+      const body = Readable.from([Buffer.from("a")]).on("data", () => {}).pause();
+      await roundTrip();
+      answers += await send(body);
+    }
+    return answers;
+  },
   /** Code that has read a header on purpose may upload the rest. */
   async skippedHeaders() {
     const skips = [(body, done) => body.once("data", done), (body, done) => body.on("data", (chunk) => `${chunk}` === "header" && done(body.pause()))];
@@ -262,8 +277,8 @@ const verbs = {
     client.interceptors.request.use((config) => roundTrip().then(() => config));
     const viaAxios = [{}, WITH_AGENT].map((options) => async (body) => (await client.put(`${api}/echo`, body, options)).data);
     const others = [(body) => put(body, UNCHECKED, { ContentLength: 1 }), async (body) => (await readers.upload(body)).ETag, (body) => formSenders[0](`${api}/echo`, body)];
-    const inObject = async (file) => (await client.postForm(`${api}/form`, { file: [file] }, { formSerializer: { indexes: null } })).data;
-    const sendLater = async (...args) => (await roundTrip().then(() => fetch(...args))).text();
+    const inObject = async (file) => (await afterPromises().then(() => axios.postForm(`${api}/form`, { file }))).data;
+    const sendLater = async (...args) => (await afterPromises().then(() => fetch(...args))).text();
     const inRequest = (body) => sendLater(new Request(`${api}/echo`, { method: "PUT", body }));
     const inForms = [FormData, NodeFormData].map((Form) => (body) => sendLater(`${api}/form`, { method: "POST", body: formOf(body, Form) }));
     const answers = [];

@@ -112,11 +112,11 @@ func TestTypeScriptClientStreams(t *testing.T) {
 				"byteOrderMarks": "a,a", "lineBreaksInHeaders": "a=1,b", "localResponses": "1,2,3,4", "errorAsJson": "{}",
 				"formParts": "0,blob,blob,marked,blob,1,true", "uploadOptions": "1,true,/form,4", "formsChanged": "x!,true,abc,abc,abc,abc,abc",
 				"rejectedUploads": "closed", "uploadsInConstantMemory": "80,80,80,80,true", "uploadsRedirected": "2000000,3,true,true,1",
-				"stalledSources": "true,true,true,true,true", "s3WaitsForServer": "false,4", "partlyReadSources": "rejected", "decompressedInForm": "true",
+				"stalledSources": "true,true,true,true,true", "s3WaitsForServer": "false,4", "s3FlowingStream": "true", "decompressedInForm": "true",
 				"watchedSources": "aa,aa,aa,aa,aa,aa,aa,aa,aa", "sharedSources": "ab,true,ab,true,ab,true,ab,true", "formsReused": "0,1,2,3,4,true", "formPipedTwice": "true",
 				"relayedLengths": "8888888888,8", "legacyStream": "old,true,a,a", "fileLengths": "2,2,2,2,2", "sharedGenerator": "abc,true", "pausedSources": "aaaaaaaaaaaa",
 				"skippedHeaders": "aaaaaaaaaa", "uploadHeaders": "a/b 1,c/d 1,application/octet-stream 1,a/b 1,c/d 1,application/octet-stream 1",
-				"retriedConfigs": "true,true", "nodeFetchBodyUsed": "true,true,true", "abortedResult": "too slow,1",
+				"retriedConfigs": "true,true", "nodeFetchBodyUsed": "true,true,true", "abortedResult": "too slow,1", "partlyReadSources": "rejected",
 			} {
 				t.Run(verb, func(t *testing.T) { wantSent(t, run(t, p, plain(verb, api)), want) })
 			}

@@ -209,15 +209,13 @@
   (call $valueOf (local.get $list) (local.get $size) (i32.const 1))
   (call $free (local.get $list)))
 
-;; Runs at most the given number of jobs, and returns how many more it could have run.
-(func $native.runJobs (param i32 i64 i32) (param $argv i32) (result i64) (local $ran i32) (local $allowed i32)
-  (local.set $allowed (i32.wrap_i64 (call $int64Of (i64.load (local.get $argv)))))
+(func $native.runJobs (param i32 i64 i32 i32) (result i64) (local $ran i32)
   (loop $next
     (local.set $ran (call $JS_ExecutePendingJob (global.get $rt) (global.get $cell)))
-    (if (i32.lt_s (local.get $ran) (i32.const 0)) (then (return (global.get $EXCEPTION))))
-    (local.set $allowed (i32.sub (local.get $allowed) (local.get $ran)))
-    (br_if $next (select (local.get $allowed) (i32.const 0) (local.get $ran))))
-  (call $integer (local.get $allowed)))
+    (br_if $next (i32.gt_s (local.get $ran) (i32.const 0))))
+  (select (global.get $EXCEPTION) (global.get $UNDEFINED) (local.get $ran)))
+
+(func $native.hasJobs (param i32 i64 i32 i32) (result i64) (call $boolean (call $JS_IsJobPending (global.get $rt))))
 
 ;; Sleeps for a number of milliseconds, with one relative subscription to the monotonic clock.
 (func $native.sleep (param i32 i64 i32) (param $argv i32) (result i64) (local $ms i64)

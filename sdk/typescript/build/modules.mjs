@@ -57,9 +57,13 @@ export function variantFor({ path, importer }) {
 
 /**
  * readable-stream flushes a new stream's buffer one tick after it begins to take writes directly, so a write in between would overtake the others.
+ * Opening does not wait for promise jobs as a tick would, because programs of 0.7 may read a file without waiting for its stream to finish.
  * @param {string} source
  */
-const withOrderedWrites = (source) => source.replace("process.nextTick(emitConstructNT, stream)", "emitConstructNT(stream)");
+const withTimelyWrites = (source) =>
+  source
+    .replace("process.nextTick(emitConstructNT, stream)", "emitConstructNT(stream)")
+    .replace(/process\.nextTick\((constructNT|onConstruct), (\w+)\)/g, "queueMicrotask(() => $1($2))");
 
 const PERCENT_ESCAPES = Array.from({ length: 256 }, (_, byte) => `%${Buffer.of(byte).toString("hex").toUpperCase()}`);
 
@@ -101,7 +105,7 @@ export const nodeModules = {
       return errors.length > 0 ? { errors } : locate(path);
     });
     bundler.onLoad({ filter: /^/, namespace: NAMESPACE }, ({ pluginData: { file } }) => ({
-      contents: withReadyEscapes(withOrderedWrites(readFileSync(file, "utf8"))).replace(/^\/\/# sourceMappingURL=.*/m, ""), // its sources would have the toolchain's path
+      contents: withReadyEscapes(withTimelyWrites(readFileSync(file, "utf8"))).replace(/^\/\/# sourceMappingURL=.*/m, ""), // its sources would have the toolchain's path
       loader: file.endsWith(".ts") ? "ts" : file.endsWith(".json") ? "json" : "js",
       resolveDir: dirname(file),
     }));

@@ -88,8 +88,8 @@ interface Host {
   isProxy(value: unknown): boolean;
   /** Builds a property list or a value list. Each item gets its length in front, and a number stands for a length alone. Strings must be well-formed. */
   packList(items: readonly (string | Uint8Array | number)[]): Bytes;
-  /** Returns how much of the limit is left. */
-  runJobs(limit: number): number;
+  runJobs(): void;
+  hasJobs(): boolean;
   sleep(ms: number): void;
   memoryPages(): number;
   collectAbove(heapBytes: number): number;

@@ -5,7 +5,6 @@ import { ERR_NO_UNIT, HostError } from "./errors";
 import { host, LEVEL_WARN } from "./host";
 import { summaryOf } from "./outcome";
 import { unhandled } from "./rejections";
-import { runJobs } from "./ticks";
 
 export interface Timer {
   readonly id: number;
@@ -74,7 +73,7 @@ export function runLeftover(timer: Timer, isHandlerIdle: boolean): void {
   setDetached(true);
   succeeds(timer, timer.run);
   let isDrained = false;
-  while (!isDrained) isDrained = succeeds(timer, runJobs);
+  while (!isDrained) isDrained = succeeds(timer, host.runJobs);
   if (isDetached() && unhandled.size > 0) {
     for (const [promise, reason] of unhandled) {
       if (rejectedBefore?.has(promise)) continue;

@@ -7,39 +7,62 @@ import { bound } from "./context";
 import { host } from "./host";
 import { isOnTimeline } from "./replayable";
 
-/** A loop that only awaits would otherwise keep its streams from flowing, and they would buffer all that it writes. */
-const MAX_JOBS_BEFORE_TICKS = 100_000;
+/** In a round, each chain of promises advances by one job. A loop that only awaits would otherwise buffer all that it writes, and close no file. */
+const MAX_ROUNDS = 100;
 
 type Callback = () => unknown;
 
 /** One queue, in two parts because shift takes linear time. The next tick is the last of the older ones. */
 let older: Callback[] = [];
-const newer: Callback[] = [];
+let newer: Callback[] = [];
 
 /** They settle the promises of asIO. */
 const completions: Callback[] = [];
 
+/** For how long the ticks may still wait, or 0 if they do not. */
+let roundsLeft = 0;
+
+/** After waiting in vain, they do not wait again until they have caught up. */
+let areOverdue = false;
+
 let isInCallback = false;
-let mustWaitForJobs = false;
+
+/** That of the engine, which carries no scope. */
+const queueJob = queueMicrotask;
 
 /** Runs a tick or a timer. */
-export function runCallback(callback: Callback | undefined): void {
+export function runCallback(callback: Callback): void {
   isInCallback = true;
   try {
-    callback?.();
+    callback();
   } finally {
     isInCallback = false;
+    areOverdue &&= older.length + newer.length > 0;
   }
 }
 
 function runTick(): void {
-  if (mustWaitForJobs) return;
-  if (older.length === 0) older = newer.splice(0).reverse();
-  runCallback(older.pop());
+  if (roundsLeft > 0) return;
+  if (older.length === 0) {
+    const empty = older;
+    older = newer.reverse();
+    newer = empty;
+  }
+  runCallback(older.pop() as Callback);
 }
 
-/** That of the engine, which gives runTick no scope. */
-const queueJob = queueMicrotask;
+function waitForJobs(): void {
+  const hasJobs = host.hasJobs();
+  if (hasJobs && --roundsLeft > 0) {
+    queueJob(waitForJobs);
+    return;
+  }
+  roundsLeft = 0;
+  areOverdue = hasJobs;
+  for (let others = older.length + newer.length - 1; others > 0; others--) queueJob(runTick);
+  if (completions.length > 0) for (const complete of completions.splice(0)) complete();
+  runTick();
+}
 
 export function nextTick(callback: Callback): void {
   if (isOnTimeline()) {
@@ -47,27 +70,25 @@ export function nextTick(callback: Callback): void {
     return;
   }
   newer.push(bound(callback));
-  if (isInCallback) queueJob(runTick);
-  else mustWaitForJobs = true;
+  if (roundsLeft > 0) return;
+  if (isInCallback || areOverdue) {
+    queueJob(runTick);
+  } else {
+    roundsLeft = MAX_ROUNDS;
+    queueJob(waitForJobs);
+  }
 }
+
+const afterWaiting = (complete: Callback) => (roundsLeft > 0 ? completions.push(complete) : complete());
 
 /** Does the work at once. As with Node's I/O, the ticks that are waiting run before the code that awaits it. */
 export function asIO<Result>(work: () => Result | Promise<Result>): Promise<Result> {
   const outcome = (async () => work())();
-  if (!mustWaitForJobs) return outcome;
+  if (roundsLeft === 0) return outcome;
   return new Promise((resolve, reject) => {
     outcome.then(
-      (value) => completions.push(() => resolve(value)),
-      (reason) => completions.push(() => reject(reason)),
+      (value) => afterWaiting(() => resolve(value)),
+      (reason) => afterWaiting(() => reject(reason)),
     );
   });
-}
-
-/** Runs promise jobs and ticks until none is left. */
-export function runJobs(): void {
-  while (host.runJobs(MAX_JOBS_BEFORE_TICKS) === 0 || mustWaitForJobs || completions.length > 0) {
-    if (mustWaitForJobs) for (let left = older.length + newer.length; left > 0; left--) queueJob(runTick);
-    mustWaitForJobs = false;
-    if (completions.length > 0) for (const complete of completions.splice(0)) complete();
-  }
 }

@@ -17,7 +17,6 @@ import { unhandled } from "./rejections";
 import { onTimeline, type Timeline } from "./replayable";
 import { settle } from "./settle";
 import { placeOf } from "./stack";
-import { runJobs } from "./ticks";
 import { endWork, reportUnfinished } from "./unfinished";
 import { Unit } from "./unit";
 import { decodeFailure, decodeValue, encodeFailure, encodeResult, encodeValue, requestTypes, watchRows, withOptionalResult } from "./values";
@@ -245,7 +244,7 @@ class Run implements Timeline {
     observePromises(this.observeRace);
     try {
       if (begin) onTimeline(this, begin);
-      onTimeline(this, runJobs);
+      onTimeline(this, host.runJobs);
     } finally {
       observePromises(undefined);
     }

@@ -55,9 +55,11 @@ export class Blob {
     return new Blob([{ [PIECES]: pieces }], { type });
   }
 
-  async bytes() {
-    const pieces = this[PIECES];
-    return pieces.length === 1 ? pieces[0].slice() : concat(pieces.map((piece) => (piece instanceof Uint8Array ? piece : piece.slice())));
+  bytes() {
+    return asIO(() => {
+      const pieces = this[PIECES];
+      return pieces.length === 1 ? pieces[0].slice() : concat(pieces.map((piece) => (piece instanceof Uint8Array ? piece : piece.slice())));
+    });
   }
 
   async arrayBuffer() {

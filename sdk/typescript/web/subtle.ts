@@ -1,4 +1,5 @@
 // Web Crypto. The host does the arithmetic.
+import { asIO } from "./bridge";
 import { bytesOf, compute, isEqual, operationError, type Params } from "./compute";
 import { algorithmOf, CryptoKey, exportKey, type Given, generateKey, hashOf, importKey, integer, lengthOf, required, unlock, usagesOf } from "./keys";
 
@@ -38,40 +39,46 @@ function derive(usage: string, algorithm: unknown, key: unknown, bits: unknown):
 }
 
 export class SubtleCrypto {
-  async digest(algorithm: unknown, data: unknown) {
-    return compute("digest", { hash: hashOf(algorithm) }, bytesOf(data)).buffer;
+  digest(algorithm: unknown, data: unknown) {
+    return asIO(() => compute("digest", { hash: hashOf(algorithm) }, bytesOf(data)).buffer);
   }
 
-  async sign(algorithm: unknown, key: CryptoKey, data: unknown) {
-    const params = signatureParams(algorithmOf(algorithm, "sign"), key, "sign");
-    return compute(params.scheme ? "sign" : "hmac", params, bytesOf(data)).buffer;
+  sign(algorithm: unknown, key: CryptoKey, data: unknown) {
+    return asIO(() => {
+      const params = signatureParams(algorithmOf(algorithm, "sign"), key, "sign");
+      return compute(params.scheme ? "sign" : "hmac", params, bytesOf(data)).buffer;
+    });
   }
 
-  async verify(algorithm: unknown, key: CryptoKey, signature: unknown, data: unknown) {
-    const params = signatureParams(algorithmOf(algorithm, "verify"), key, "verify");
-    if (!params.scheme) return isEqual(compute("hmac", params, bytesOf(data)), bytesOf(signature));
-    return compute("verify", { ...params, signature: bytesOf(signature) }, bytesOf(data))[0] === 1;
+  verify(algorithm: unknown, key: CryptoKey, signature: unknown, data: unknown) {
+    return asIO(() => {
+      const params = signatureParams(algorithmOf(algorithm, "verify"), key, "verify");
+      if (!params.scheme) return isEqual(compute("hmac", params, bytesOf(data)), bytesOf(signature));
+      return compute("verify", { ...params, signature: bytesOf(signature) }, bytesOf(data))[0] === 1;
+    });
   }
 
-  async encrypt(algorithm: unknown, key: unknown, data: unknown) {
-    return crypt("encrypt", "encrypt", algorithm, key, data);
+  encrypt(algorithm: unknown, key: unknown, data: unknown) {
+    return asIO(() => crypt("encrypt", "encrypt", algorithm, key, data));
   }
 
-  async decrypt(algorithm: unknown, key: unknown, data: unknown) {
-    return crypt("decrypt", "decrypt", algorithm, key, data);
+  decrypt(algorithm: unknown, key: unknown, data: unknown) {
+    return asIO(() => crypt("decrypt", "decrypt", algorithm, key, data));
   }
 
-  async deriveBits(algorithm: unknown, key: unknown, length: unknown) {
-    return derive("deriveBits", algorithm, key, length);
+  deriveBits(algorithm: unknown, key: unknown, length: unknown) {
+    return asIO(() => derive("deriveBits", algorithm, key, length));
   }
 
-  async deriveKey(algorithm: unknown, key: unknown, derivedAlgorithm: unknown, extractable: unknown, usages: unknown[]) {
-    const derived = algorithmOf(derivedAlgorithm);
-    return importKey("raw", derive("deriveKey", algorithm, key, lengthOf(derived)), derived, Boolean(extractable), usagesOf(usages));
+  deriveKey(algorithm: unknown, key: unknown, derivedAlgorithm: unknown, extractable: unknown, usages: unknown[]) {
+    return asIO(() => {
+      const derived = algorithmOf(derivedAlgorithm);
+      return importKey("raw", derive("deriveKey", algorithm, key, lengthOf(derived)), derived, Boolean(extractable), usagesOf(usages));
+    });
   }
 
-  async generateKey(algorithm: unknown, extractable: unknown, usages: unknown[]) {
-    return generateKey(algorithmOf(algorithm), Boolean(extractable), usagesOf(usages));
+  generateKey(algorithm: unknown, extractable: unknown, usages: unknown[]) {
+    return asIO(() => generateKey(algorithmOf(algorithm), Boolean(extractable), usagesOf(usages)));
   }
 
   async importKey(format: string, data: unknown, algorithm: unknown, extractable: unknown, usages: unknown[]) {
@@ -82,14 +89,18 @@ export class SubtleCrypto {
     return exportKey(format, key);
   }
 
-  async wrapKey(format: string, key: unknown, wrappingKey: unknown, algorithm: unknown) {
-    const exported = exportKey(format, key);
-    return crypt("encrypt", "wrapKey", algorithm, wrappingKey, format === "jwk" ? new TextEncoder().encode(JSON.stringify(exported)) : exported);
+  wrapKey(format: string, key: unknown, wrappingKey: unknown, algorithm: unknown) {
+    return asIO(() => {
+      const exported = exportKey(format, key);
+      return crypt("encrypt", "wrapKey", algorithm, wrappingKey, format === "jwk" ? new TextEncoder().encode(JSON.stringify(exported)) : exported);
+    });
   }
 
-  async unwrapKey(format: string, wrapped: unknown, unwrappingKey: unknown, algorithm: unknown, keyAlgorithm: unknown, extractable: unknown, usages: unknown[]) {
-    const data = crypt("decrypt", "unwrapKey", algorithm, unwrappingKey, wrapped);
-    return importKey(format, format === "jwk" ? JSON.parse(new TextDecoder().decode(data)) : data, algorithmOf(keyAlgorithm), Boolean(extractable), usagesOf(usages));
+  unwrapKey(format: string, wrapped: unknown, unwrappingKey: unknown, algorithm: unknown, keyAlgorithm: unknown, extractable: unknown, usages: unknown[]) {
+    return asIO(() => {
+      const data = crypt("decrypt", "unwrapKey", algorithm, unwrappingKey, wrapped);
+      return importKey(format, format === "jwk" ? JSON.parse(new TextDecoder().decode(data)) : data, algorithmOf(keyAlgorithm), Boolean(extractable), usagesOf(usages));
+    });
   }
 
   get [Symbol.toStringTag]() {

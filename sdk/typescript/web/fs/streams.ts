@@ -34,14 +34,20 @@ function errorOf(work: () => void): unknown {
   }
 }
 
+/** As on Node, I/O ends after the promise jobs, even if a tick began it. */
+const afterJobs = (callback: () => void) => queueMicrotask(() => nextTick(callback));
+
 const lifecycle = {
   _construct(this: FileStream, done: Done) {
     if (!this.pending) return done();
     const error = errorOf(() => Object.assign(this, { fd: openSync(this.path, this.flags), pending: false }));
     done(error);
     if (error) return;
-    this.emit("open", this.fd);
-    this.emit("ready");
+    const { fd } = this;
+    nextTick(() => {
+      this.emit("open", fd);
+      this.emit("ready");
+    });
   },
 
   _destroy(this: FileStream, cause: unknown, done: Done) {
@@ -73,9 +79,8 @@ Object.assign(Object.setPrototypeOf(ReadStream.prototype, Readable.prototype), l
     const chunk = new Uint8Array(Math.min(size, this.end + 1 - position));
     const count = transfer("read", this.fd, chunk, this.start === undefined ? null : position);
     this.bytesRead += count;
-    const bytes = count === 0 ? null : toBuffer(count === chunk.length ? chunk : chunk.slice(0, count));
-    // Pushing at once would join the chunks that are read ahead. As on Node, a read ends after the promise jobs, even if a tick began it.
-    queueMicrotask(() => nextTick(() => this.push(bytes)));
+    // Pushing at once would join the chunks that are read ahead.
+    afterJobs(() => this.push(count === 0 ? null : toBuffer(count === chunk.length ? chunk : chunk.slice(0, count))));
   },
 });
 
@@ -100,6 +105,8 @@ Object.assign(Object.setPrototypeOf(WriteStream.prototype, Writable.prototype), 
     });
     done(error);
   },
+
+  _final: (done: Done) => afterJobs(done),
 });
 
 export const createReadStream = (path: PathLike, options?: StreamOptions): FileStream => Reflect.construct(ReadStream, [path, options]);

@@ -78,6 +78,23 @@ const methods = {
     Transform.prototype._read.call(this);
   },
 
+  /** On Node no output comes before the tick in which a stream starts to flow, so a second reader can still join and get all of it. */
+  push(this: Stream, chunk: Uint8Array | null): boolean {
+    const { push } = Transform.prototype;
+    const isAboutToFlow = this._readableState.resumeScheduled && !this.readableDidRead;
+    if (isAboutToFlow && !this._early) {
+      const early: unknown[] = [];
+      this._early = early;
+      nextTick(() => {
+        for (const each of early) push.call(this, each);
+        this._early = undefined;
+      });
+    }
+    if (!this._early) return push.call(this, chunk);
+    this._early.push(chunk);
+    return true;
+  },
+
   _processChunk(this: Stream, chunk: Uint8Array, flush: number): Uint8Array {
     return toBuffer(feed(this._converter, chunk, flush));
   },
@@ -92,7 +109,10 @@ const methods = {
     let at = 0;
     // Pushing all at once would give a reader one huge chunk.
     this._read = () => {
-      if (at >= output.length) return done();
+      if (at >= output.length) {
+        this._read = () => {}; // it can be called again while push holds the end back
+        return done();
+      }
       at += CHUNK_BYTES;
       this.push(output.subarray(at - CHUNK_BYTES, at));
     };

@@ -227,6 +227,11 @@ const verbs = {
     const { ETag } = await client.send(new PutObjectCommand({ Bucket: "large", Key: "a", Body: body, ContentLength: 4 << 20 }));
     return [wasRead, ETag];
   },
+  async s3FlowingStream() {
+    const body = new Readable({ read() {} });
+    await new Promise((resolve) => body.once("data", resolve).push("lost"));
+    return put(body).catch(({ message }) => message.includes("flowing"));
+  },
   async partlyReadSources() {
     const whileWatched = (body) => body.on("data", () => {});
     const whilePiped = (body) => body.pipe(new Writable({ highWaterMark: 1, write() {} }));

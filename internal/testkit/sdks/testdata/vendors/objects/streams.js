@@ -348,8 +348,10 @@ const verbs = {
     return Promise.all([{}, WITH_AGENT].flatMap((options) => [sent("a/b", options), sent("a/b", { ...options, headers }), sent("", options)]));
   },
   async legacyStream() {
-    const post = (path, source) => axios.post(`${api}/${path}`, legacy(source)).then(({ data }) => data, ({ message }) => message.includes("use the final URL") || message);
-    return [await post("echo", Readable.from(["old"])), await post("moved", megabytes(2)), await post("done", megabytes(2)), await post("done-early", megabytes(200))];
+    const post = (path, source, options) => axios.post(`${api}/${path}`, legacy(source), options).then(({ data }) => data, ({ message }) => message.includes("use the final URL") || message);
+    const unfinished = megabytes(200);
+    const beforeRedirect = () => process.nextTick(() => unfinished.emit("data", "late"));
+    return [await post("echo", Readable.from(["old"])), await post("moved", megabytes(2)), await post("done", megabytes(2)), await post("done-early", unfinished, { beforeRedirect })];
   },
   async retriedConfigs() {
     const given = { url: `${api}/echo`, method: "PUT", data: new Blob(["a"]), paramsSerializer: { serialize: String }, httpVersion: 2, ...WITH_AGENT };

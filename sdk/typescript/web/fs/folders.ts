@@ -1,5 +1,5 @@
 // Calls on folders and their trees.
-import { nextTick } from "../bridge";
+import { asIO, nextTick } from "../bridge";
 import { constants } from "./constants";
 import { nameIn, type Options, optionsOf } from "./encoding";
 import { withCode } from "./errors";
@@ -55,7 +55,7 @@ export function opendirSync(path: PathLike, options?: { recursive?: boolean }) {
   const readSync = () => entries.pop() ?? null;
   const closeSync = () => void entries.splice(0);
   const later = (work: () => unknown) => (callback?: (error: null, result: unknown) => void) =>
-    callback ? nextTick(() => callback(null, work())) : Promise.resolve(work());
+    callback ? nextTick(() => callback(null, work())) : asIO(work);
   async function* iterate() {
     while (entries.length > 0) yield readSync();
   }

@@ -1,5 +1,6 @@
 // The calls in their promise form. They do their work at once, so none is left over when an attempt ends.
 import { asIO } from "../bridge";
+import { cp as copy } from "./copy";
 import { type Options, optionsOf } from "./encoding";
 import { appending } from "./files";
 import { FileHandle, isChunked } from "./handle";
@@ -7,7 +8,6 @@ import type { PathLike } from "./paths";
 import * as sync from "./sync";
 
 export { constants } from "./constants";
-export { cp } from "./copy";
 
 const promised =
   <Args extends unknown[], Result>(work: (...args: Args) => Result | Promise<Result>) =>
@@ -17,6 +17,7 @@ const promised =
 export const access = promised(sync.accessSync);
 export const chmod = promised(sync.chmodSync);
 export const copyFile = promised(sync.copyFileSync);
+export const cp = promised(copy);
 export const lstat = promised(sync.lstatSync);
 export const mkdir = promised(sync.mkdirSync);
 export const mkdtemp = promised(sync.mkdtempSync);

@@ -29,3 +29,14 @@ func TestTypeScriptTicksWaitForPromisesOnlyInSteps(t *testing.T) {
 	x.start("job", "{}")
 	x.await("job", `completed: "tick,promise,tick"`)
 }
+
+// Of two branches, the one that needs fewer promise jobs makes its call first, and a journal is matched by order.
+func TestTypeScriptWorkflowsKeepTheirCountsOfPromiseJobs(t *testing.T) {
+	x := newRig(t)
+	source, err := filepath.Abs("testdata/jobcounts")
+	x.check(err)
+	x.config += fmt.Sprintf("host: {cache: %q}\nplugins: [{name: p, queue: in, source: %q}]", compiled.Dir(), source)
+	x.host()
+	x.start("job", "{}")
+	x.await("job", `completed: []`)
+}

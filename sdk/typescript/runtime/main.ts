@@ -17,7 +17,7 @@ import { COMMIT, crash, outcomeOf, ROLLBACK } from "./outcome";
 import { helper, readLocaleData } from "./parts";
 import { runAsync, trackPromises } from "./promises";
 import { trackRejection, unhandled } from "./rejections";
-import { makeGlobalsReplayable } from "./replayable";
+import { isOnTimeline, makeGlobalsReplayable } from "./replayable";
 import { type Ending, settle } from "./settle";
 import { closeSpan, openSpan } from "./spans";
 import { framesOf, placeInPackage, placeOf } from "./stack";
@@ -42,7 +42,7 @@ const bridge = {
   api: api satisfies Omit<typeof declared, "HostError" | "SqlError">,
   host: { addressOf, compute_read, compute_run, config, isProxy, memoryPages, packList, readPart, transcode, wasi },
   claims,
-  ticks: { asIO, nextTick },
+  ticks: { asIO, isOnTimeline, nextTick },
   defineLazily,
   isStray,
   makeGlobalsReplayable,

@@ -81,9 +81,18 @@ export function nextTick(callback: Callback): void {
 
 const afterWaiting = (complete: Callback) => (roundsLeft > 0 ? completions.push(complete) : complete());
 
+/** Unlike an async function, it adds no promise jobs to those of the work. A workflow's replay depends on their number. */
+function outcomeOf<Result>(work: () => Result | Promise<Result>): Promise<Result> {
+  try {
+    return Promise.resolve(work());
+  } catch (error) {
+    return Promise.reject(error);
+  }
+}
+
 /** Does the work at once. As with Node's I/O, the ticks that are waiting run before the code that awaits it. */
 export function asIO<Result>(work: () => Result | Promise<Result>): Promise<Result> {
-  const outcome = (async () => work())();
+  const outcome = outcomeOf(work);
   if (roundsLeft === 0) return outcome;
   return new Promise((resolve, reject) => {
     outcome.then(

@@ -3,4 +3,4 @@ import type { Bridge } from "../runtime/main";
 
 export const bridge: Bridge = Reflect.get(globalThis, Symbol.for("parley"));
 
-export const { asIO, nextTick } = bridge.ticks;
+export const { asIO, isOnTimeline, nextTick } = bridge.ticks;

@@ -1,9 +1,10 @@
 // The calls in their callback form.
-import { asIO, nextTick } from "../bridge";
+import { nextTick } from "../bridge";
 import { type CopyOptions, cp as copy } from "./copy";
 import { invalidType } from "./errors";
 import { readInto, writeFrom } from "./handle";
 import type { PathLike } from "./paths";
+import { promised } from "./promised";
 import * as sync from "./sync";
 
 const PROMISIFIED = Symbol.for("nodejs.util.promisify.custom");
@@ -23,7 +24,7 @@ function withCallback<Args extends unknown[], Result>(work: (...args: Args) => R
       nextTick(() => callback(error));
     }
   };
-  return Object.assign(call, { [PROMISIFIED]: (...args: Args) => asIO(() => work(...args)) });
+  return Object.assign(call, { [PROMISIFIED]: promised(work) });
 }
 
 export const access = withCallback(sync.accessSync);
@@ -61,11 +62,11 @@ export const close = (fd: number, callback?: unknown): void => (callback === und
 export function cp(from: PathLike, to: PathLike, ...rest: unknown[]): void {
   const callback = rest.pop();
   if (typeof callback !== "function") throw invalidType("the last argument must be a callback");
-  copy(from, to, rest[0] as CopyOptions).then(() => callback(null), (error) => callback(error));
+  promised(copy)(from, to, rest[0] as CopyOptions).then(() => callback(null), (error) => callback(error));
 }
 
 export function exists(path: PathLike, callback: (found: boolean) => void): void {
   const found = sync.existsSync(path);
   nextTick(() => callback(found));
 }
-Object.assign(exists, { [PROMISIFIED]: (path: PathLike) => asIO(() => sync.existsSync(path)) });
+Object.assign(exists, { [PROMISIFIED]: promised(sync.existsSync) });

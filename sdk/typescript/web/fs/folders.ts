@@ -57,7 +57,7 @@ export function opendirSync(path: PathLike, options?: { recursive?: boolean }) {
   const later = (work: () => unknown) => (callback?: (error: null, result: unknown) => void) =>
     callback ? nextTick(() => callback(null, work())) : asIO(work);
   async function* iterate() {
-    while (entries.length > 0) yield readSync();
+    while (entries.length > 0) yield asIO(readSync);
   }
   return { path, readSync, closeSync, read: later(readSync), close: later(closeSync), [Symbol.asyncIterator]: iterate };
 }

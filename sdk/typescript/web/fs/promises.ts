@@ -1,18 +1,13 @@
 // The calls in their promise form. They do their work at once, so none is left over when an attempt ends.
-import { asIO } from "../bridge";
 import { cp as copy } from "./copy";
 import { type Options, optionsOf } from "./encoding";
 import { appending } from "./files";
 import { FileHandle, isChunked } from "./handle";
 import type { PathLike } from "./paths";
+import { promised } from "./promised";
 import * as sync from "./sync";
 
 export { constants } from "./constants";
-
-const promised =
-  <Args extends unknown[], Result>(work: (...args: Args) => Result | Promise<Result>) =>
-  (...args: Args) =>
-    asIO(() => work(...args));
 
 export const access = promised(sync.accessSync);
 export const chmod = promised(sync.chmodSync);
@@ -35,16 +30,13 @@ export const utimes = promised(sync.utimesSync);
 
 export const open = promised((path: PathLike, flags?: string | number) => new FileHandle(sync.openSync(path, flags)));
 
-export const readFile = promised((file: PathLike | FileHandle, options?: Options) => (file instanceof FileHandle ? file.readFile(options) : sync.readFileSync(file, options)));
+export const readFile = promised(async (file: PathLike | FileHandle, options?: Options) => (file instanceof FileHandle ? file.readFile(options) : sync.readFileSync(file, options)));
 
-async function writeChunks(path: PathLike, data: unknown, options?: Options): Promise<void> {
-  const handle = await open(path, optionsOf(options).flag ?? "w");
-  await handle.writeFile(data, options).finally(() => handle.close());
-}
-
-export const writeFile = promised((file: PathLike | FileHandle, data: unknown, options?: Options) => {
+export const writeFile = promised(async (file: PathLike | FileHandle, data: unknown, options?: Options) => {
   if (file instanceof FileHandle) return file.writeFile(data, options);
-  return isChunked(data) ? writeChunks(file, data, options) : sync.writeFileSync(file, data, options);
+  if (!isChunked(data)) return sync.writeFileSync(file, data, options);
+  const handle = await open(file, optionsOf(options).flag ?? "w");
+  await handle.writeFile(data, options).finally(() => handle.close());
 });
 
-export const appendFile = promised((file: PathLike | FileHandle, data: unknown, options?: Options) => writeFile(file, data, appending(options)));
+export const appendFile = async (file: PathLike | FileHandle, data: unknown, options?: Options) => writeFile(file, data, appending(options));

@@ -1,7 +1,7 @@
 // File streams. Their constructors are functions, as on Node, so that they can be called without new by a subclass.
 import { CHUNK_BYTES, LENGTH } from "../../runtime/pieces";
 import { unsupported } from "../../runtime/unsupported";
-import { nextTick } from "../bridge";
+import { isOnTimeline, nextTick } from "../bridge";
 import { Readable, Writable } from "../node/stream";
 import { closeSync, openSync, transfer, writeAll } from "./descriptors";
 import { bytesOf, type Options, optionsOf, toBuffer } from "./encoding";
@@ -34,8 +34,11 @@ function errorOf(work: () => void): unknown {
   }
 }
 
+/** A workflow's function gets no further tick, so that its branches replay in the order of 0.7. */
+const tickUnlessReplayable = (callback: () => void) => (isOnTimeline() ? callback() : nextTick(callback));
+
 /** As on Node, I/O ends after the promise jobs, even if a tick began it. */
-const afterJobs = (callback: () => void) => queueMicrotask(() => nextTick(callback));
+const afterJobs = (callback: () => void) => queueMicrotask(() => tickUnlessReplayable(callback));
 
 const lifecycle = {
   _construct(this: FileStream, done: Done) {
@@ -44,7 +47,7 @@ const lifecycle = {
     done(error);
     if (error) return;
     const { fd } = this;
-    nextTick(() => {
+    tickUnlessReplayable(() => {
       this.emit("open", fd);
       this.emit("ready");
     });
@@ -106,7 +109,7 @@ Object.assign(Object.setPrototypeOf(WriteStream.prototype, Writable.prototype), 
     done(error);
   },
 
-  _final: (done: Done) => afterJobs(done),
+  _final: (done: Done) => (isOnTimeline() ? done() : afterJobs(done)),
 });
 
 export const createReadStream = (path: PathLike, options?: StreamOptions): FileStream => Reflect.construct(ReadStream, [path, options]);

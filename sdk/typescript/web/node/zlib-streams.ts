@@ -1,7 +1,7 @@
 // node:zlib for a file that uses its streams. Their constructors are functions, as on Node, so that a subclass can call them without new.
 import { concat } from "../../runtime/concat";
 import { CHUNK_BYTES } from "../../runtime/pieces";
-import { nextTick } from "../bridge";
+import { isOnTimeline, nextTick } from "../bridge";
 import { Converter, Deflater } from "../converter";
 import { canInflate, Inflater } from "../inflater";
 import { Buffer } from "./buffer";
@@ -37,7 +37,8 @@ function convert(stream: Stream, chunk: Uint8Array, done: Done): void {
     return;
   }
   let wantsMore = true;
-  for (let at = 0; at < output.length; at += CHUNK_BYTES) wantsMore = stream.push(output.subarray(at, at + CHUNK_BYTES));
+  const pieceBytes = isOnTimeline() ? output.length : CHUNK_BYTES;
+  for (let at = 0; at < output.length; at += pieceBytes) wantsMore = stream.push(output.subarray(at, at + pieceBytes));
   const resume = () => stream.destroyed || convert(stream, NOTHING, done);
   if (!stream._converter.hasMore) done();
   else if (wantsMore) nextTick(resume);
@@ -82,7 +83,7 @@ const methods = {
   push(this: Stream, chunk: Uint8Array | null): boolean {
     const { push } = Transform.prototype;
     const isAboutToFlow = this._readableState.resumeScheduled && !this.readableDidRead;
-    if (isAboutToFlow && !this._early) {
+    if (isAboutToFlow && !this._early && !isOnTimeline()) {
       const early: unknown[] = [];
       this._early = early;
       nextTick(() => {
@@ -147,7 +148,8 @@ function streamOf(converterFor: (options: Options) => Converter) {
 const compressing = (format: string) => streamOf((options) => new Deflater(format, checkCompression(options).level));
 const decompressing = ([format, whole]: [string, Convert]) =>
   streamOf((options) => {
-    const isInPieces = !options?.maxOutputLength && canInflate();
+    // A workflow's function must take the same promise jobs on every host and release.
+    const isInPieces = !options?.maxOutputLength && !isOnTimeline() && canInflate();
     return isInPieces ? new Inflater((input) => formatOf(format, input), acceptsTruncated(options)) : new Converter((input) => whole(input, options));
   });
 

@@ -149,7 +149,7 @@ test-oci: ## oras and cosign push, pull, sign and check what parley does, and th
 
 test-vendors: ## unmodified Go libraries and npm packages work inside a plugin, net/http does with the next Go version, and Intl agrees with Node in more locales
 	@.ci/tools npm postgresql redis-server seaweedfs
-	$(GOTEST) -timeout 60m -tags 'sdks long' -run '^TestTypeScript(Vendors|ConfiguredVendors|Formats|Objects|Services|WebBodies|ClientStreams|PinnedClients|BrowserAPIs|AITelemetry|Locales)$$' ./internal/testkit/sdks
+	$(GOTEST) -timeout 60m -tags 'sdks long' -run '^TestTypeScript(Vendors|ConfiguredVendors|Formats|Objects|Services|WebBodies|ClientStreams|MixedClients|PinnedClients|BrowserAPIs|AITelemetry|Locales)$$' ./internal/testkit/sdks
 	cd sdk/http/vendortest && GOOS=wasip1 GOARCH=wasm go vet ./plugin && $(GOTEST) -timeout 60m -tags long .
 	$(GOTEST) -tags long -run '^TestGoFileTests$$' ./host/guest
 

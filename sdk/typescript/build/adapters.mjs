@@ -23,7 +23,7 @@ function adapterOf(client) {
 }
 
 /**
- * Returns the code of a module that imports "package" and "adapter". A client of AWS also has its "transport".
+ * Returns the code of a module that imports "package" and "adapter". A client of AWS also has its two kinds of handler.
  * @param {string} adapter
  * @param {boolean} isRequired
  * @param {{usesFetch: boolean, wantsArrayBuffer: boolean}} expectations
@@ -32,18 +32,21 @@ function wrapperOf(adapter, isRequired, expectations) {
   const options = JSON.stringify(expectations);
   if (isRequired) {
     const head = 'const original = (module.exports = require("package")), { adapt } = require("adapter");';
-    if (adapter === "aws") return `${head} adapt(original.__Client, require("transport").NodeHttpHandler);`;
+    if (adapter === "aws") return `${head} adapt(original.__Client, require("node-http-handler"), require("fetch-http-handler").FetchHttpHandler);`;
     if (adapter === "aws-upload") return `${head} adapt(original.Upload);`;
     if (adapter === "node-fetch") return `${head} module.exports = adapt(original.default, original, ${options});`;
     return `${head} adapt(original, ${options});`;
   }
   const head = 'import { adapt } from "adapter"; export * from "package";';
-  if (adapter === "aws") return `${head} import * as original from "package"; import { NodeHttpHandler } from "transport"; adapt(original.__Client, NodeHttpHandler);`;
+  if (adapter === "aws") {
+    return `${head} import * as original from "package"; import { NodeHttpHandler, NodeHttp2Handler } from "node-http-handler";
+      import { FetchHttpHandler } from "fetch-http-handler"; adapt(original.__Client, { NodeHttpHandler, NodeHttp2Handler }, FetchHttpHandler);`;
+  }
   if (adapter === "aws-upload") return `${head} import { Upload } from "package"; adapt(Upload);`;
   if (adapter === "node-fetch") {
     return `${head} import original, * as classes from "package";
-      const adapted = adapt(original.default ?? original, { Request: classes.Request, Response: classes.Response }, ${options});
-      export const { Request, Response } = adapted; export default adapted;`;
+      const adapted = adapt(original.default ?? original, { Headers: classes.Headers, Request: classes.Request, Response: classes.Response }, ${options});
+      export const { Headers, Request, Response } = adapted; export default adapted;`;
   }
   return `${head} import original from "package"; adapt(original, ${options}); export default original;`;
 }
@@ -80,7 +83,7 @@ export const adaptedClients = ({ node, chosen, ownCode }) => ({
       if (path === "adapter") return locate(join(ROOT, "web", "adapters", `${adapter}.ts`));
       if (path === "package") return { namespace: "file", path: file, sideEffects: manifestFor(file).sideEffects !== false };
       const scope = manifestFor(file).dependencies?.["@aws-sdk/node-http-handler"] ? "@aws-sdk" : "@smithy"; // it moved in 2023
-      return bundler.resolve(`${scope}/node-http-handler`, { kind, resolveDir: dirname(file) });
+      return bundler.resolve(`${scope}/${path}`, { kind, resolveDir: dirname(file) });
     });
   },
 });

@@ -11,15 +11,14 @@ import { OBSERVER } from "./observer";
 import { checkOptions, methodOf } from "./options";
 import { helper } from "./parts";
 import { TOO_LONG_FOR_REDIRECT } from "./pieces";
+import { becomesGet, CREDENTIAL_HEADERS, isRedirect, MAX_REDIRECTS } from "./redirects";
 import { Request } from "./request";
-import { hasNoBody, isRedirect, Prepared, Response } from "./response";
+import { hasNoBody, Prepared, Response } from "./response";
 import { activeSpan } from "./spans";
 import { TIMEOUT } from "./timeout";
 import { unsupported } from "./unsupported";
 import { startReading, Upload } from "./upload";
 
-const MAX_REDIRECTS = 20;
-const CREDENTIAL_HEADERS = ["authorization", "proxy-authorization", "cookie"];
 const BODY_HEADERS = ["content-type", "content-length", "content-encoding", "content-language", "content-location"];
 
 /** The Accept-Encoding with which a script gets a body as the server has it, compressed or not. */
@@ -123,7 +122,7 @@ function redirect(request: Outgoing, status: number, location: string): void {
   const from = new URL(request.url);
   const to = new URL(location, from);
   const dropped = to.origin === from.origin ? [] : [...CREDENTIAL_HEADERS];
-  if (status === 303 ? request.method !== "HEAD" : status < 303 && request.method === "POST") {
+  if (becomesGet(request.method, status)) {
     request.method = "GET";
     request.body = undefined;
     dropped.push(...BODY_HEADERS);

@@ -2,6 +2,7 @@
 import { Body, cloneContent, type Extracted, extractBody, headersWith, takeContent } from "./body";
 import { OBSERVER } from "./observer";
 import { checkOptions, methodOf } from "./options";
+import { acceptStandIns, STANDS_FOR } from "./standins";
 import { TIMEOUT } from "./timeout";
 
 const OPTIONS = ["method", "headers", "redirect", "signal", "cache", "credentials", "mode", "keepalive", "referrer", "referrerPolicy"] as const;
@@ -14,7 +15,8 @@ export class Request extends Body {
     const init = given ?? {};
     checkOptions(init);
     const base = input instanceof Request ? input : undefined;
-    const { content, type }: Extracted = base && init.body == null ? { content: takeContent(base) } : extractBody(init.body);
+    const takesContent = base && init.body == null && !Reflect.has(base, STANDS_FOR);
+    const { content, type }: Extracted = takesContent ? { content: takeContent(base) } : extractBody(init.body ?? base?.body);
     super(content);
     this.#url = base?.url ?? new URL(String(input)).href;
     this.#options = {
@@ -67,3 +69,5 @@ export class Request extends Body {
     return new Request(this.#url, { ...this.#options, body: cloneContent(this) });
   }
 }
+
+acceptStandIns(Request, "Request");

@@ -3,9 +3,9 @@ import { Body, type Content, type Extracted, extractBody, headersWith, shareCont
 import { toJson, unpackPairs } from "./bytes";
 import type { Bytes } from "./host";
 import { toLatin1 } from "./latin1";
+import { isRedirect } from "./redirects";
+import { acceptStandIns } from "./standins";
 import { reasonPhrase } from "./status";
-
-export const isRedirect = (status: number) => status === 301 || status === 302 || status === 303 || status === 307 || status === 308;
 
 export const hasNoBody = (status: number) => status === 204 || status === 205 || status === 304;
 
@@ -101,3 +101,5 @@ export class Response extends Body {
     return new Response(new Prepared({ ...this.#head, headers: isShared ? headers : new Headers(headers) }, shareContent(this)));
   }
 }
+
+acceptStandIns(Response, "Response");

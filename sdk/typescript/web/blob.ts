@@ -1,6 +1,7 @@
 // Blob, File and FormData. The polyfills on npm reorder the entries of a form and drop options.
 import { concat } from "../runtime/concat";
 import { CHUNK_BYTES, CHUNKS, LENGTH, PIECES, type Piece } from "../runtime/pieces";
+import { acceptStandIns } from "../runtime/standins";
 import { asIO, bridge } from "./bridge";
 
 function piecesOf(part: unknown, endings: EndingType): Piece[] {
@@ -215,3 +216,5 @@ export class FormData {
     return "FormData";
   }
 }
+
+acceptStandIns(FormData, "FormData");

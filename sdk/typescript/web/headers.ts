@@ -1,5 +1,6 @@
 // Headers of the Fetch standard. The polyfills on npm drop or accept invalid fields instead of throwing.
 import { fieldName, fieldValue, joinValues, pairsOf } from "../runtime/fields";
+import { acceptStandIns } from "../runtime/standins";
 
 export class Headers {
   readonly #fields = new Map<string, string[]>();
@@ -77,3 +78,5 @@ export class Headers {
     return "Headers";
   }
 }
+
+acceptStandIns(Headers, "Headers");

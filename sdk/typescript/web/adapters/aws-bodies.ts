@@ -5,7 +5,8 @@ import { PassThrough, promises, Readable } from "../node/stream";
 import { abandon, adaptDownload, checkUnread, claim, failTogether, holdUntilRead, ignore, isAsyncIterable, isBlob, isWebStream, type NodeStream, onFailure, toNodeStream } from "./streams";
 
 export type Members = Record<string, unknown>;
-export type Handler = (args: { input: Members; request: { path: string; headers: Members; body: unknown } }) => Promise<{ output?: Members; response: Members }>;
+export type HttpRequest = Members & { method: string; path: string; headers: Members };
+export type Handler = (args: { input: Members; request: HttpRequest }) => Promise<{ output?: Members; response: Members }>;
 
 export interface Encoding {
   getAwsChunkedEncodingStream?(source: NodeStream, options: unknown): NodeStream;
@@ -61,6 +62,13 @@ export const aroundRetries = (next: Handler): Handler => (args) => {
   });
 };
 
+/** S3 rejects a body without a length. node:http gives a short one its length, unless the headers are flushed before it has ended. */
+function waitForLength(body: NodeStream, headers: Members): void {
+  delete headers.Expect;
+  const { pipe } = body;
+  body.pipe = (call: NodeStream, options?: object) => pipe.call(body, Object.assign(call, { flushHeaders: ignore }), options);
+}
+
 /** Runs for each try. The body may be an encoding of the stream in the input. */
 export const sendBody = (next: Handler): Handler => (args) => {
   const { input, request } = args;
@@ -73,6 +81,7 @@ export const sendBody = (next: Handler): Handler => (args) => {
   for (const source of streamsIn(input)) {
     if (source !== body) onFailure(source, (error) => body.destroy(error));
   }
+  if (body === input.Body && input.ContentLength === undefined) waitForLength(body, request.headers);
   failTogether(body);
   return next({ ...args, request: { ...request, body } });
 };

@@ -2,12 +2,18 @@
 import { unsupported } from "../../runtime/unsupported";
 import { bridge } from "../bridge";
 import { aroundRetries, convertBodies, type Encoding, type Handler, type Members, paceEncoder, receiveBody, sendBody, withReasonOf } from "./aws-bodies";
+import { followRedirects } from "./aws-redirects";
 import { isBlob, isWebStream, toNodeStream } from "./streams";
 
 interface Transport {
   metadata?: { handlerProtocol?: string };
   configProvider?: Promise<Members>;
   config?: Members;
+}
+
+interface TransportClass {
+  new (options: unknown): Transport;
+  create?(instanceOrOptions?: Members): Transport;
 }
 
 interface Client {
@@ -38,6 +44,7 @@ function prepare({ config, middlewareStack }: Client): void {
   paceEncoder(config);
   middlewareStack.add(convertBodies, { step: "initialize", priority: "high" });
   middlewareStack.add(aroundRetries, { step: "build", priority: "low" });
+  if (transport.configProvider && !usesFetch(transport)) middlewareStack.add(followRedirects, { step: "deserialize", priority: "low" });
   middlewareStack.add((next: Handler) => sendBody(receiveBody(next)), { step: "deserialize", priority: "low" });
   if (usesFetch(transport)) middlewareStack.add(aroundFetch, { step: "deserialize", priority: "low" });
   // The build for browsers throws after requestTimeout, where that for Node only logs a warning.
@@ -49,7 +56,19 @@ bridge.helper("environment").env.AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLE
 
 const adapted = new WeakSet<object>();
 
-export function adapt(__Client: { prototype: Client } | undefined, NodeHttpHandler: new (options: unknown) => Transport): void {
+/** A client makes its transport with create, and those for Node would ignore the options for fetch. */
+function honorOptionsOfFetch(NodeHandler: TransportClass, FetchHttpHandler: TransportClass): void {
+  const { create } = NodeHandler;
+  if (!create || adapted.has(NodeHandler)) return;
+  adapted.add(NodeHandler);
+  NodeHandler.create = (given) => {
+    const isForFetch = !given?.handle && (given?.requestInit || given?.customFetch || given?.cache);
+    return isForFetch ? new FetchHttpHandler(given) : create.call(NodeHandler, given);
+  };
+}
+
+export function adapt(__Client: { prototype: Client } | undefined, { NodeHttpHandler, NodeHttp2Handler }: Record<string, TransportClass>, FetchHttpHandler: TransportClass): void {
+  for (const NodeHandler of [NodeHttpHandler, NodeHttp2Handler]) honorOptionsOfFetch(NodeHandler, FetchHttpHandler);
   if (!__Client || adapted.has(__Client)) return;
   adapted.add(__Client);
   const { send } = __Client.prototype;

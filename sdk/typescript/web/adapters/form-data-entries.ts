@@ -1,4 +1,5 @@
 // Gives a form of the package form-data the methods of the global FormData, which its build for browsers has.
+import { STANDS_FOR } from "../../runtime/standins";
 
 /** The arguments of append. */
 export type Part = [name: string, value: unknown, options?: { filename?: string; contentType?: string; knownLength?: number }];
@@ -16,14 +17,7 @@ export function addEntryMethods(prototype: FormData, partsOf: (form: object) => 
   // With both the tag and these methods, clients would take it for the global class. Versions up to 4.0.1 have no tag either.
   Reflect.deleteProperty(prototype, Symbol.toStringTag);
 
-  // Code that asks this would otherwise send the form as JSON.
-  const hasInstance = FormData[Symbol.hasInstance];
-  Object.defineProperty(FormData, Symbol.hasInstance, {
-    configurable: true,
-    value(value: unknown) {
-      return hasInstance.call(this, value) || (this === FormData && value instanceof prototype.constructor);
-    },
-  });
+  Reflect.set(prototype, STANDS_FOR, "FormData"); // code that asks would otherwise send the form as JSON
 
   for (const method of ["entries", "forEach", "keys", "values", Symbol.iterator] as const) {
     prototype[method] = function (...args: unknown[]) {

@@ -1,4 +1,5 @@
 // Makes node-fetch's Request and Response take the web's bodies, and pass a stream on as the global classes do.
+import { STANDS_FOR } from "../../runtime/standins";
 import { toBuffer } from "../node/bytes";
 import { finished } from "../node/stream";
 import { adaptDownload, checkUnread, ignore, isAsyncIterable, isBlob, isWebForm, isWebStream, type NodeStream, toNodeStream } from "./streams";
@@ -7,6 +8,8 @@ import { adaptDownload, checkUnread, ignore, isAsyncIterable, isBlob, isWebForm,
 type Untyped = any;
 
 export const isWebBody = (body: unknown) => isWebStream(body) || isWebForm(body) || isBlob(body) || (isAsyncIterable(body) && !Object(body).pipe);
+
+export const isWebRequest = (input: unknown) => input instanceof Request && !Reflect.has(input, STANDS_FOR);
 
 /** In version 3, the body of a Request is a stream even if it was given a text. */
 const givenStreams = new WeakSet<object>();
@@ -20,9 +23,12 @@ export function withOptions(init: Untyped, changed: object): Untyped {
   return new Proxy(changed, { get: (_, name) => holderOf(name)[name], has: (_, name) => name in holderOf(name) });
 }
 
-/** Returns the package's Request and Response, which would turn a web body that they do not know into text such as [object FormData]. */
-export function withWebBodies({ Request: NodeRequest, Response: NodeResponse }: Untyped) {
-  const isVersion2 = "textConverted" in NodeResponse.prototype;
+/**
+ * Returns the classes that the package's users get. Its own would turn a web body that they do not know into text such as [object FormData],
+ * and fail instanceof for an object of the global class.
+ */
+export function exportedClasses(classes: Untyped) {
+  const isVersion2 = "textConverted" in classes.Response.prototype;
   const isUnknown = (body: unknown) => (isBlob(body) || isWebForm(body) ? isVersion2 : isWebBody(body));
 
   function converted(body: BodyInit, init: Untyped, inherited?: HeadersInit) {
@@ -31,16 +37,30 @@ export function withWebBodies({ Request: NodeRequest, Response: NodeResponse }: 
     return withOptions(init, { headers: [...web.headers], body: toNodeStream(web.body as ReadableStream) });
   }
 
-  const withArguments = (Class: Untyped, convert: (...args: Untyped[]) => unknown[]) =>
-    new Proxy(Class, { construct: (_, args, Subclass) => Reflect.construct(Class, convert(...args), Subclass) });
+  function argumentsOfRequest(input: Untyped, given: Untyped): unknown[] {
+    if (isWebRequest(input)) {
+      const { url, method, headers, body, redirect, signal } = new Request(input, given);
+      return argumentsOfRequest(url, withOptions(given, { method, headers, body, redirect, signal }));
+    }
+    const body = bodyOf(input, given);
+    const init = isUnknown(body) ? converted(body, given, input?.headers) : withOptions(given, { body });
+    if (init.body?.pipe) givenStreams.add(init.body);
+    return [input, init];
+  }
+
+  function exported(name: "Headers" | "Request" | "Response", convert = (...args: Untyped[]): unknown[] => args): Untyped {
+    const hasInstance = (value: unknown) => value instanceof globalThis[name];
+    const proxy: Untyped = new Proxy(classes[name], {
+      construct: (Class, args, Subclass) => Reflect.construct(Class, convert(...args), Subclass),
+      get: (Class, key, receiver) => (key === Symbol.hasInstance && receiver === proxy ? hasInstance : Class[key]),
+    });
+    return proxy;
+  }
+
   return {
-    Request: withArguments(NodeRequest, (input, given) => {
-      const body = bodyOf(input, given);
-      const init = isUnknown(body) ? converted(body, given, input?.headers) : withOptions(given, { body });
-      if (init.body?.pipe) givenStreams.add(init.body);
-      return [input, init];
-    }),
-    Response: withArguments(NodeResponse, (body, given) => {
+    Headers: exported("Headers"),
+    Request: exported("Request", argumentsOfRequest),
+    Response: exported("Response", (body, given) => {
       if (!isUnknown(body)) return [body, given];
       const init = converted(body, given);
       return [init.body, init];
@@ -53,6 +73,7 @@ function tee(source: NodeStream, halves: NodeStream[]): void {
   const stopIfUnwanted = () => halves.every(({ destroyed }) => destroyed) && source.destroy();
   for (const half of halves) {
     givenStreams.add(half);
+    half.on("error", (error: Untyped) => error?.type === "aborted" && source.destroy(error)); // the package tells only the original
     adaptDownload(half);
     half.on("drain", () => source.resume()).on("close", stopIfUnwanted);
     finished(source, { writable: false }, (error: unknown) => (error ? half.destroy(error) : half.end()));

@@ -1,9 +1,10 @@
 // Lets node-fetch take the global Request and the web's bodies, and gives its responses what those of the global fetch have.
 import { withoutByteOrderMark } from "../../runtime/bom";
 import { LENGTH } from "../../runtime/pieces";
+import { STANDS_FOR } from "../../runtime/standins";
 import { acceptsGzip, DECOMPRESSED_AND_NAMED, FORMER_ENCODING } from "../http/encoding";
 import { unsent } from "./form-data";
-import { bodyOf, cloneWithTee, countStreamAsUse, isWebBody, readAnyBody, withOptions, withWebBodies } from "./node-fetch-classes";
+import { bodyOf, cloneWithTee, countStreamAsUse, exportedClasses, isWebBody, isWebRequest, readAnyBody, withOptions } from "./node-fetch-classes";
 import { adaptDownload, checkUnread, failTogether, toNodeStream } from "./streams";
 
 // biome-ignore lint/suspicious/noExplicitAny: the toolchain does not have the package, or its types
@@ -20,8 +21,6 @@ const WEB_METHODS = {
     return new Response(await this.arrayBuffer(), { headers: [...this.headers] }).formData();
   },
 };
-
-const toWebRequest = ({ url, method, headers, body, redirect, signal }: Untyped) => new Request(url, { method, headers: [...headers], body, redirect, signal });
 
 /** A token from a file often ends in a line break, which the global fetch removes. */
 function trimmed(headers: Untyped): Untyped {
@@ -52,12 +51,10 @@ function skipByteOrderMark(NodeResponse: Untyped): void {
 
 /** `usesFetch` is set if the plugin chose the build for browsers. */
 export function adapt(nodeFetch: Untyped, classes: Untyped, { usesFetch }: Record<string, boolean>): Untyped {
-  const NodeResponse = classes.Response;
-  const NodeHeaders = new NodeResponse().headers.constructor;
+  const { Headers: NodeHeaders, Response: NodeResponse } = classes;
 
   async function viaGlobalFetch(input: Request, init?: RequestInit) {
-    const request = input instanceof classes.Request ? toWebRequest(input) : input;
-    const { body, status, statusText, headers, url, redirected } = await fetch(request, init);
+    const { body, status, statusText, headers, url, redirected } = await fetch(input, init);
     return new NodeResponse(body && toNodeStream(body), { status, statusText, headers: [...headers], url, counter: Number(redirected) });
   }
 
@@ -82,7 +79,7 @@ export function adapt(nodeFetch: Untyped, classes: Untyped, { usesFetch }: Recor
   }
 
   async function adapted(input: Untyped, init?: RequestInit) {
-    const isOfWeb = input instanceof Request || isWebBody(init?.body) || `${input}`.startsWith("data:");
+    const isOfWeb = isWebRequest(input) || isWebBody(init?.body) || `${input}`.startsWith("data:");
     const response = await (usesFetch || isOfWeb ? viaGlobalFetch : viaHttp)(input, init);
     adaptDownload(response.body);
     return response;
@@ -96,9 +93,12 @@ export function adapt(nodeFetch: Untyped, classes: Untyped, { usesFetch }: Recor
       readAnyBody(Class);
     }
     NodeResponse.json ??= (value: unknown, init?: ResponseInit) => new NodeResponse(JSON.stringify(value), { ...init, headers: [...Response.json(null, init).headers] });
+    NodeResponse.redirect ??= Response.redirect;
+    NodeResponse.error ??= Response.error;
+    for (const name of ["Headers", "Request", "Response"]) classes[name].prototype[STANDS_FOR] = name;
     NodeHeaders.prototype.getSetCookie ??= getSetCookie;
     skipByteOrderMark(NodeResponse);
     countStreamAsUse(NodeResponse);
   }
-  return Object.assign(adapted, nodeFetch, withWebBodies(classes), { default: adapted });
+  return Object.assign(adapted, nodeFetch, exportedClasses(classes), { default: adapted });
 }

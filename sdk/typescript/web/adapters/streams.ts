@@ -1,4 +1,5 @@
 // Plugins have fetch, so their code also gives web streams to clients that are written for Node's, and expects them back.
+import { STANDS_FOR } from "../../runtime/standins";
 import { bridge } from "../bridge";
 import { finished, Readable } from "../node/stream";
 
@@ -73,6 +74,15 @@ const WEB_METHODS = Object.fromEntries(
   ]),
 );
 
+const WEB_PROPERTIES = {
+  [STANDS_FOR]: { value: "ReadableStream" },
+  locked: {
+    get(this: NodeStream) {
+      return webStreams.get(this)?.locked ?? false;
+    },
+  },
+};
+
 const EVENTS_OF_READERS = ["data", "readable", "end", "error"];
 
 /** On Node, an error before the first read is uncaught, or is lost and the reader waits for ever. */
@@ -93,6 +103,7 @@ function keepErrorForReader(body: NodeStream): void {
 /** Makes a Node stream usable as a web stream too, and leaves other values alone. */
 export function adaptDownload(body: NodeStream): void {
   if (!(body instanceof Readable) || body.getReader) return;
+  Object.defineProperties(body, WEB_PROPERTIES);
   keepErrorForReader(Object.assign(body, WEB_METHODS));
   // Older clients pipe the response to the body. Its call would stay open, and count against limits.http_open.
   body.on("unpipe", (response: NodeStream) => body.destroyed && response.destroy());

@@ -1,0 +1,68 @@
+//go:build sdks && long
+
+package sdks
+
+import (
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"strings"
+	"testing"
+
+	"parley/host/guest"
+)
+
+// describeInETag tells how a request arrived, in a header that the S3 client returns.
+func describeInETag(w http.ResponseWriter, r *http.Request) {
+	_, _ = io.Copy(io.Discard, r.Body)
+	seen := fmt.Sprintf("%s %d %.4s %s", r.Method, r.ContentLength, r.Header.Get("Authorization"), r.URL.Query().Get("signed"))
+	for _, name := range []string{"X-Amz-Security-Token", "X-Note", "Cache-Control"} {
+		seen += " " + r.Header.Get(name)
+	}
+	w.Header().Set("ETag", strings.Join(strings.Fields(seen), " "))
+}
+
+// TestTypeScriptMixedClients: programs that were written for the clients' builds for browsers, which 0.7 used, work with their Node builds.
+func TestTypeScriptMixedClients(t *testing.T) {
+	script, err := os.ReadFile("testdata/vendors/objects/mixed.js")
+	if err != nil {
+		t.Fatal(err)
+	}
+	elsewhere := httptest.NewServer(http.HandlerFunc(describeInETag))
+	t.Cleanup(elsewhere.Close)
+	options := guest.Options{Capabilities: []guest.Capability{guest.ToHTTP + guest.Capability(elsewhere.URL)}}
+	mux := http.NewServeMux()
+	mux.Handle("/", clientStreamsMock())
+	mux.HandleFunc("/b/a", describeInETag)
+	mux.HandleFunc("/b/204", func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusNoContent) })
+	mux.Handle("/b/303", redirectAfterBody("/b/a", http.StatusSeeOther))
+	mux.Handle("/b/307", redirectAfterBody("/b/a", http.StatusTemporaryRedirect))
+	mux.Handle("/b/loop", redirectAfterBody("/b/loop", http.StatusFound))
+	mux.Handle("/b/elsewhere", redirectAfterBody(elsewhere.URL+"/?signed=a%2Bb", http.StatusFound))
+
+	for _, packages := range []string{"objects", "older"} {
+		t.Run(packages, func(t *testing.T) {
+			dir := withPackages(t, "testdata/vendors/"+packages)
+			putFile(t, dir, "handler.ts", script)
+			p, api := loadCaller(t, dir, mux, options)
+			for verb, want := range map[string]string{
+				"optionsOfFetch": "PUT 1 note,PUT 1 AWS4 token no-cache,307",
+				"redirected":     "GET 0 AWS4 token,GET 0 a+b,PUT 2 AWS4 token",
+				"notRedirected":  "303,307,302",
+				"unknownLength":  "PUT 2 AWS4 token,PUT 2 AWS4 token",
+				"downloads":      "true,true,true",
+				"requests":       "POST 3 note,PUT 3 note",
+				"instances":      "true,true,true",
+				"statics":        "302,error",
+				"abortedClone":   "AbortError",
+			} {
+				t.Run(verb, func(t *testing.T) { wantSent(t, run(t, p, plain(verb, api)), want) })
+			}
+			putFile(t, dir, "package.json", []byte(`{"parley": {"builds": {"axios": "browser", "node-fetch": "browser"}}}`))
+			p, api = loadCaller(t, dir, mux, options)
+			wantSent(t, run(t, p, plain("pinned", api)), "application/x-www-form-urlencoded 1,true,mine")
+		})
+	}
+}

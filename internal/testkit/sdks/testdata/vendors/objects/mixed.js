@@ -1,0 +1,63 @@
+// Uses the clients as their builds for browsers allow. It also runs with the packages of ../older.
+import { Readable } from "node:stream";
+import { setTimeout as sleep } from "node:timers/promises";
+import { GetObjectCommand, PutObjectCommand, S3Client } from "@aws-sdk/client-s3";
+import axios from "axios";
+import nodeFetch, { Headers as NodeHeaders, Request as NodeRequest, Response as NodeResponse } from "node-fetch";
+
+let api;
+
+const POST = { method: "POST", body: "abc", headers: { "X-Note": "note" } };
+const credentials = { accessKeyId: "mock", secretAccessKey: "mock", sessionToken: "token" };
+
+const send = (command, requestHandler) => new S3Client({ endpoint: api, region: "eu-west-1", forcePathStyle: true, requestChecksumCalculation: "WHEN_REQUIRED", credentials, requestHandler }).send(command);
+const get = (Key) => send(new GetObjectCommand({ Bucket: "b", Key }));
+const put = (Key, Body, requestHandler) => send(new PutObjectCommand({ Bucket: "b", Key, Body }), requestHandler);
+const outcomes = (...calls) => Promise.all(calls.map((call) => call.then(({ ETag }) => ETag, (error) => error.$response?.statusCode ?? error)));
+const seenBy = async (response) => (await response).headers.get("ETag");
+
+async function* rows(pause) {
+  yield Buffer.from("a");
+  await sleep(pause);
+  yield Buffer.from("b");
+}
+
+const verbs = {
+  optionsOfFetch: () =>
+    outcomes(
+      put("a", "a", { requestInit: () => ({ headers: POST.headers }) }),
+      put("a", "a", { cache: "no-store" }),
+      put("307", "a", { requestInit: () => ({ redirect: "manual" }) }),
+    ),
+  redirected: () => outcomes(get("303"), get("elsewhere"), put("307", new Blob(["ab"]))),
+  notRedirected: () => outcomes(put("303", "a"), put("307", Readable.from(rows(0))), get("loop")),
+  unknownLength: () => outcomes(put("a", Readable.from(rows(0))), put("a", Readable.from(rows(1200)))),
+  async downloads() {
+    const bodies = [(await get("a")).Body, (await axios.get(`${api}/b/a`, { responseType: "stream" })).data, (await nodeFetch(`${api}/b/a`)).body];
+    return bodies.map((body) => body instanceof ReadableStream && body.locked === false && body.getReader() && body.locked);
+  },
+  requests: () => Promise.all([fetch(new NodeRequest(`${api}/b/a`, POST)), nodeFetch(new NodeRequest(new Request(`${api}/b/a`, POST), { method: "PUT" }))].map(seenBy)),
+  instances() {
+    const pairs = [[Headers, NodeHeaders], [Request, NodeRequest, api], [Response, NodeResponse]];
+    const isOnlyOf = (value, Class) => value instanceof Class && !(value instanceof class extends Class {}) && !(value instanceof FormData);
+    return pairs.map(([Web, OfPackage, url]) => isOnlyOf(new OfPackage(url), Web) && isOnlyOf(new Web(url), OfPackage));
+  },
+  statics: () => [NodeResponse.redirect(api).status, NodeResponse.error().type],
+  async abortedClone() {
+    const controller = new AbortController();
+    const text = (await nodeFetch(`${api}/streams/stalled`, { signal: controller.signal })).clone().text();
+    controller.abort();
+    return text.catch(({ name }) => name);
+  },
+  async pinned() {
+    const controller = new AbortController();
+    controller.abort("mine");
+    const { data } = await axios.post(`${api}/type`, new Blob(["a"]), { headers: { "Content-Type": "application/x-www-form-urlencoded" } });
+    return [data, (await nodeFetch(`${api}/b/204`)).body === null, await nodeFetch(api, { signal: controller.signal }).catch(String)];
+  },
+};
+
+export default async (message, unit) => {
+  api = message.text();
+  unit.send("own", String(await verbs[message.type]()));
+};

@@ -55,6 +55,7 @@ func TestTypeScriptMixedClients(t *testing.T) {
 				"downloads":      "true,true,true",
 				"requests":       "POST 3 note,PUT 3 note",
 				"instances":      "true,true,true",
+				"polyfilled":     "POST 3 note,POST 2 note,GET 0,PUT 2,true,1,2,3",
 				"statics":        "302,error",
 				"abortedClone":   "AbortError",
 			} {

@@ -141,7 +141,7 @@ func TestTypeScriptWebBodies(t *testing.T) {
 		}
 	})
 	for verb, want := range map[string]string{
-		"s3": "blob 4,stream 6,Grüße,Grüße,Grüße", "kinesis": "shard", "moreThanMemory": "80,80", "axios": "258,stream,blob", "forms": "a,b,b,c,d",
+		"s3": "blob 4,stream 6,Grüße,Grüße,Grüße", "customFetch": "custom", "kinesis": "shard", "moreThanMemory": "80,80", "axios": "258,stream,blob", "forms": "a,b,b,c,d",
 		"compressed": "first,gzip 1f8b,true,true", "repeatedForms": "a,a,b,caught", "uploadTimeouts": "ECONNABORTED,200",
 	} {
 		t.Run(verb, func(t *testing.T) { wantSent(t, run(t, p, plain(verb, api)), want) })

@@ -41,12 +41,14 @@ const usesFetch = (transport: object | null): boolean => transport !== null && (
 
 function prepare({ config, middlewareStack }: Client): void {
   const { requestHandler: transport = {} } = config;
+  const isForFetch = usesFetch(transport);
+  const isForNode = !isForFetch && transport.configProvider !== undefined;
   paceEncoder(config);
   middlewareStack.add(convertBodies, { step: "initialize", priority: "high" });
   middlewareStack.add(aroundRetries, { step: "build", priority: "low" });
-  if (transport.configProvider && !usesFetch(transport)) middlewareStack.add(followRedirects, { step: "deserialize", priority: "low" });
+  if (isForNode) middlewareStack.add(followRedirects, { step: "deserialize", priority: "low" });
   middlewareStack.add((next: Handler) => sendBody(receiveBody(next)), { step: "deserialize", priority: "low" });
-  if (usesFetch(transport)) middlewareStack.add(aroundFetch, { step: "deserialize", priority: "low" });
+  if (isForFetch) middlewareStack.add(aroundFetch, { step: "deserialize", priority: "low" });
   // The build for browsers throws after requestTimeout, where that for Node only logs a warning.
   else if (!transport.config) transport.configProvider &&= transport.configProvider.then((given) => ({ ...given, throwOnRequestTimeout: given?.throwOnRequestTimeout ?? true }));
 }

@@ -58,20 +58,21 @@ function reportProgress(chunks: Chunks, listener: (event: object) => void): void
   };
 }
 
-function forFetch(config: Untyped, needsType: boolean, onEncoded?: Observer["onEncoded"]): Untyped {
+function forFetch(config: Untyped, onEncoded?: Observer["onEncoded"]): Untyped {
   const { data, onUploadProgress } = config;
   checkUnread(data, "data");
   const timeout = Number(config.timeout);
   const observer: Observer = { onBody: (chunks) => onUploadProgress && reportProgress(chunks, onUploadProgress), onStart() {}, onEnd() {}, onEncoded };
   // Without a tag, versions such as 1.7 would copy the object and lose its symbols.
   const fetchOptions = { ...config.fetchOptions, ...(timeout > 0 && { [TIMEOUT]: timeout }), [OBSERVER]: observer, [Symbol.toStringTag]: "Object" };
-  const headers = needsType ? typedHeaders(config) : config.headers;
   const needsChunks = onUploadProgress && (typeof data === "string" || data instanceof ArrayBuffer || data instanceof Uint8Array);
-  return { ...config, headers, fetchOptions, ...(needsChunks && { data: new Blob([data as BlobPart]) }), ...(isWithinLimit(config) && { maxBodyLength: -1 }) };
+  return { ...config, fetchOptions, ...(needsChunks && { data: new Blob([data as BlobPart]) }), ...(isWithinLimit(config) && { maxBodyLength: -1 }) };
 }
 
+const withType = (config: Untyped) => (isUpload(config.data) ? { ...config, headers: typedHeaders(config) } : config);
+
 /** A Blob gets the type that the build for browsers gives it. */
-export const viaFetch = (send: Send, config: Untyped) => send(forFetch(config, isUpload(config.data) && !isBlob(config.data)));
+export const viaFetch = (send: Send, config: Untyped) => send(forFetch(isBlob(config.data) ? config : withType(config)));
 
 /** Ends as with the http adapter, which keeps the Content-Length of a compressed response. */
 export async function viaFetchAsOnNode(send: Send, config: Untyped): Promise<Untyped> {
@@ -84,7 +85,7 @@ export async function viaFetchAsOnNode(send: Send, config: Untyped): Promise<Unt
     return response;
   };
   try {
-    return restore(await send(forFetch(config, isUpload(config.data), onEncoded)));
+    return restore(await send(forFetch(withType(config), onEncoded)));
   } catch (error) {
     restore(Object(error).response);
     throw withNodeCode(error, Object(config.data));

@@ -1,6 +1,9 @@
 // Gives a form of the package form-data the methods of the global FormData, which its build for browsers has.
 import { STANDS_FOR } from "../../runtime/standins";
 
+/** A program may replace the global with the package's class. */
+const { FormData } = globalThis;
+
 /** The arguments of append. */
 export type Part = [name: string, value: unknown, options?: { filename?: string; contentType?: string; knownLength?: number }];
 

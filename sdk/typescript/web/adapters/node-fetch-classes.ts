@@ -2,7 +2,8 @@
 import { STANDS_FOR } from "../../runtime/standins";
 import { toBuffer } from "../node/bytes";
 import { finished } from "../node/stream";
-import { adaptDownload, checkUnread, ignore, isAsyncIterable, isBlob, isWebForm, isWebStream, type NodeStream, toNodeStream } from "./streams";
+import { Request, Response } from "./globals";
+import { adaptDownload, checkUnread, ignore, isAsyncIterable, isBlob, isWebForm, isWebStream, type NodeStream, tagOf, toNodeStream } from "./streams";
 
 // biome-ignore lint/suspicious/noExplicitAny: the toolchain does not have the package, or its types
 type Untyped = any;
@@ -48,8 +49,8 @@ export function exportedClasses(classes: Untyped) {
     return [input, init];
   }
 
-  function exported(name: "Headers" | "Request" | "Response", convert = (...args: Untyped[]): unknown[] => args): Untyped {
-    const hasInstance = (value: unknown) => value instanceof globalThis[name];
+  function exported(name: string, convert = (...args: Untyped[]): unknown[] => args): Untyped {
+    const hasInstance = (value: unknown) => value instanceof classes[name] || tagOf(value) === name;
     const proxy: Untyped = new Proxy(classes[name], {
       construct: (Class, args, Subclass) => Reflect.construct(Class, convert(...args), Subclass),
       get: (Class, key, receiver) => (key === Symbol.hasInstance && receiver === proxy ? hasInstance : Class[key]),

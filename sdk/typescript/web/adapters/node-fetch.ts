@@ -4,6 +4,7 @@ import { LENGTH } from "../../runtime/pieces";
 import { STANDS_FOR } from "../../runtime/standins";
 import { acceptsGzip, DECOMPRESSED_AND_NAMED, FORMER_ENCODING } from "../http/encoding";
 import { unsent } from "./form-data";
+import { fetch, Response } from "./globals";
 import { bodyOf, cloneWithTee, countStreamAsUse, exportedClasses, isWebBody, isWebRequest, readAnyBody, withOptions } from "./node-fetch-classes";
 import { adaptDownload, checkUnread, failTogether, toNodeStream } from "./streams";
 

@@ -6,7 +6,7 @@ import { finished, Readable } from "../node/stream";
 export type NodeStream = InstanceType<typeof Readable>;
 
 /** The tag comes first, because instanceof loads a polyfill. A package's own Blob or FormData has the tag too, and is left to its client. */
-const tagOf = (value: unknown) => (typeof value === "object" && value !== null ? Reflect.get(value, Symbol.toStringTag) : undefined);
+export const tagOf = (value: unknown) => (typeof value === "object" && value !== null ? Reflect.get(value, Symbol.toStringTag) : undefined);
 
 export const isBlob = (value: unknown): value is Blob => (tagOf(value) === "Blob" || tagOf(value) === "File") && value instanceof Blob;
 

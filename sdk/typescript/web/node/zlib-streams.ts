@@ -1,4 +1,5 @@
 // node:zlib for a file that uses its streams. Their constructors are functions, as on Node, so that a subclass can call them without new.
+// In a workflow's function (isOnTimeline) they keep the chunks and ticks of 0.7, on which the order of its branches depends.
 import { concat } from "../../runtime/concat";
 import { CHUNK_BYTES } from "../../runtime/pieces";
 import { isOnTimeline, nextTick } from "../bridge";
@@ -148,7 +149,6 @@ function streamOf(converterFor: (options: Options) => Converter) {
 const compressing = (format: string) => streamOf((options) => new Deflater(format, checkCompression(options).level));
 const decompressing = ([format, whole]: [string, Convert]) =>
   streamOf((options) => {
-    // A workflow's function must take the same promise jobs on every host and release.
     const isInPieces = !options?.maxOutputLength && !isOnTimeline() && canInflate();
     return isInPieces ? new Inflater((input) => formatOf(format, input), acceptsTruncated(options)) : new Converter((input) => whole(input, options));
   });

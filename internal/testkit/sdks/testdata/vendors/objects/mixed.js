@@ -3,6 +3,7 @@ import { Readable } from "node:stream";
 import { setTimeout as sleep } from "node:timers/promises";
 import { GetObjectCommand, PutObjectCommand, S3Client } from "@aws-sdk/client-s3";
 import axios from "axios";
+import NodeFormData from "form-data";
 import nodeFetch, { Headers as NodeHeaders, Request as NodeRequest, Response as NodeResponse } from "node-fetch";
 
 let api;
@@ -48,6 +49,19 @@ const verbs = {
     const text = (await nodeFetch(`${api}/streams/stalled`, { signal: controller.signal })).clone().text();
     controller.abort();
     return text.catch(({ name }) => name);
+  },
+  async polyfilled() {
+    const originals = { fetch, FormData, Headers, Request, Response };
+    Object.assign(globalThis, { fetch: nodeFetch, FormData: NodeFormData, Headers: NodeHeaders, Request: NodeRequest, Response: NodeResponse });
+    try {
+      const [url, body, form] = [`${api}/b/a`, new Blob(["ab"]), new FormData()];
+      form.append("a", "1");
+      const seen = await Promise.all([fetch(new Request(url, POST)), fetch(url, { ...POST, body }), originals.fetch(url), axios.put(url, body)].map(seenBy));
+      const parsed = await new Response(new URLSearchParams("b=2")).formData();
+      return [seen, new Headers() instanceof Headers, form.get("a"), parsed.get("b"), await Response.json(3).json()];
+    } finally {
+      Object.assign(globalThis, originals);
+    }
   },
   async pinned() {
     const controller = new AbortController();

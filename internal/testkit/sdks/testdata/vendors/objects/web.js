@@ -5,7 +5,7 @@ import { GetObjectCommand, PutObjectCommand, S3Client } from "@aws-sdk/client-s3
 import axios from "axios";
 import NodeFormData from "form-data";
 
-const clientOf = (endpoint, Client = S3Client) => new Client({ endpoint, region: "eu-west-1", forcePathStyle: true, credentials: { accessKeyId: "mock", secretAccessKey: "mock" } });
+const clientOf = (endpoint, Client = S3Client, requestHandler = undefined) => new Client({ endpoint, requestHandler, region: "eu-west-1", forcePathStyle: true, credentials: { accessKeyId: "mock", secretAccessKey: "mock" } });
 const streamOf = (text) => new Blob([text]).stream();
 const firstChunk = async (stream) => (await stream.pipeThrough(new TextDecoderStream()).getReader().read()).value;
 
@@ -30,6 +30,10 @@ const verbs = {
   },
   /** On Node it would use HTTP/2. */
   kinesis: async (api) => (await clientOf(api, KinesisClient).send(new PutRecordCommand({ StreamName: "a", PartitionKey: "b", Data: Uint8Array.of(1) }))).ShardId,
+  async customFetch(api) {
+    const client = clientOf(api, KinesisClient, { customFetch: async () => Response.json({ ShardId: "custom" }) });
+    return (await client.send(new PutRecordCommand({ StreamName: "a", PartitionKey: "b", Data: Uint8Array.of(1) }))).ShardId;
+  },
   async moreThanMemory(api) {
     const download = async () => (await fetch(`${api}/download/80`)).body;
     const { ETag } = await clientOf(api).send(new PutObjectCommand({ Bucket: "large", Key: "a", Body: await download(), ContentLength: 80 << 20 }));

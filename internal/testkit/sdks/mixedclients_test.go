@@ -24,6 +24,22 @@ func describeInETag(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("ETag", strings.Join(strings.Fields(seen), " "))
 }
 
+// serveHalves sends each half of /halves when /next-half is called.
+func serveHalves(mux *http.ServeMux) {
+	next := make(chan struct{}, 2)
+	mux.HandleFunc("/next-half", func(http.ResponseWriter, *http.Request) { next <- struct{}{} })
+	mux.HandleFunc("/halves", func(w http.ResponseWriter, r *http.Request) {
+		for range 2 {
+			_ = http.NewResponseController(w).Flush()
+			select {
+			case <-next:
+				_, _ = io.WriteString(w, "half")
+			case <-r.Context().Done():
+			}
+		}
+	})
+}
+
 // TestTypeScriptMixedClients: programs that were written for the clients' builds for browsers, which 0.7 used, work with their Node builds.
 func TestTypeScriptMixedClients(t *testing.T) {
 	script, err := os.ReadFile("testdata/vendors/objects/mixed.js")
@@ -37,6 +53,8 @@ func TestTypeScriptMixedClients(t *testing.T) {
 	mux.Handle("/", clientStreamsMock())
 	mux.HandleFunc("/b/a", describeInETag)
 	mux.HandleFunc("/b/204", func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusNoContent) })
+	mux.HandleFunc("/b/411", func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusLengthRequired) })
+	serveHalves(mux)
 	mux.Handle("/b/303", redirectAfterBody("/b/a", http.StatusSeeOther))
 	mux.Handle("/b/307", redirectAfterBody("/b/a", http.StatusTemporaryRedirect))
 	mux.Handle("/b/loop", redirectAfterBody("/b/loop", http.StatusFound))
@@ -48,16 +66,21 @@ func TestTypeScriptMixedClients(t *testing.T) {
 			putFile(t, dir, "handler.ts", script)
 			p, api := loadCaller(t, dir, mux, options)
 			for verb, want := range map[string]string{
-				"optionsOfFetch": "PUT 1 note,PUT 1 AWS4 token no-cache,307",
-				"redirected":     "GET 0 AWS4 token,GET 0 a+b,PUT 2 AWS4 token",
-				"notRedirected":  "303,307,302",
-				"unknownLength":  "PUT 2 AWS4 token,PUT 2 AWS4 token",
-				"downloads":      "true,true,true",
-				"requests":       "POST 3 note,PUT 3 note",
-				"instances":      "true,true,true",
-				"polyfilled":     "POST 3 note,POST 2 note,GET 0,PUT 2,true,1,2,3",
-				"statics":        "302,error",
-				"abortedClone":   "AbortError",
+				"optionsOfFetch":  "PUT 1 note,PUT 1 AWS4 token no-cache,307",
+				"redirected":      "GET 0 AWS4 token,GET 0 a+b,PUT 2 AWS4 token",
+				"notRedirected":   "303,307,302",
+				"unknownLength":   "PUT 2 AWS4 token,PUT 2 AWS4 token",
+				"downloads":       "true,true,true",
+				"requests":        "POST 3 note,PUT 3 note",
+				"instances":       "true,true,true",
+				"polyfilled":      "POST 3 note,POST 2 note,GET 0,PUT 2,true,1,2,3",
+				"released":        "8,8,8,8,8,8,8,8",
+				"checksummed":     "200",
+				"hints":           "redirect (302,ContentLength,none",
+				"cookies":         "a=1+b=2",
+				"webStreamInForm": "abc",
+				"statics":         "302,error",
+				"abortedClone":    "AbortError",
 			} {
 				t.Run(verb, func(t *testing.T) { wantSent(t, run(t, p, plain(verb, api)), want) })
 			}

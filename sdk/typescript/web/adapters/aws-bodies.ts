@@ -1,6 +1,7 @@
 // Lets the AWS SDK take and return the web's bodies, and makes a body that fails reject its call. On Node that call hangs, or the process crashes.
 import { withoutByteOrderMark } from "../../runtime/bom";
 import { LENGTH } from "../../runtime/pieces";
+import { isRedirect } from "../../runtime/redirects";
 import { PassThrough, promises, Readable } from "../node/stream";
 import { abandon, adaptDownload, checkUnread, claim, failTogether, holdUntilRead, ignore, isAsyncIterable, isBlob, isWebStream, type NodeStream, onFailure, toNodeStream } from "./streams";
 
@@ -52,12 +53,22 @@ export const convertBodies = (next: Handler): Handler => async (args) => {
   return result;
 };
 
+/** The SDK often calls these only an UnknownError. */
+function hintFor(input: Members, response: { statusCode: number; headers: Members }): string {
+  const { statusCode, headers } = response;
+  if (isRedirect(statusCode) && headers.location) return `; the redirect (${statusCode}) was not followed: use the final endpoint`;
+  const lacksLength = input.Body instanceof Readable && input.ContentLength === undefined;
+  const mayNeedLength = lacksLength && [400, 403, 411, 501].includes(statusCode);
+  return mayNeedLength ? "; if the server needs the stream's length, give ContentLength or use Upload of @aws-sdk/lib-storage" : "";
+}
+
 /** The SDK does not retry with a stream, so it gets a Blob back. */
 export const aroundRetries = (next: Handler): Handler => (args) => {
   const blob = blobsByStream.get(args.request.body as object);
   if (blob) args.request.body = blob;
   return next(args).catch((error) => {
     if (!blob) streamsIn(args.input).forEach(abandon);
+    if (error?.$response) Reflect.set(error, "message", error.message + hintFor(args.input, error.$response));
     throw error;
   });
 };
@@ -74,7 +85,8 @@ export const sendBody = (next: Handler): Handler => (args) => {
   const { input, request } = args;
   for (const name in request.headers) {
     const value = request.headers[name];
-    if (typeof value === "string") request.headers[name] = value.trim(); // as fetch and the signature do
+    // As fetch does. The SDK leaves the length of a stream undefined if it is unknown, which some servers accept.
+    if (typeof value === "string" || value === undefined) request.headers[name] = `${value}`.trim();
   }
   const body: NodeStream = isBlob(request.body) ? toNodeStream(request.body) : request.body;
   if (!(body instanceof Readable)) return next(args);

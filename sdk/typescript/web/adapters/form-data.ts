@@ -5,7 +5,7 @@ import { bytesOf } from "../compute";
 import { toBuffer } from "../node/bytes";
 import { PassThrough, Readable } from "../node/stream";
 import { addEntryMethods, type Part } from "./form-data-entries";
-import { abandon, checkUnread, isBlob, type NodeStream, onFailure, toNodeStream } from "./streams";
+import { abandon, checkUnread, isBlob, isWebStream, type NodeStream, onFailure, toNodeStream } from "./streams";
 
 // biome-ignore lint/suspicious/noExplicitAny: the toolchain does not have the package, or its types
 type Untyped = any;
@@ -154,7 +154,8 @@ export function adapt(NodeFormData: Untyped): void {
   prototype[CLASS] = NodeFormData;
   const { append, getBuffer, _lengthRetriever: measure } = prototype;
 
-  prototype.append = function (name: string, value: unknown, given?: string | object) {
+  prototype.append = function (name: string, source: unknown, given?: string | object) {
+    const value = isWebStream(source) ? toNodeStream(source) : source;
     if (value instanceof Readable) {
       checkUnread(value, `the field ${name}`);
       emitAnyFailure(value);

@@ -1,7 +1,7 @@
 // Plugins have fetch, so their code also gives web streams to clients that are written for Node's, and expects them back.
-import { STANDS_FOR } from "../../runtime/standins";
 import { bridge } from "../bridge";
 import { finished, Readable } from "../node/stream";
+import { addWebView } from "./web-view";
 
 export type NodeStream = InstanceType<typeof Readable>;
 
@@ -59,30 +59,6 @@ export function failTogether(body: NodeStream): void {
   };
 }
 
-const webStreams = new WeakMap<NodeStream, ReadableStream>();
-
-function webStreamOf(stream: NodeStream): ReadableStream {
-  return webStreams.get(stream) ?? (webStreams.set(stream, Readable.toWeb(stream)).get(stream) as ReadableStream);
-}
-
-const WEB_METHODS = Object.fromEntries(
-  ["cancel", "getReader", "pipeThrough", "pipeTo", "tee", "values"].map((name) => [
-    name,
-    function (this: NodeStream, ...args: unknown[]) {
-      return Reflect.get(webStreamOf(this), name).apply(webStreamOf(this), args);
-    },
-  ]),
-);
-
-const WEB_PROPERTIES = {
-  [STANDS_FOR]: { value: "ReadableStream" },
-  locked: {
-    get(this: NodeStream) {
-      return webStreams.get(this)?.locked ?? false;
-    },
-  },
-};
-
 const EVENTS_OF_READERS = ["data", "readable", "end", "error"];
 
 /** On Node, an error before the first read is uncaught, or is lost and the reader waits for ever. */
@@ -103,8 +79,8 @@ function keepErrorForReader(body: NodeStream): void {
 /** Makes a Node stream usable as a web stream too, and leaves other values alone. */
 export function adaptDownload(body: NodeStream): void {
   if (!(body instanceof Readable) || body.getReader) return;
-  Object.defineProperties(body, WEB_PROPERTIES);
-  keepErrorForReader(Object.assign(body, WEB_METHODS));
+  addWebView(body);
+  keepErrorForReader(body);
   // Older clients pipe the response to the body. Its call would stay open, and count against limits.http_open.
   body.on("unpipe", (response: NodeStream) => body.destroyed && response.destroy());
 }

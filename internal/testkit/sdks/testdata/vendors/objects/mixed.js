@@ -1,5 +1,6 @@
 // Uses the clients as their builds for browsers allow. It also runs with the packages of ../older.
-import { Readable } from "node:stream";
+import { once } from "node:events";
+import { PassThrough, Readable } from "node:stream";
 import { setTimeout as sleep } from "node:timers/promises";
 import { GetObjectCommand, PutObjectCommand, S3Client } from "@aws-sdk/client-s3";
 import axios from "axios";
@@ -11,9 +12,9 @@ let api;
 const POST = { method: "POST", body: "abc", headers: { "X-Note": "note" } };
 const credentials = { accessKeyId: "mock", secretAccessKey: "mock", sessionToken: "token" };
 
-const send = (command, requestHandler) => new S3Client({ endpoint: api, region: "eu-west-1", forcePathStyle: true, requestChecksumCalculation: "WHEN_REQUIRED", credentials, requestHandler }).send(command);
+const send = (command, config) => new S3Client({ endpoint: api, region: "eu-west-1", forcePathStyle: true, requestChecksumCalculation: "WHEN_REQUIRED", credentials, ...config }).send(command);
 const get = (Key) => send(new GetObjectCommand({ Bucket: "b", Key }));
-const put = (Key, Body, requestHandler) => send(new PutObjectCommand({ Bucket: "b", Key, Body }), requestHandler);
+const put = (Key, Body, requestHandler) => send(new PutObjectCommand({ Bucket: "b", Key, Body }), { requestHandler });
 const outcomes = (...calls) => Promise.all(calls.map((call) => call.then(({ ETag }) => ETag, (error) => error.$response?.statusCode ?? error)));
 const seenBy = async (response) => (await response).headers.get("ETag");
 
@@ -21,6 +22,32 @@ async function* rows(pause) {
   yield Buffer.from("a");
   await sleep(pause);
   yield Buffer.from("b");
+}
+
+const sizeOf = async (chunks) => Buffer.concat(await Array.fromAsync(chunks)).length;
+
+const readersOfRest = [
+  sizeOf,
+  (body) => sizeOf(body.values()),
+  (body) => sizeOf(body.pipe(new PassThrough())),
+  async (body) => {
+    const chunks = [];
+    await once(body.on("data", (chunk) => chunks.push(chunk)), "end");
+    return sizeOf(chunks);
+  },
+];
+
+async function sizeAfterRelease(isWaiting, readRest) {
+  const { body } = await nodeFetch(`${api}/halves`);
+  const sendHalf = () => fetch(`${api}/next-half`);
+  const reader = body.getReader();
+  await sendHalf();
+  const { value } = await reader.read();
+  if (isWaiting) await Promise.race([reader.read(), fetch(`${api}/b/a`)]);
+  reader.releaseLock();
+  await sendHalf();
+  await fetch(`${api}/b/a`);
+  return value.length + (await readRest(body));
 }
 
 const verbs = {
@@ -42,6 +69,22 @@ const verbs = {
     const pairs = [[Headers, NodeHeaders], [Request, NodeRequest, api], [Response, NodeResponse]];
     const isOnlyOf = (value, Class) => value instanceof Class && !(value instanceof class extends Class {}) && !(value instanceof FormData);
     return pairs.map(([Web, OfPackage, url]) => isOnlyOf(new OfPackage(url), Web) && isOnlyOf(new Web(url), OfPackage));
+  },
+  async released() {
+    const sizes = [];
+    for (const isWaiting of [false, true]) for (const readRest of readersOfRest) sizes.push(await sizeAfterRelease(isWaiting, readRest));
+    return sizes;
+  },
+  async checksummed() {
+    const command = new PutObjectCommand({ Bucket: "b", Key: "a", Body: new Blob(["a"]).stream() });
+    return (await send(command, { requestChecksumCalculation: "WHEN_SUPPORTED" })).$metadata.httpStatusCode;
+  },
+  hints: () => Promise.all([get("loop"), put("411", Readable.from(rows(0))), put("411", "a")].map((call) => call.catch(({ message }) => message.match(/redirect \(302|ContentLength/) ?? "none"))),
+  cookies: () => new Headers(new NodeHeaders([["Set-Cookie", "a=1"], ["Set-Cookie", "b=2"]])).getSetCookie().join("+"),
+  async webStreamInForm() {
+    const form = new NodeFormData();
+    form.append("file", new Blob(["abc"]).stream(), "a.txt");
+    return (await axios.post(`${api}/form`, form)).data;
   },
   statics: () => [NodeResponse.redirect(api).status, NodeResponse.error().type],
   async abortedClone() {

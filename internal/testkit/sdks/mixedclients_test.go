@@ -14,7 +14,7 @@ import (
 	"parley/host/guest"
 )
 
-// describeInETag tells how a request arrived, in a header that the S3 client returns.
+// describeInETag tells how a request arrived, in a header that the AWS SDK returns.
 func describeInETag(w http.ResponseWriter, r *http.Request) {
 	_, _ = io.Copy(io.Discard, r.Body)
 	seen := fmt.Sprintf("%s %d %.4s %s", r.Method, r.ContentLength, r.Header.Get("Authorization"), r.URL.Query().Get("signed"))

@@ -131,7 +131,10 @@ func TestWhichAttemptsArePostponed(t *testing.T) {
 		{"repeat", r.URL + "/slow", short, broker.ReasonDeadlineExceeded, "", false},
 	} {
 		t.Run(c.verb+strings.TrimPrefix(c.url, r.URL), func(t *testing.T) {
-			t.Parallel()
+			// A short limit also bounds the start, which must not compete with a case that compiles or spins.
+			if c.limit == 0 {
+				t.Parallel()
+			}
 			o := r.options(t, nil)
 			o.Limits.Time, o.Limits.HTTP.Calls = c.limit, 1000
 			res := load(t, wasm, o).Run(t.Context(), calling(c.verb, c.url))

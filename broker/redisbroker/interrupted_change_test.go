@@ -77,7 +77,7 @@ func TestDeletionTakesTheKeysThatAppearMeanwhile(t *testing.T) {
 		if name != "drop" {
 			return source
 		}
-		return "if ARGV[2] == KEYS[1] then redis.call('XADD', '" + prefix + "tx:queue:other', '*', 'k', 'Q') end\n" + source
+		return "if ARGV[3] == KEYS[1] then redis.call('XADD', '" + prefix + "tx:queue:other', '*', 'k', 'Q') end\n" + source
 	}})
 	n.apply(b, broker.Definitions{Queues: []broker.QueueSettings{broker.DefaultQueue("work", false)}})
 	n.check(b.DeleteQueue(t.Context(), "work"))

@@ -15,7 +15,13 @@ var appliedReceipts = regexp.MustCompile(`^(s/.*:)?ap:[0-9a-f]{12}$`)
 
 const keysPerDrop = 500
 
-// dropRemoved deletes the keys of a queue as long as the catalog has it as removed. meta is deleted last, so that an interrupted deletion is found.
+// See lib/deletion.lua.
+const (
+	partlyDeleted = "DELETING"
+	deletionMark  = "|operator|an unfinished deletion"
+)
+
+// dropRemoved deletes the keys of a queue if the catalog has it as removed.
 func (df *Definer) dropRemoved(ctx context.Context, name string) error {
 	prefix := df.conn.Keys().Prefix(name)
 	if err := df.dir.Load(ctx); err != nil || df.dir.Now().NumberOf(name) != "" {
@@ -25,11 +31,38 @@ func (df *Definer) dropRemoved(ctx context.Context, name string) error {
 	if _, err := df.conn.Repeat(ctx, "retire", prefix+"meta", df.conn.Now(), "", "f", "r"); err != nil {
 		return df.conn.Fault("delete queue "+name, err)
 	}
+	return df.dropKeys(ctx, name)
+}
+
+// replacePartlyDeleted finishes a deletion, and creates the queue empty if the catalog has lost its removal.
+func (df *Definer) replacePartlyDeleted(ctx context.Context, name string) error {
+	if err := df.dropKeys(ctx, name); err != nil {
+		return err
+	}
+	var dropped []string // a topic takes the keys of its subscriptions with it
+	for _, queue := range df.dir.Now().QueueNames() {
+		if strings.HasPrefix(df.conn.Keys().Prefix(queue), df.conn.Keys().Prefix(name)) {
+			dropped = append(dropped, queue)
+		}
+	}
+	if len(dropped) == 0 {
+		return nil
+	}
+	return df.configureQueues(ctx, dropped, true)
+}
+
+// dropKeys deletes meta last, so that an interrupted deletion is found.
+func (df *Definer) dropKeys(ctx context.Context, name string) error {
+	prefix := df.conn.Keys().Prefix(name)
 	drop := func(keys ...string) error {
-		if err := df.dir.Load(ctx); err != nil || len(keys) == 0 || df.dir.Now().NumberOf(name) != "" {
+		if err := df.dir.Load(ctx); err != nil || len(keys) == 0 {
 			return err
 		}
-		args := []any{df.conn.Now()}
+		removed := ""
+		if df.dir.Now().NumberOf(name) == "" {
+			removed = "r"
+		}
+		args := []any{df.conn.Now(), removed}
 		for _, key := range keys {
 			args = append(args, key)
 		}

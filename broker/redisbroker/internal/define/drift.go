@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/redis/go-redis/v9"
 
@@ -86,6 +87,9 @@ func (df *Definer) queueDrift(ctx context.Context, known *catalog.Known, names [
 
 // difference describes the first value that differs; want equals got when none does.
 func (s *storedConfig) difference(c queueConfig, known *catalog.Known, queue string) (want, got string) {
+	if strings.HasSuffix(s.meta.Val()["off"], deletionMark) {
+		return "a whole queue", "a partly deleted one"
+	}
 	settings, meta := hashOf(c.settings), map[string]string{}
 	delete(settings, "asleep") // only its initial value is configured
 	for field, value := range settings {

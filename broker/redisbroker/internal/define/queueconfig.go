@@ -65,7 +65,10 @@ func (df *Definer) configure(ctx context.Context, name string, known *catalog.Kn
 		args = append(append(args, len(pairs)/2), pairs...)
 	}
 	args = append(args, record.Escape(df.conn.Actor(ctx)), fence)
-	_, err := df.conn.Repeat(ctx, "configure", df.conn.Keys().Prefix(name)+"meta", args...)
+	reply, err := df.conn.Repeat(ctx, "configure", df.conn.Keys().Prefix(name)+"meta", args...)
+	if reply == partlyDeleted {
+		return df.replacePartlyDeleted(ctx, name)
+	}
 	return df.conn.Fault("configure queue "+name, err)
 }
 

@@ -46,6 +46,9 @@ func (st *Status) Enable(ctx context.Context, name string, s broker.QueueStatus,
 	if v == "NOENT" {
 		return broker.ErrUnknownEntity.With("queue %q is gone from Redis", name)
 	}
+	if v == partlyDeleted {
+		return broker.ErrUnknownEntity.With("queue %q is partly deleted", name).WithHint("; parley apply finishes the deletion and creates it empty")
+	}
 	if !s.CanSend() {
 		return nil
 	}

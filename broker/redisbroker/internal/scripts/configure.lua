@@ -1,10 +1,11 @@
 -- configure: create a queue with its sub-queues, or alter it. Streams get their group from 0, so nothing is missed.
--- lib: names base history relist switch fairreset
+-- lib: names base deletion history relist switch fairreset
 -- KEYS 1: meta of the queue.
 -- ARGV 1: now in ms, '' for the server's  2: queue number, 8 hex digits  3: number of settings, then name and value of each
 --   then number of services, name and contracts of each (each contract between commas); number of priority rules, key and level of each; who asked;
 --   meta.swept for a queue that has to be created (lib/swept.lua), or ''.
--- RETURNS created or altered.
+-- RETURNS created or altered; or DELETING (lib/deletion.lua), and nothing has changed.
+if is_partly_deleted(KEYS[1]) then return 'DELETING' end
 local now = clock(ARGV[1])
 local P = sub(KEYS[1], 1, -5)
 local new = call('EXISTS', P .. 'meta') == 0

@@ -1,12 +1,18 @@
 -- drop: delete keys of a queue that was removed from the catalog. Removal disables a queue first, so one with another status was
 -- created again since the caller read the catalog, and keeps its keys. So does one without meta.removed, which is written after the
--- catalog: a failover may have lost the removal.
--- lib: none
+-- catalog: a failover may have lost the removal. Once a key is deleted, the others follow whatever the catalog says.
+-- lib: names base deletion
 -- KEYS 1: meta of the queue.
--- ARGV 1: now in ms, unused  2: a key of the queue; more follow.
+-- ARGV 1: now in ms, '' for the server's  2: r the catalog does not have the queue  3: a key of the queue; more follow.
 -- RETURNS DONE, or LIVE when nothing was deleted.
-local status = redis.call('HGET', KEYS[1], 'status') or redis.call('HGET', KEYS[1], 'state')
-local is_removed = status == 'disabled' and redis.call('HEXISTS', KEYS[1], 'removed') == 1
-if status and not is_removed then return 'LIVE' end
-for i = 2, #ARGV do redis.call('UNLINK', ARGV[i]) end
+if not is_partly_deleted(KEYS[1]) then
+  if ARGV[2] ~= 'r' then return 'LIVE' end
+  local status = call('HGET', KEYS[1], 'status') or call('HGET', KEYS[1], 'state')
+  if status then
+    if status ~= 'disabled' or call('HEXISTS', KEYS[1], 'removed') == 0 then return 'LIVE' end
+    call('HDEL', KEYS[1], '_') -- deleting makes room on a full Redis
+    call('HSET', KEYS[1], 'off', int(clock(ARGV[1])) .. DELETION_MARK)
+  end
+end
+for i = 3, #ARGV do call('UNLINK', ARGV[i]) end
 return 'DONE'

@@ -1,37 +1,45 @@
 // Gives a Node stream the members of a ReadableStream.
 import { STANDS_FOR } from "../../runtime/standins";
-import { finished } from "../node/stream";
+import { Readable } from "../node/stream";
+import { linkedWebStream } from "../node/web-source";
 import type { NodeStream } from "./streams";
+
+/** The size of a read becomes the size of the stream's buffer. */
+const MAX_CHUNK = 65536;
 
 /** Unlike Readable.toWeb, it takes only what a reader asks for. After releaseLock, the rest can be read in Node's ways too. */
 function viewOf(source: NodeStream): ReadableStream {
-  let isCancelled = false;
-  const hold = () => {
-    source.readableFlowing = null; // after pause, a new listener would not make it flow
+  const { push, resume } = source;
+  const { web, enqueue } = linkedWebStream(source, pull, { highWaterMark: 0 });
+  let isWanted = false;
+
+  /** A listener for progress makes a stream flow. After pause, the listener of a later reader would not. */
+  function stopFlowing(): void {
+    source.readableFlowing = null;
+  }
+
+  function take(): void {
+    if (!isWanted || !web.locked) return;
+    const chunk = source.read(Math.min(source.readableLength, MAX_CHUNK)); // with a size, it leaves the end for the next read
+    if (chunk === null) return;
+    isWanted = false;
+    enqueue(chunk instanceof Uint8Array ? new Uint8Array(chunk) : chunk);
+  }
+
+  function pull(): void {
+    isWanted = true;
+    stopFlowing();
+    take();
+  }
+
+  // A listener for the event readable would keep a later pipe from flowing.
+  source.push = (...args: unknown[]) => {
+    if (isWanted) queueMicrotask(take);
+    return push.apply(source, args);
   };
-  const hasOtherReader = () => source.listenerCount("data") > 1 || source.listenerCount("readable") > 0;
-
-  function start(controller: ReadableStreamDefaultController): void {
-    source.on("data", (chunk: unknown) => {
-      if (isCancelled || (!view.locked && hasOtherReader())) return;
-      hold();
-      if (view.locked) controller.enqueue(chunk instanceof Uint8Array ? new Uint8Array(chunk) : chunk);
-      else source.unshift(chunk); // its reader left while it waited
-    });
-    hold();
-    finished(source, { writable: false }, (error: unknown) => {
-      if (error) controller.error(error);
-      else if (!isCancelled) controller.close();
-    });
-  }
-
-  function cancel(reason: unknown): void {
-    isCancelled = true;
-    source.destroy(reason);
-  }
-
-  const view: ReadableStream = new ReadableStream({ start, pull: () => void source.resume(), cancel }, { highWaterMark: 0 });
-  return view;
+  source.resume = () => (web.locked ? source : resume.call(source));
+  stopFlowing();
+  return web;
 }
 
 const webStreams = new WeakMap<NodeStream, ReadableStream>();
@@ -58,6 +66,8 @@ const WEB_PROPERTIES = {
   },
 };
 
+/** It leaves other values alone. */
 export function addWebView(stream: NodeStream): void {
+  if (!(stream instanceof Readable) || stream.getReader) return;
   Object.assign(Object.defineProperties(stream, WEB_PROPERTIES), WEB_METHODS);
 }

@@ -1,7 +1,8 @@
 // fromWeb and toWeb, which the package of Node's streams lacks.
 import stream from "readable-stream/lib/stream.js";
+import { linkedWebStream } from "./web-source";
 
-const { Duplex, finished, Readable, Writable } = stream;
+const { Duplex, Readable, Writable } = stream;
 
 type NodeStream = InstanceType<typeof Duplex>;
 type Done = (error?: unknown) => void;
@@ -24,26 +25,12 @@ Writable.fromWeb = (web: WritableStream, options?: object) => fromWeb(Writable, 
 Duplex.fromWeb = ({ readable, writable }: TransformStream, options?: object) => fromWeb(Duplex, readable.getReader(), writable.getWriter(), options);
 
 Readable.toWeb = (source: NodeStream, options?: { strategy?: QueuingStrategy }) => {
-  let isCancelled = false;
-  const underlying: UnderlyingDefaultSource = {
-    start(controller) {
-      source.pause().on("data", (chunk: unknown) => {
-        if (isCancelled) return;
-        controller.enqueue(chunk instanceof Uint8Array && !source.readableObjectMode ? new Uint8Array(chunk) : chunk);
-        if ((controller.desiredSize ?? 0) <= 0) source.pause();
-      });
-      finished(source, { writable: false }, (error: unknown) => {
-        if (error) controller.error(error);
-        else if (!isCancelled) controller.close();
-      });
-    },
-    pull: () => void source.resume(),
-    cancel(reason) {
-      isCancelled = true;
-      source.destroy(reason);
-    },
-  };
-  return new ReadableStream(underlying, options?.strategy);
+  const { web, enqueue } = linkedWebStream(source, () => void source.resume(), options?.strategy);
+  source.pause().on("data", (chunk: unknown) => {
+    const hasRoom = enqueue(chunk instanceof Uint8Array && !source.readableObjectMode ? new Uint8Array(chunk) : chunk);
+    if (!hasRoom) source.pause();
+  });
+  return web;
 };
 
 const settled = (start: (done: Done) => void) => new Promise<void>((resolve, reject) => start((error) => (error ? reject(error) : resolve())));

@@ -1,6 +1,6 @@
 // Lets the AWS SDK take and return the web's bodies, and makes a body that fails reject its call. On Node that call hangs, or the process crashes.
 import { withoutByteOrderMark } from "../../runtime/bom";
-import { LENGTH } from "../../runtime/pieces";
+import { LENGTH, MAX_WHOLE } from "../../runtime/pieces";
 import { isRedirect } from "../../runtime/redirects";
 import { PassThrough, promises, Readable } from "../node/stream";
 import { abandon, adaptDownload, checkUnread, claim, failTogether, holdUntilRead, ignore, isAsyncIterable, isBlob, isWebStream, type NodeStream, onFailure, toNodeStream } from "./streams";
@@ -73,11 +73,9 @@ export const aroundRetries = (next: Handler): Handler => (args) => {
   });
 };
 
-/** S3 rejects a body without a length. node:http gives a short one its length, unless the headers are flushed before it has ended. */
-function waitForLength(body: NodeStream, headers: Members): void {
-  delete headers.Expect;
-  const { pipe } = body;
-  body.pipe = (call: NodeStream, options?: object) => pipe.call(body, Object.assign(call, { flushHeaders: ignore }), options);
+/** node:http then sends a short body whole, with the length that S3 needs, and a redirect cannot come before its end. */
+function neverFlush(call: NodeStream): void {
+  call.flushHeaders = ignore;
 }
 
 /** Runs for each try. The body may be an encoding of the stream in the input. */
@@ -93,8 +91,9 @@ export const sendBody = (next: Handler): Handler => (args) => {
   for (const source of streamsIn(input)) {
     if (source !== body) onFailure(source, (error) => body.destroy(error));
   }
-  if (body === input.Body && input.ContentLength === undefined) waitForLength(body, request.headers);
-  failTogether(body);
+  const mayBeShort = input.Body !== undefined && Number(input.ContentLength ?? 0) <= MAX_WHOLE;
+  if (mayBeShort) delete request.headers.Expect;
+  failTogether(body, mayBeShort ? neverFlush : undefined);
   return next({ ...args, request: { ...request, body } });
 };
 

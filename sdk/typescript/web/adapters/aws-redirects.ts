@@ -1,6 +1,10 @@
 // Follows redirects, as the AWS SDK's build for browsers does. A gateway may answer a download with a presigned URL.
+import { MAX_WHOLE } from "../../runtime/pieces";
 import { becomesGet, CREDENTIAL_HEADERS, isRedirect, MAX_REDIRECTS } from "../../runtime/redirects";
+import { Buffer } from "../node/buffer";
+import { Readable } from "../node/stream";
 import type { Handler, HttpRequest, Members } from "./aws-bodies";
+import type { NodeStream } from "./streams";
 
 function redirected(request: HttpRequest, location: string): HttpRequest {
   const from = new URL(`${request.protocol}//${request.hostname}:${request.port ?? ""}${request.path}`);
@@ -13,13 +17,35 @@ function redirected(request: HttpRequest, location: string): HttpRequest {
 /** A write that became a GET would seem to have succeeded. */
 const canRepeat = ({ method, body }: HttpRequest, status: number) => !Object(body).pipe && (method === "GET" || !becomesGet(method, status));
 
+/** Returns a function that gives the request with the bytes of its stream, provided that it was short and has been sent whole. */
+function recordShortStream(request: HttpRequest): () => HttpRequest {
+  const body: NodeStream = request.body;
+  if (!(body instanceof Readable)) return () => request;
+  const chunks: Uint8Array[] = [];
+  let size = 0;
+  body.pause().on("data", function record(chunk: Uint8Array | string) {
+    const copy = Buffer.from(chunk); // the source may reuse its buffer
+    chunks.push(copy);
+    size += copy.length;
+    if (size <= MAX_WHOLE) return;
+    chunks.length = 0;
+    body.off("data", record);
+  });
+  return () => {
+    const isWhole = body.readableEnded || size === Number(request.headers["content-length"]);
+    return isWhole && size <= MAX_WHOLE ? { ...request, body: Buffer.concat(chunks) } : request;
+  };
+}
+
 export const followRedirects = (next: Handler): Handler => async (args) => {
   let { request } = args;
   for (let redirects = 0; ; redirects++) {
+    const repeatable = recordShortStream(request);
     const result = await next({ ...args, request });
     const { statusCode, headers, body } = result.response as { statusCode: number; headers: Members; body: unknown };
-    const follows = isRedirect(statusCode) && headers.location && canRepeat(request, statusCode);
-    if (!follows || redirects === MAX_REDIRECTS) return result;
+    if (!isRedirect(statusCode) || !headers.location) return result;
+    request = repeatable();
+    if (!canRepeat(request, statusCode) || redirects === MAX_REDIRECTS) return result;
     Object(body).destroy?.();
     request = redirected(request, `${headers.location}`);
   }

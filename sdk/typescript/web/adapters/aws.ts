@@ -9,11 +9,12 @@ interface Transport {
   metadata?: { handlerProtocol?: string };
   configProvider?: Promise<Members>;
   config?: Members;
+  handle?(request: unknown, options: unknown): Promise<unknown>;
 }
 
 interface TransportClass {
   new (options: unknown): Transport;
-  create?(instanceOrOptions?: Members): Transport;
+  create?(instanceOrOptions?: Members | (() => Promise<Members>)): Transport;
 }
 
 interface Client {
@@ -39,18 +40,30 @@ const aroundFetch = (next: Handler): Handler => async (args) => {
 
 const usesFetch = (transport: object | null): boolean => transport !== null && (transport.constructor?.name === "FetchHttpHandler" || usesFetch(Object.getPrototypeOf(transport)));
 
+const delegating = new WeakSet<Transport>();
+
+/** A function gives its options when the client already has its transport. */
+function delegate(transport: Transport, fetchHandler: Transport): void {
+  transport.handle = fetchHandler.handle?.bind(fetchHandler);
+  delegating.add(transport);
+}
+
+const aroundTransport = ({ requestHandler: transport = {} }: Client["config"], next: Handler): Handler => async (args) => {
+  await transport.configProvider;
+  if (usesFetch(transport) || delegating.has(transport)) return sendBody(receiveBody(aroundFetch(next)))(args);
+  const send = sendBody(receiveBody(next));
+  const isForNode = transport.configProvider !== undefined;
+  return isForNode ? followRedirects(send)(args) : send(args);
+};
+
 function prepare({ config, middlewareStack }: Client): void {
   const { requestHandler: transport = {} } = config;
-  const isForFetch = usesFetch(transport);
-  const isForNode = !isForFetch && transport.configProvider !== undefined;
   paceEncoder(config);
   middlewareStack.add(convertBodies, { step: "initialize", priority: "high" });
   middlewareStack.add(aroundRetries, { step: "build", priority: "low" });
-  if (isForNode) middlewareStack.add(followRedirects, { step: "deserialize", priority: "low" });
-  middlewareStack.add((next: Handler) => sendBody(receiveBody(next)), { step: "deserialize", priority: "low" });
-  if (isForFetch) middlewareStack.add(aroundFetch, { step: "deserialize", priority: "low" });
+  middlewareStack.add((next: Handler) => aroundTransport(config, next), { step: "deserialize", priority: "low" });
   // The build for browsers throws after requestTimeout, where that for Node only logs a warning.
-  else if (!transport.config) transport.configProvider &&= transport.configProvider.then((given) => ({ ...given, throwOnRequestTimeout: given?.throwOnRequestTimeout ?? true }));
+  if (!transport.config) transport.configProvider &&= transport.configProvider.then((given) => ({ ...given, throwOnRequestTimeout: given?.throwOnRequestTimeout ?? true }));
 }
 
 // The SDK would tell each instance to upgrade a Node that it does not run on.
@@ -58,14 +71,21 @@ bridge.helper("environment").env.AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLE
 
 const adapted = new WeakSet<object>();
 
+const hasOptionsOfFetch = (given?: Members) => !given?.handle && (given?.requestInit || given?.customFetch || given?.cache);
+
 /** A client makes its transport with create, and those for Node would ignore the options for fetch. */
 function honorOptionsOfFetch(NodeHandler: TransportClass, FetchHttpHandler: TransportClass): void {
   const { create } = NodeHandler;
   if (!create || adapted.has(NodeHandler)) return;
   adapted.add(NodeHandler);
   NodeHandler.create = (given) => {
-    const isForFetch = !given?.handle && (given?.requestInit || given?.customFetch || given?.cache);
-    return isForFetch ? new FetchHttpHandler(given) : create.call(NodeHandler, given);
+    if (typeof given !== "function") return hasOptionsOfFetch(given) ? new FetchHttpHandler(given) : create.call(NodeHandler, given);
+    const transport: Transport = create.call(NodeHandler, async () => {
+      const options = await given();
+      if (hasOptionsOfFetch(options)) delegate(transport, new FetchHttpHandler(options));
+      return options;
+    });
+    return transport;
   };
 }
 
@@ -79,7 +99,10 @@ export function adapt(__Client: { prototype: Client } | undefined, { NodeHttpHan
     adapted.add(this);
     // Clients such as those of Kinesis and Bedrock default to HTTP/2. Which protocol is spoken is up to the host.
     const transport = this.config.requestHandler;
-    if (transport?.metadata?.handlerProtocol === "h2") this.config.requestHandler = new NodeHttpHandler(async () => transport.configProvider);
+    if (transport?.metadata?.handlerProtocol === "h2") {
+      const options = async () => (await transport.configProvider) ?? {};
+      this.config.requestHandler = NodeHttpHandler.create?.(options) ?? new NodeHttpHandler(options);
+    }
     const answer = send.apply(this, args);
     const { abortSignal } = Object(args[1]);
     return answer && abortSignal?.addEventListener ? withReasonOf(abortSignal, answer) : answer;

@@ -41,7 +41,7 @@ export function onFailure(stream: NodeStream, listener: (error: unknown) => void
 }
 
 /** For a client that sends a body with pipe, which passes no failure on in either direction. */
-export function failTogether(body: NodeStream): void {
+export function failTogether(body: NodeStream, onCall?: (call: NodeStream) => void): void {
   let call: NodeStream | undefined;
   let failure: unknown;
   onFailure(body, (error) => {
@@ -51,6 +51,7 @@ export function failTogether(body: NodeStream): void {
   const { pipe } = body;
   body.pipe = (request: NodeStream, options?: object) => {
     body.pipe = pipe;
+    onCall?.(request);
     call = request.once("close", () => {
       const wasAccepted = request.res?.statusCode < 300; // with a Content-Length, that can be before the stream's end
       if (!wasAccepted && !body.getBoundary) abandon(body);
@@ -76,9 +77,12 @@ function keepErrorForReader(body: NodeStream): void {
   body.on("error", keep).on("newListener", handOver);
 }
 
+const downloads = new WeakSet<object>();
+
 /** Makes a Node stream usable as a web stream too, and leaves other values alone. */
 export function adaptDownload(body: NodeStream): void {
-  if (!(body instanceof Readable) || body.getReader) return;
+  if (!(body instanceof Readable) || downloads.has(body)) return;
+  downloads.add(body);
   addWebView(body);
   keepErrorForReader(body);
   // Older clients pipe the response to the body. Its call would stay open, and count against limits.http_open.

@@ -57,6 +57,7 @@ func TestTypeScriptMixedClients(t *testing.T) {
 	serveHalves(mux)
 	mux.Handle("/b/303", redirectAfterBody("/b/a", http.StatusSeeOther))
 	mux.Handle("/b/307", redirectAfterBody("/b/a", http.StatusTemporaryRedirect))
+	mux.Handle("/b/307-early", http.RedirectHandler("/b/a", http.StatusTemporaryRedirect))
 	mux.Handle("/b/loop", redirectAfterBody("/b/loop", http.StatusFound))
 	mux.Handle("/b/elsewhere", redirectAfterBody(elsewhere.URL+"/?signed=a%2Bb", http.StatusFound))
 
@@ -81,6 +82,19 @@ func TestTypeScriptMixedClients(t *testing.T) {
 				"webStreamInForm": "abc",
 				"statics":         "302,error",
 				"abortedClone":    "AbortError",
+
+				"watchedAfterRelease": "8,halfhalf",
+				"alternatingReaders":  "true",
+				"ownBodies":           "own,true",
+				"spentInRequest":      "already been read",
+				"rewrapped":           "204",
+				"lateOptionsOfHttp2":  "PUT 1 AWS4 token no-cache",
+				"emptyRest":           "PUT 0 AWS4 token",
+				"drainedRest":         "0",
+				"constructedReader":   "3,true,true",
+				"optionsOfRequest":    "no-store,include,cors,false,GET 0 no-cache,GET 0 max-age=0",
+				"lateOptionsOfFetch":  "PUT 1 AWS4 token no-cache,307",
+				"redirectedStreams":   "PUT 2 AWS4 token,PUT 2 AWS4 token,PUT 48 AWS4 token",
 			} {
 				t.Run(verb, func(t *testing.T) { wantSent(t, run(t, p, plain(verb, api)), want) })
 			}

@@ -2,6 +2,7 @@
 import { checkRunning, currentAttempt } from "./attempt";
 import { Blobs } from "./blobs";
 import { type Content, type Extracted, extractBody, isPending, opened, takeContent } from "./body";
+import { cacheHeaders } from "./cache";
 import { Chunks } from "./chunks";
 import { exchange, failure, type Outgoing, type Received } from "./exchange";
 import { fieldName, fieldValue, joinValues, pairsOf } from "./fields";
@@ -74,9 +75,7 @@ function flattenHeaders(init: HeadersInit | undefined, defaultType: string | und
   if (!positions.accept) headers.push("accept", "*/*");
   if (defaultType && !positions["content-type"]) headers.push("content-type", defaultType);
   if (cache !== undefined) {
-    const bypasses = cache === "no-store" || cache === "reload";
-    if ((bypasses || cache === "no-cache") && !positions["cache-control"]) headers.push("cache-control", bypasses ? "no-cache" : "max-age=0");
-    if (bypasses && !positions.pragma) headers.push("pragma", "no-cache");
+    for (const [name, value] of cacheHeaders(cache)) if (!positions[name]) headers.push(name, value);
   }
   // The host would get a string as UTF-8, and Node sends Latin-1.
   return isAscii ? headers : headers.map((item, i) => (i % 2 ? fromLatin1(item) : item));

@@ -1,5 +1,5 @@
 // Validates header fields as the Fetch standard does. Both fetch and the Headers class use it.
-import { STANDS_FOR } from "./standins";
+import { standsFor } from "./standins";
 
 const NOT_IN_TOKEN = /[^\w!#$%&'*+.^`|~-]/;
 const PLAIN_VALUE = /^[!-~](?:[ -~]*[!-~])?$/;
@@ -29,7 +29,7 @@ export function pairsOf(init: unknown): unknown[][] {
   if (typeof init !== "object" || init === null) throw new TypeError("headers must be an object or a list of pairs");
   if (!(Symbol.iterator in init)) return Object.entries(init);
   // The iterator of node-fetch's class would join the cookies.
-  if (STANDS_FOR in init) return Object.entries<string[]>(Object(init).raw()).flatMap(([name, values]) => values.map((value) => [name, value]));
+  if (standsFor(init, "Headers")) return Object.entries<string[]>(Object(init).raw()).flatMap(([name, values]) => values.map((value) => [name, value]));
   return Array.from(init as Iterable<Iterable<unknown>>, (item) => {
     const pair = typeof item === "object" ? [...item] : [];
     if (pair.length !== 2) throw new TypeError("each header in a list must be a pair of a name and a value");

@@ -2,7 +2,7 @@
 import { Body, cloneContent, type Extracted, extractBody, headersWith, takeContent } from "./body";
 import { OBSERVER } from "./observer";
 import { checkOptions, methodOf } from "./options";
-import { acceptStandIns, STANDS_FOR } from "./standins";
+import { acceptStandIns, standsFor } from "./standins";
 import { TIMEOUT } from "./timeout";
 
 const OPTIONS = ["method", "headers", "redirect", "signal", "cache", "credentials", "mode", "keepalive", "referrer", "referrerPolicy"] as const;
@@ -15,7 +15,7 @@ export class Request extends Body {
     const init = given ?? {};
     checkOptions(init);
     const base = input instanceof Request ? input : undefined;
-    const takesContent = base && init.body == null && !Reflect.has(base, STANDS_FOR);
+    const takesContent = base && init.body == null && !standsFor(base, "Request");
     const { content, type }: Extracted = takesContent ? { content: takeContent(base) } : extractBody(init.body ?? base?.body);
     super(content);
     this.#url = base?.url ?? new URL(String(input)).href;

@@ -4,7 +4,7 @@ import { toJson, unpackPairs } from "./bytes";
 import type { Bytes } from "./host";
 import { toLatin1 } from "./latin1";
 import { isRedirect } from "./redirects";
-import { acceptStandIns } from "./standins";
+import { acceptStandIns, standsFor } from "./standins";
 import { reasonPhrase } from "./status";
 
 export const hasNoBody = (status: number) => status === 204 || status === 205 || status === 304;
@@ -30,8 +30,9 @@ export class Prepared {
 }
 
 function prepare(body: unknown, init: ResponseInit | undefined): Prepared {
-  const { content, type }: Extracted = extractBody(body);
   const status = Math.trunc(Number(init?.status ?? 200));
+  const standsForNull = hasNoBody(status) && standsFor(body, "ReadableStream"); // node-fetch gives every response a stream
+  const { content, type }: Extracted = extractBody(standsForNull ? null : body);
   const statusText = `${init?.statusText ?? ""}`;
   if (!(status >= 200 && status <= 599)) throw new RangeError(`the status ${status} is not from 200 to 599`);
   if (/[^\t -~\x80-\xff]/.test(statusText)) throw new TypeError("statusText has a control character, or one outside Latin-1");

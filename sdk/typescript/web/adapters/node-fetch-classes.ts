@@ -1,16 +1,17 @@
 // Makes node-fetch's Request and Response take the web's bodies, and pass a stream on as the global classes do.
-import { STANDS_FOR } from "../../runtime/standins";
+import { standsFor } from "../../runtime/standins";
 import { toBuffer } from "../node/bytes";
 import { finished } from "../node/stream";
 import { Request, Response } from "./globals";
 import { adaptDownload, checkUnread, ignore, isAsyncIterable, isBlob, isWebForm, isWebStream, type NodeStream, tagOf, toNodeStream } from "./streams";
+import { addWebView } from "./web-view";
 
 // biome-ignore lint/suspicious/noExplicitAny: the toolchain does not have the package, or its types
 type Untyped = any;
 
 export const isWebBody = (body: unknown) => isWebStream(body) || isWebForm(body) || isBlob(body) || (isAsyncIterable(body) && !Object(body).pipe);
 
-export const isWebRequest = (input: unknown) => input instanceof Request && !Reflect.has(input, STANDS_FOR);
+export const isWebRequest = (input: unknown) => input instanceof Request && !standsFor(input, "Request");
 
 /** In version 3, the body of a Request is a stream even if it was given a text. */
 const givenStreams = new WeakSet<object>();
@@ -22,6 +23,14 @@ export const bodyOf = (input: Untyped, init: Untyped) => init?.body ?? (givenStr
 export function withOptions(init: Untyped, changed: object): Untyped {
   const holderOf = (name: PropertyKey) => (name in changed ? changed : Object(init));
   return new Proxy(changed, { get: (_, name) => holderOf(name)[name], has: (_, name) => name in holderOf(name) });
+}
+
+/** The options that only the global Request has, with their defaults. */
+const WEB_OPTIONS = { cache: "default", credentials: "same-origin", mode: "cors", keepalive: false };
+
+function copyWebOptions(request: object, input: Untyped, init?: Untyped): void {
+  if (!standsFor(request, "Request")) return;
+  for (const [name, fallback] of Object.entries(WEB_OPTIONS)) Reflect.set(request, name, init?.[name] ?? input?.[name] ?? fallback);
 }
 
 /**
@@ -46,13 +55,19 @@ export function exportedClasses(classes: Untyped) {
     const body = bodyOf(input, given);
     const init = isUnknown(body) ? converted(body, given, input?.headers) : withOptions(given, { body });
     if (init.body?.pipe) givenStreams.add(init.body);
-    return [input, init];
+    const signal = init.signal === undefined ? input?.signal : init.signal;
+    return [input, withOptions(init, { signal: signal ?? new AbortController().signal })];
   }
 
   function exported(name: string, convert = (...args: Untyped[]): unknown[] => args): Untyped {
     const hasInstance = (value: unknown) => value instanceof classes[name] || tagOf(value) === name;
     const proxy: Untyped = new Proxy(classes[name], {
-      construct: (Class, args, Subclass) => Reflect.construct(Class, convert(...args), Subclass),
+      construct(Class, args, Subclass) {
+        const made: Untyped = Reflect.construct(Class, convert(...args), Subclass);
+        copyWebOptions(made, args[0], args[1]);
+        addWebView(Reflect.get(Class.prototype, "body", made)); // the getter of a subclass may need its fields
+        return made;
+      },
       get: (Class, key, receiver) => (key === Symbol.hasInstance && receiver === proxy ? hasInstance : Class[key]),
     });
     return proxy;
@@ -62,7 +77,8 @@ export function exportedClasses(classes: Untyped) {
     Headers: exported("Headers"),
     Request: exported("Request", argumentsOfRequest),
     Response: exported("Response", (body, given) => {
-      if (!isUnknown(body)) return [body, given];
+      const wouldBeBuffer = isVersion2 && body != null && !body.pipe && !body.stream;
+      if (!isUnknown(body) && !wouldBeBuffer) return [body, given];
       const init = converted(body, given);
       return [init.body, init];
     }),
@@ -87,18 +103,24 @@ function tee(source: NodeStream, halves: NodeStream[]): void {
 
 /** The package pipes a stream to both halves. So reading one stalls once the other is full, and neither gets an error. */
 export function cloneWithTee({ prototype }: Untyped): void {
-  const { clone } = prototype;
+  const { clone: cloneOfPackage } = prototype;
+  function clone(original: Untyped): Untyped {
+    const copy = cloneOfPackage.call(original);
+    copyWebOptions(copy, original);
+    addWebView(copy.body);
+    return copy;
+  }
   /** Version 3 pipes from this stream for a second clone too. */
   const firstBodies = new WeakMap<object, NodeStream>();
   prototype.clone = function () {
     const source = this.body;
-    if (!source?.pipe || this.bodyUsed) return clone.call(this);
+    if (!source?.pipe || this.bodyUsed) return clone(this);
     checkUnread(source, "the body to clone");
     if (!firstBodies.has(this)) firstBodies.set(this, source);
     const piped = [source, firstBodies.get(this)];
     for (const stream of piped) stream.pipe = ignore;
     try {
-      const copy = clone.call(this);
+      const copy = clone(this);
       if (this.body !== source) tee(source, [this.body, copy.body]);
       return this.redirected ? Object.defineProperty(copy, "redirected", { value: true }) : copy;
     } finally {

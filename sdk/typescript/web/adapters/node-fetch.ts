@@ -1,5 +1,6 @@
 // Lets node-fetch take the global Request and the web's bodies, and gives its responses what those of the global fetch have.
 import { withoutByteOrderMark } from "../../runtime/bom";
+import { cacheHeaders } from "../../runtime/cache";
 import { LENGTH } from "../../runtime/pieces";
 import { STANDS_FOR } from "../../runtime/standins";
 import { acceptsGzip, DECOMPRESSED_AND_NAMED, FORMER_ENCODING } from "../http/encoding";
@@ -63,6 +64,7 @@ export function adapt(nodeFetch: Untyped, classes: Untyped, { usesFetch }: Recor
     const headers = new NodeHeaders(trimmed(init?.headers ?? input?.headers));
     const decompresses = (init?.compress ?? input?.compress) !== false && acceptsGzip(headers.get("Accept-Encoding"));
     if (decompresses) headers.set("Accept-Encoding", DECOMPRESSED_AND_NAMED);
+    for (const [name, value] of cacheHeaders(init?.cache ?? input?.cache)) if (!headers.has(name)) headers.set(name, value);
     const body = unsent(bodyOf(input, init));
     if (typeof body?.pipe === "function") {
       checkUnread(body, "the request");
@@ -86,6 +88,7 @@ export function adapt(nodeFetch: Untyped, classes: Untyped, { usesFetch }: Recor
     return response;
   }
 
+  const exported = exportedClasses(classes);
   const isExtended = NodeResponse.prototype.bytes === WEB_METHODS.bytes; // one file imports the package, and another requires it
   if (!isExtended) {
     for (const Class of [classes.Request, NodeResponse]) {
@@ -93,7 +96,10 @@ export function adapt(nodeFetch: Untyped, classes: Untyped, { usesFetch }: Recor
       cloneWithTee(Class);
       readAnyBody(Class);
     }
-    NodeResponse.json ??= (value: unknown, init?: ResponseInit) => new NodeResponse(JSON.stringify(value), { ...init, headers: [...Response.json(null, init).headers] });
+    NodeResponse.json = (value: unknown, init?: ResponseInit) => {
+      const web = Response.json(value, init);
+      return new exported.Response(web.body, web);
+    };
     NodeResponse.redirect ??= Response.redirect;
     NodeResponse.error ??= Response.error;
     for (const name of ["Headers", "Request", "Response"]) classes[name].prototype[STANDS_FOR] = name;
@@ -101,5 +107,5 @@ export function adapt(nodeFetch: Untyped, classes: Untyped, { usesFetch }: Recor
     skipByteOrderMark(NodeResponse);
     countStreamAsUse(NodeResponse);
   }
-  return Object.assign(adapted, nodeFetch, exportedClasses(classes), { default: adapted });
+  return Object.assign(adapted, nodeFetch, exported, { default: adapted });
 }

@@ -3,6 +3,7 @@ import { once } from "node:events";
 import { PassThrough, Readable } from "node:stream";
 import { setTimeout as sleep } from "node:timers/promises";
 import { GetObjectCommand, PutObjectCommand, S3Client } from "@aws-sdk/client-s3";
+import { NodeHttp2Handler } from "@smithy/node-http-handler";
 import axios from "axios";
 import NodeFormData from "form-data";
 import nodeFetch, { Headers as NodeHeaders, Request as NodeRequest, Response as NodeResponse } from "node-fetch";
@@ -50,7 +51,71 @@ async function sizeAfterRelease(isWaiting, readRest) {
   return value.length + (await readRest(body));
 }
 
+async function watchedAfterRelease() {
+  const { body } = await nodeFetch(`${api}/halves`);
+  let watched = "";
+  const reader = body.on("data", (chunk) => { watched += chunk; }).getReader();
+  await Promise.race([reader.read(), fetch(`${api}/b/a`)]);
+  reader.releaseLock();
+  for (const path of ["next-half", "next-half", "b/a"]) await fetch(`${api}/${path}`);
+  return [await sizeOf(body), watched];
+}
+
+async function afterFirstRead() {
+  const { body } = await nodeFetch(`${api}/type`, POST);
+  const reader = body.getReader();
+  await reader.read();
+  reader.releaseLock();
+  await fetch(`${api}/b/a`);
+  return body;
+}
+
 const verbs = {
+  watchedAfterRelease,
+  async alternatingReaders() {
+    const parts = Array.from({ length: 60 }, (_, i) => Buffer.from(new Uint8Array(1 + ((i * 40503) % 150000)).fill(i)));
+    const { body } = new NodeResponse(Readable.from(parts, { objectMode: false }));
+    const chunks = [];
+    for (let turn = 0; !body.readableEnded; turn++) {
+      for await (const chunk of turn % 3 ? body.values({ preventCancel: true }) : body.iterator({ destroyOnReturn: false })) {
+        chunks.push(chunk);
+        break;
+      }
+      if (turn % 2) await sleep(0);
+    }
+    return Buffer.concat(chunks).equals(Buffer.concat(parts));
+  },
+  ownBodies() {
+    class Cached extends NodeResponse {
+      #body = "own";
+      get body() {
+        return this.#body;
+      }
+    }
+    return [new Cached("a").body, NodeResponse.json(1).clone().body instanceof ReadableStream];
+  },
+  async spentInRequest() {
+    const body = Readable.from(rows(0));
+    await sizeOf(body);
+    return fetch(new NodeRequest(`${api}/b/a`, { ...POST, body })).then(seenBy, ({ message }) => message.match(/already been read/));
+  },
+  rewrapped: () => nodeFetch(`${api}/b/204`).then((response) => new Response(response.body, response).status),
+  lateOptionsOfHttp2: () => outcomes(put("a", "a", NodeHttp2Handler.create(async () => ({ cache: "no-store" })))),
+  emptyRest: async () => outcomes(put("a", await afterFirstRead())),
+  drainedRest: async () => (await once((await afterFirstRead()).resume(), "end")).length,
+  async constructedReader() {
+    const reader = new ReadableStreamDefaultReader(new NodeResponse("abc").body);
+    return [(await reader.read()).value.length, (await reader.read()).done, reader.constructor === ReadableStreamDefaultReader];
+  },
+  async optionsOfRequest() {
+    const request = new NodeRequest(new NodeRequest(`${api}/b/a`, { cache: "no-store" }), { credentials: "include" }).clone();
+    return [request.cache, request.credentials, request.mode, request.signal.aborted, await seenBy(nodeFetch(request)), await seenBy(nodeFetch(`${api}/b/a`, { cache: "no-cache" }))];
+  },
+  lateOptionsOfFetch: () => outcomes(put("a", "a", async () => ({ cache: "no-store" })), put("307", "a", async () => ({ requestInit: () => ({ redirect: "manual" }) }))),
+  redirectedStreams() {
+    const putRows = (pause, ContentLength, config) => send(new PutObjectCommand({ Bucket: "b", Key: "307-early", Body: Readable.from(rows(pause)), ContentLength }), config);
+    return outcomes(putRows(0), putRows(1200, 2), putRows(0, 2, { requestChecksumCalculation: "WHEN_SUPPORTED" }));
+  },
   optionsOfFetch: () =>
     outcomes(
       put("a", "a", { requestInit: () => ({ headers: POST.headers }) }),
@@ -58,7 +123,7 @@ const verbs = {
       put("307", "a", { requestInit: () => ({ redirect: "manual" }) }),
     ),
   redirected: () => outcomes(get("303"), get("elsewhere"), put("307", new Blob(["ab"]))),
-  notRedirected: () => outcomes(put("303", "a"), put("307", Readable.from(rows(0))), get("loop")),
+  notRedirected: () => outcomes(put("303", "a"), put("307", Readable.from([Buffer.alloc(1 << 20), Buffer.alloc(1)])), get("loop")),
   unknownLength: () => outcomes(put("a", Readable.from(rows(0))), put("a", Readable.from(rows(1200)))),
   async downloads() {
     const bodies = [(await get("a")).Body, (await axios.get(`${api}/b/a`, { responseType: "stream" })).data, (await nodeFetch(`${api}/b/a`)).body];

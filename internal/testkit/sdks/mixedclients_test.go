@@ -89,6 +89,8 @@ func TestTypeScriptMixedClients(t *testing.T) {
 				"spentInRequest":      "already been read",
 				"rewrapped":           "204",
 				"lateOptionsOfHttp2":  "PUT 1 AWS4 token no-cache",
+				"watchedWhileLocked":  "false",
+				"longStreams":         "PUT 3000000 AWS4 token,307",
 				"emptyRest":           "PUT 0 AWS4 token",
 				"drainedRest":         "0",
 				"constructedReader":   "3,true,true",

@@ -101,6 +101,17 @@ const verbs = {
   },
   rewrapped: () => nodeFetch(`${api}/b/204`).then((response) => new Response(response.body, response).status),
   lateOptionsOfHttp2: () => outcomes(put("a", "a", NodeHttp2Handler.create(async () => ({ cache: "no-store" })))),
+  async watchedWhileLocked() {
+    const { body } = await nodeFetch(`${api}/type`, POST);
+    const reader = body.getReader();
+    body.on("data", () => {});
+    await fetch(`${api}/b/a`);
+    return (await reader.read()).done;
+  },
+  longStreams() {
+    const putLong = (Key) => send(new PutObjectCommand({ Bucket: "b", Key, Body: Readable.from([Buffer.alloc(3e6)]), ContentLength: 3e6 }));
+    return outcomes(putLong("a"), putLong("307-early"));
+  },
   emptyRest: async () => outcomes(put("a", await afterFirstRead())),
   drainedRest: async () => (await once((await afterFirstRead()).resume(), "end")).length,
   async constructedReader() {

@@ -14,7 +14,7 @@ import (
 // keptAttempt is one whose output was not discarded.
 type keptAttempt struct {
 	step, text string
-	truncated  bool
+	truncation string // the reason, if the rest is missing
 }
 
 // appendExternally sends its chunk twice, as a client does that got no answer.
@@ -48,7 +48,7 @@ func (w *world) checkOutput() (problems []string) {
 				// An attempt can outlast a loss, and commit without the output that it wrote meanwhile. Its job may have a new record by then.
 				begin := min(job.StartedAt.UnixMicro(), resultOf(&job).At)
 				outlastedLoss := lostOutput.onlyIf(w.lostBetween(time.UnixMicro(begin), job.FinishedAt))
-				err = w.checkKept(&job, kept, cmp.Or(w.restoredRecord(queue, job.CreatedAt, job.FinishedAt), outlastedLoss))
+				err = w.checkKept(queue, &job, kept, cmp.Or(w.restoredRecord(queue, job.CreatedAt, job.FinishedAt), outlastedLoss))
 			}
 			if err != nil && !errors.Is(err, broker.ErrUnknownJob) {
 				problems = append(problems, fmt.Sprintf("rule 2: the output of the job %q of %q, %+v: %v", job.ID, queue, kept, err))
@@ -75,7 +75,7 @@ func (w *world) keptOutput(queue string, job *broker.Job) (kept []keptAttempt, e
 			case broker.OutputChunk:
 				kept[last].text += e.Data
 			case broker.OutputTruncated:
-				kept[last].truncated = true
+				kept[last].truncation = e.Data
 			case broker.OutputDiscard:
 				kept = kept[:last]
 			}
@@ -84,24 +84,38 @@ func (w *world) keptOutput(queue string, job *broker.Job) (kept []keptAttempt, e
 	return kept, err
 }
 
-func (w *world) checkKept(job *broker.Job, kept []keptAttempt, mayBeLost *excuse) error {
+// explainsTruncation rejects the reason limit, because no program writes that much.
+func (p *plan) explainsTruncation(q *entity, reason string) bool {
+	switch reason {
+	case "quota":
+		return p.hasTinyQuota(q)
+	case "memory":
+		return p.isShortOfMemory()
+	}
+	return reason == "lost"
+}
+
+func (w *world) checkKept(queue string, job *broker.Job, kept []keptAttempt, mayBeLost *excuse) error {
 	steps, result := map[string]bool{}, resultOf(job)
 	for _, attempt := range kept {
+		isWhole := attempt.truncation == ""
 		switch {
-		case steps[attempt.step] && !attempt.truncated:
+		case !isWhole && !w.explainsTruncation(w.entity(queue), attempt.truncation):
+			return fmt.Errorf("an attempt is truncated for the reason %q, which this run cannot have", attempt.truncation)
+		case steps[attempt.step] && isWhole:
 			return errors.New("two attempts at one step are kept")
-		case !attempt.truncated && strings.Count(attempt.text, program.Succeeded) != 1:
+		case isWhole && strings.Count(attempt.text, program.Succeeded) != 1:
 			return errors.New("an attempt is kept that is incomplete, doubled or has failed")
 		case job.Version == "" && job.Status != broker.JobCompleted:
 			return errors.New("an attempt is kept, but the job has not completed")
 		}
-		steps[attempt.step] = steps[attempt.step] || !attempt.truncated
+		steps[attempt.step] = steps[attempt.step] || isWhole
 	}
 	if !result.Wrote {
 		return nil
 	}
 	last := len(kept) - 1
-	endsWithResult := last >= 0 && (kept[last].truncated || kept[last].text == result.Attempt+program.Succeeded)
+	endsWithResult := last >= 0 && (kept[last].truncation != "" || kept[last].text == result.Attempt+program.Succeeded)
 	if !endsWithResult && !w.excused(mayBeLost, job.ID) {
 		return fmt.Errorf("it does not end with that of the attempt %s, which gave the result", result.Attempt)
 	}

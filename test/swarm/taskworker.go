@@ -225,9 +225,9 @@ func (t *taskWorker) ofStep(*flow.Context) *program.Delivery {
 	if t.Writes {
 		d.Jobs.Output = func(chunk []byte) error {
 			t.running.Output++
-			report := broker.JobReport{Token: t.job.LockToken, Output: &broker.JobAppend{Sequence: t.running.Output, Chunk: chunk, Step: t.names[t.running.Call-1]}}
-			answers, err := t.client.Broker().ReportJobs(t.ctx, t.Queue, []broker.JobReport{report})
-			return errors.Join(append(answers, err)...)
+			next := broker.JobAppend{Sequence: t.running.Output, Chunk: chunk, Step: t.names[t.running.Call-1]}
+			_, err := t.client.AppendJobOutput(t.ctx, t.Queue, t.job.LockToken, next) // truncation does not fail a step
+			return err
 		}
 	}
 	return d

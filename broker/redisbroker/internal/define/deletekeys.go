@@ -1,6 +1,7 @@
 package define
 
 import (
+	"cmp"
 	"context"
 	"regexp"
 	"slices"
@@ -21,6 +22,12 @@ const (
 	deletionMark  = "|operator|an unfinished deletion"
 )
 
+// isPartlyDeleted is is_partly_deleted of lib/deletion.lua.
+func isPartlyDeleted(meta map[string]string) bool {
+	isDisabled := cmp.Or(meta["status"], meta["state"]) == string(broker.QueueDisabled)
+	return strings.HasSuffix(meta["off"], deletionMark) && isDisabled && cmp.Or(meta["seq"], "0") == meta["deleted_up_to"]
+}
+
 // dropRemoved deletes the keys of a queue if the catalog has it as removed.
 func (df *Definer) dropRemoved(ctx context.Context, name string) error {
 	prefix := df.conn.Keys().Prefix(name)
@@ -39,14 +46,13 @@ func (df *Definer) replacePartlyDeleted(ctx context.Context, name string) error 
 	if err := df.dropKeys(ctx, name); err != nil {
 		return err
 	}
-	var dropped []string // a topic takes the keys of its subscriptions with it
-	for _, queue := range df.dir.Now().QueueNames() {
-		if strings.HasPrefix(df.conn.Keys().Prefix(queue), df.conn.Keys().Prefix(name)) {
-			dropped = append(dropped, queue)
-		}
-	}
-	if len(dropped) == 0 {
+	known := df.dir.Now()
+	if known.NumberOf(name) == "" {
 		return nil
+	}
+	dropped := []string{name}
+	for _, subscription := range known.Topics.Subscriptions(name) { // a topic takes their keys with it
+		dropped = append(dropped, subscription.Name)
 	}
 	return df.configureQueues(ctx, dropped, true)
 }

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/redis/go-redis/v9"
 
@@ -87,7 +86,7 @@ func (df *Definer) queueDrift(ctx context.Context, known *catalog.Known, names [
 
 // difference describes the first value that differs; want equals got when none does.
 func (s *storedConfig) difference(c queueConfig, known *catalog.Known, queue string) (want, got string) {
-	if strings.HasSuffix(s.meta.Val()["off"], deletionMark) {
+	if isPartlyDeleted(s.meta.Val()) {
 		return "a whole queue", "a partly deleted one"
 	}
 	settings, meta := hashOf(c.settings), map[string]string{}

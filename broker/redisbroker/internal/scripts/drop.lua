@@ -11,7 +11,7 @@ if not is_partly_deleted(KEYS[1]) then
   if status then
     if status ~= 'disabled' or call('HEXISTS', KEYS[1], 'removed') == 0 then return 'LIVE' end
     call('HDEL', KEYS[1], '_') -- deleting makes room on a full Redis
-    call('HSET', KEYS[1], 'off', int(clock(ARGV[1])) .. DELETION_MARK)
+    call('HSET', KEYS[1], 'off', int(clock(ARGV[1])) .. DELETION_MARK, 'deleted_up_to', call('HGET', KEYS[1], 'seq') or '0')
   end
 end
 for i = 3, #ARGV do call('UNLINK', ARGV[i]) end

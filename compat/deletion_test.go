@@ -1,0 +1,35 @@
+//go:build compat
+
+package compat
+
+import "testing"
+
+// markPartlyDeleted leaves a queue as a deletion does whose removal the catalog has lost.
+func (c cli) markPartlyDeleted(queue string) {
+	c.t.Helper()
+	c.run("queue disable", queue)
+	meta := "{" + c.namespace + "/" + queue + "}:meta"
+	check(c.t, c.server.Client(c.t).HSet(c.t.Context(), meta, "removed", 1, "off", "1|operator|an unfinished deletion", "deleted_up_to", 0).Err())
+	c.wantFailure("partly deleted", "queue enable", queue)
+}
+
+func TestOldReleaseEnablesPartlyDeletedQueue(t *testing.T) {
+	eachRelease(t, func(t *testing.T, release *build) {
+		const queues = "queues: [{name: active}, {name: disabled}, {name: idle}]"
+		old, now := pair(t, release)
+		old.apply(queues)
+		for _, queue := range []string{"active", "disabled", "idle"} {
+			now.markPartlyDeleted(queue)
+			old.run("queue enable", queue)
+		}
+		old.run("send active --body later")
+		old.run("send disabled --body later")
+		old.run("queue disable disabled")
+
+		now.run("audit")
+		now.apply(queues)
+		now.run("queue enable disabled")
+		now.want("receive active", "body", "later")
+		now.want("receive disabled", "body", "later")
+	})
+}

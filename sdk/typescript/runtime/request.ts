@@ -1,5 +1,6 @@
 // Request of the Fetch standard.
 import { Body, cloneContent, type Extracted, extractBody, headersWith, takeContent } from "./body";
+import { WEB_OPTIONS } from "./defaults";
 import { OBSERVER } from "./observer";
 import { checkOptions, methodOf } from "./options";
 import { acceptStandIns, standsFor } from "./standins";
@@ -24,9 +25,9 @@ export class Request extends Body {
       headers: headersWith(init.headers ?? base?.headers, type),
       redirect: init.redirect ?? base?.redirect ?? "follow",
       signal: (init.signal === undefined ? base?.signal : init.signal) ?? new AbortController().signal,
-      cache: init.cache ?? base?.cache ?? "default",
-      credentials: init.credentials ?? base?.credentials ?? "same-origin",
-      mode: init.mode ?? base?.mode ?? "cors",
+      cache: init.cache ?? base?.cache ?? WEB_OPTIONS.cache,
+      credentials: init.credentials ?? base?.credentials ?? WEB_OPTIONS.credentials,
+      mode: init.mode ?? base?.mode ?? WEB_OPTIONS.mode,
       keepalive: Boolean(init.keepalive ?? base?.keepalive),
       referrer: init.referrer ?? base?.referrer ?? "about:client",
       referrerPolicy: init.referrerPolicy ?? base?.referrerPolicy ?? "",

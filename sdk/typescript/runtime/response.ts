@@ -3,11 +3,10 @@ import { Body, type Content, type Extracted, extractBody, headersWith, shareCont
 import { toJson, unpackPairs } from "./bytes";
 import type { Bytes } from "./host";
 import { toLatin1 } from "./latin1";
+import { LENGTH } from "./pieces";
 import { isRedirect } from "./redirects";
 import { acceptStandIns, standsFor } from "./standins";
-import { reasonPhrase } from "./status";
-
-export const hasNoBody = (status: number) => status === 204 || status === 205 || status === 304;
+import { hasNoBody, reasonPhrase } from "./status";
 
 /** Everything of a response but its body. */
 interface Head {
@@ -29,9 +28,12 @@ export class Prepared {
   ) {}
 }
 
+/** Node's clients give a stream where fetch gives null. */
+const isEmptyDownload = (body: unknown) => standsFor(body, "ReadableStream") && Object(body)[LENGTH] === 0;
+
 function prepare(body: unknown, init: ResponseInit | undefined): Prepared {
   const status = Math.trunc(Number(init?.status ?? 200));
-  const standsForNull = hasNoBody(status) && standsFor(body, "ReadableStream"); // node-fetch gives every response a stream
+  const standsForNull = hasNoBody(status) && isEmptyDownload(body);
   const { content, type }: Extracted = extractBody(standsForNull ? null : body);
   const statusText = `${init?.statusText ?? ""}`;
   if (!(status >= 200 && status <= 599)) throw new RangeError(`the status ${status} is not from 200 to 599`);

@@ -1,4 +1,4 @@
-// The host does not pass on a server's reason phrase, so a response gets the standard one.
+// HTTP statuses. The host does not pass on a server's reason phrase, so a response gets the standard one.
 
 export const PHRASES = `
 200 OK
@@ -54,3 +54,5 @@ export const PHRASES = `
 511 Network Authentication Required`;
 
 export const reasonPhrase = (status: number) => new RegExp(`\n${status} (.*)`).exec(PHRASES)?.[1] ?? "";
+
+export const hasNoBody = (status: number) => status === 204 || status === 205 || status === 304;

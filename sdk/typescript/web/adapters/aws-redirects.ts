@@ -20,16 +20,18 @@ const canRepeat = ({ method, body }: HttpRequest, status: number) => !Object(bod
 /** Returns a function that gives the request with the bytes of its stream, provided that it was short and has been sent whole. */
 function recordShortStream(request: HttpRequest): () => HttpRequest {
   const body: NodeStream = request.body;
-  if (!(body instanceof Readable)) return () => request;
+  const statedLength = Number(request.headers["content-length"] ?? request.headers["x-amz-decoded-content-length"]);
+  if (!(body instanceof Readable) || statedLength > MAX_WHOLE) return () => request;
   const chunks: Uint8Array[] = [];
   let size = 0;
   body.pause().on("data", function record(chunk: Uint8Array | string) {
-    const copy = Buffer.from(chunk); // the source may reuse its buffer
-    chunks.push(copy);
-    size += copy.length;
-    if (size <= MAX_WHOLE) return;
-    chunks.length = 0;
-    body.off("data", record);
+    size += Buffer.byteLength(chunk);
+    if (size <= MAX_WHOLE) {
+      chunks.push(Buffer.from(chunk)); // a copy, because the source may reuse its buffer
+    } else {
+      chunks.length = 0;
+      body.off("data", record);
+    }
   });
   return () => {
     const isWhole = body.readableEnded || size === Number(request.headers["content-length"]);

@@ -2,7 +2,7 @@
 import { toBuffer } from "../node/bytes";
 import { needsFetch, viaFetch, viaFetchAsOnNode } from "./axios-fetch";
 import { adaptRequest, closeCallWithDownload, viaHttp } from "./axios-http";
-import { adaptDownload, holdUntilRead, isBlob, isWebStream, toNodeStream } from "./streams";
+import { adaptDownload, holdUntilRead, isBlob, isWebStream, isWithoutBody, markAsEmpty, toNodeStream } from "./streams";
 
 // biome-ignore lint/suspicious/noExplicitAny: the toolchain does not have the package, or its types
 type Untyped = any;
@@ -68,6 +68,7 @@ export function adapt(axios: Untyped, { usesFetch, wantsArrayBuffer }: Record<st
       if (isWebStream(body)) response.data = toNodeStream(body);
       else if (body instanceof ArrayBuffer && !wantsArrayBuffer) response.data = toBuffer(new Uint8Array(body));
       else if (body instanceof Uint8Array && wantsArrayBuffer) response.data = new Uint8Array(body).buffer;
+      if (isWithoutBody(config.method, response?.status)) markAsEmpty(response?.data);
       if (response) closeCallWithDownload(response);
       adaptDownload(response?.data);
       return response;

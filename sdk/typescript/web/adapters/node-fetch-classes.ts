@@ -1,9 +1,11 @@
 // Makes node-fetch's Request and Response take the web's bodies, and pass a stream on as the global classes do.
+import { WEB_OPTIONS } from "../../runtime/defaults";
+import { LENGTH } from "../../runtime/pieces";
 import { standsFor } from "../../runtime/standins";
 import { toBuffer } from "../node/bytes";
 import { finished } from "../node/stream";
 import { Request, Response } from "./globals";
-import { adaptDownload, checkUnread, ignore, isAsyncIterable, isBlob, isWebForm, isWebStream, type NodeStream, tagOf, toNodeStream } from "./streams";
+import { adaptDownload, checkUnread, ignore, isAsyncIterable, isBlob, isWebForm, isWebStream, markAsEmpty, type NodeStream, tagOf, toNodeStream } from "./streams";
 import { addWebView } from "./web-view";
 
 // biome-ignore lint/suspicious/noExplicitAny: the toolchain does not have the package, or its types
@@ -24,9 +26,6 @@ export function withOptions(init: Untyped, changed: object): Untyped {
   const holderOf = (name: PropertyKey) => (name in changed ? changed : Object(init));
   return new Proxy(changed, { get: (_, name) => holderOf(name)[name], has: (_, name) => name in holderOf(name) });
 }
-
-/** The options that only the global Request has, with their defaults. */
-const WEB_OPTIONS = { cache: "default", credentials: "same-origin", mode: "cors", keepalive: false };
 
 function copyWebOptions(request: object, input: Untyped, init?: Untyped): void {
   if (!standsFor(request, "Request")) return;
@@ -91,6 +90,7 @@ function tee(source: NodeStream, halves: NodeStream[]): void {
   for (const half of halves) {
     givenStreams.add(half);
     half.on("error", (error: Untyped) => error?.type === "aborted" && source.destroy(error)); // the package tells only the original
+    if (source[LENGTH] === 0) markAsEmpty(half);
     adaptDownload(half);
     half.on("drain", () => source.resume()).on("close", stopIfUnwanted);
     finished(source, { writable: false }, (error: unknown) => (error ? half.destroy(error) : half.end()));

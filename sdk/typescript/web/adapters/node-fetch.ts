@@ -7,7 +7,7 @@ import { acceptsGzip, DECOMPRESSED_AND_NAMED, FORMER_ENCODING } from "../http/en
 import { unsent } from "./form-data";
 import { fetch, Response } from "./globals";
 import { bodyOf, cloneWithTee, countStreamAsUse, exportedClasses, isWebBody, isWebRequest, readAnyBody, withOptions } from "./node-fetch-classes";
-import { adaptDownload, checkUnread, failTogether, toNodeStream } from "./streams";
+import { adaptDownload, checkUnread, failTogether, isWithoutBody, markAsEmpty, toNodeStream } from "./streams";
 
 // biome-ignore lint/suspicious/noExplicitAny: the toolchain does not have the package, or its types
 type Untyped = any;
@@ -84,6 +84,7 @@ export function adapt(nodeFetch: Untyped, classes: Untyped, { usesFetch }: Recor
   async function adapted(input: Untyped, init?: RequestInit) {
     const isOfWeb = isWebRequest(input) || isWebBody(init?.body) || `${input}`.startsWith("data:");
     const response = await (usesFetch || isOfWeb ? viaGlobalFetch : viaHttp)(input, init);
+    if (isWithoutBody(init?.method ?? input?.method, response.status)) markAsEmpty(response.body);
     adaptDownload(response.body);
     return response;
   }

@@ -1,4 +1,6 @@
 // Plugins have fetch, so their code also gives web streams to clients that are written for Node's, and expects them back.
+import { LENGTH } from "../../runtime/pieces";
+import { hasNoBody } from "../../runtime/status";
 import { bridge } from "../bridge";
 import { finished, Readable } from "../node/stream";
 import { addWebView } from "./web-view";
@@ -76,6 +78,12 @@ function keepErrorForReader(body: NodeStream): void {
   };
   body.on("error", keep).on("newListener", handOver);
 }
+
+export function markAsEmpty(body: unknown): void {
+  if (body instanceof Readable) Object.defineProperty(body, LENGTH, { value: 0 });
+}
+
+export const isWithoutBody = (method: unknown, status: number) => `${method}`.toUpperCase() === "HEAD" || hasNoBody(status);
 
 const downloads = new WeakSet<object>();
 

@@ -99,7 +99,13 @@ const verbs = {
     await sizeOf(body);
     return fetch(new NodeRequest(`${api}/b/a`, { ...POST, body })).then(seenBy, ({ message }) => message.match(/already been read/));
   },
-  rewrapped: () => nodeFetch(`${api}/b/204`).then((response) => new Response(response.body, response).status),
+  async rewrapped() {
+    const viaAxios = async (path, config) => (await axios(api + path, { responseType: "stream", ...config })).data;
+    const viaNodeFetch = async (path, init) => (await nodeFetch(api + path, init)).body;
+    const empty = [viaNodeFetch("/b/204"), viaNodeFetch("/streams/marked", { method: "HEAD" }), (await nodeFetch(`${api}/b/204`)).clone().body, viaAxios("/b/204", { onDownloadProgress() {} })];
+    const bodies = [...empty, viaNodeFetch("/streams/marked"), viaAxios("/streams/marked")];
+    return Promise.all(bodies.map(async (body) => new Response(await body, { status: 204 }).status).map((made) => made.catch(({ name }) => name)));
+  },
   lateOptionsOfHttp2: () => outcomes(put("a", "a", NodeHttp2Handler.create(async () => ({ cache: "no-store" })))),
   async watchedWhileLocked() {
     const { body } = await nodeFetch(`${api}/type`, POST);
@@ -111,6 +117,12 @@ const verbs = {
   longStreams() {
     const putLong = (Key) => send(new PutObjectCommand({ Bucket: "b", Key, Body: Readable.from([Buffer.alloc(3e6)]), ContentLength: 3e6 }));
     return outcomes(putLong("a"), putLong("307-early"));
+  },
+  async copiesOfLargeChunk() {
+    const chunk = Buffer.alloc(24 << 20);
+    const before = process.memoryUsage().rss;
+    await put("a", Readable.from([chunk]));
+    return Math.round((process.memoryUsage().rss - before) / chunk.length);
   },
   emptyRest: async () => outcomes(put("a", await afterFirstRead())),
   drainedRest: async () => (await once((await afterFirstRead()).resume(), "end")).length,

@@ -92,6 +92,7 @@ func TestTypeScriptMixedClients(t *testing.T) {
 				"watchedWhileLocked":  "false",
 				"longStreams":         "PUT 3000000 AWS4 token,307",
 				"copiesOfLargeChunk":  "0",
+				"largeChunks":         "8 large,8 large,8 large,8 large,8 small,8 small,8 small",
 				"emptyRest":           "PUT 0 AWS4 token",
 				"drainedRest":         "0",
 				"constructedReader":   "3,true,true",

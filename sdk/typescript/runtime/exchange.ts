@@ -29,6 +29,7 @@ const TIMEOUT_MARGIN = 1000;
 const MAX_UNREAD = 4 << 20;
 /** As on Node. Parsers of event streams copy the rest of a chunk for each event in it. */
 const MAX_CHUNK = 64 << 10;
+const MAX_COLLECTED_CHUNK = 1 << 20;
 
 /** A response as the host returned it. */
 export class Received {
@@ -68,6 +69,8 @@ export interface Observer {
   onStart(allowTime: (ms: number) => void): void;
   /** Gets the headers that the host has removed from a response that it decompresses. */
   onEncoded?(headers: Bytes): void;
+  /** Reports whether the reader only joins the chunks of the response. */
+  isCollected?(): boolean;
   /** The host has all of the response, or the call has failed. */
   onEnd(trailers: Bytes | undefined): void;
 }
@@ -223,12 +226,13 @@ class Exchange implements Call, Source {
 
   private takeUnread(): Bytes {
     const chunks = this.unread;
-    if (this.unreadBytes <= MAX_CHUNK && chunks[0].byteOffset === 0) {
+    const maxChunk = this.request.observer?.isCollected?.() ? MAX_COLLECTED_CHUNK : MAX_CHUNK;
+    if (this.unreadBytes <= maxChunk && chunks[0].byteOffset === 0) {
       this.unread = [];
       this.unreadBytes = 0;
       return chunks.length === 1 ? chunks[0] : concat(chunks);
     }
-    const piece = chunks[0].slice(0, MAX_CHUNK);
+    const piece = chunks[0].slice(0, maxChunk);
     chunks[0] = chunks[0].subarray(piece.length);
     if (chunks[0].length === 0) chunks.shift();
     this.unreadBytes -= piece.length;

@@ -25,3 +25,6 @@ export const CHUNKS = Symbol.for("parley.chunks");
 
 /** The key of the number of bytes that a file stream or a download will give, if it knows. */
 export const LENGTH = Symbol.for("parley.length");
+
+/** The key of a flag on a download whose reader only joins its chunks. They can then be larger, which halves the CPU time. */
+export const COLLECTED = Symbol.for("parley.collected");

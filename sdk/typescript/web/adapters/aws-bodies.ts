@@ -3,7 +3,7 @@ import { withoutByteOrderMark } from "../../runtime/bom";
 import { LENGTH, MAX_WHOLE } from "../../runtime/pieces";
 import { isRedirect } from "../../runtime/redirects";
 import { PassThrough, promises, Readable } from "../node/stream";
-import { abandon, adaptDownload, checkUnread, claim, failTogether, holdUntilRead, ignore, isAsyncIterable, isBlob, isWebStream, type NodeStream, onFailure, toNodeStream } from "./streams";
+import { abandon, adaptDownload, checkUnread, claim, failTogether, holdUntilRead, ignore, isAsyncIterable, isBlob, isWebStream, markAsCollected, type NodeStream, onFailure, toNodeStream } from "./streams";
 
 export type Members = Record<string, unknown>;
 export type HttpRequest = Members & { method: string; path: string; headers: Members };
@@ -23,11 +23,19 @@ function streamOf(value: unknown): NodeStream | undefined {
   return isAsyncIterable(value) ? Readable.from(value) : undefined;
 }
 
-/** The build for browsers skips a byte order mark, which would become part of a CSV file's first column. */
-function skipByteOrderMark(body: NodeStream): void {
-  const { transformToString } = body;
+function adaptTransforms(body: NodeStream): void {
+  const { transformToByteArray, transformToString } = body;
   if (!transformToString) return;
-  body.transformToString = async (encoding?: string) => withoutByteOrderMark(await transformToString.call(body, encoding));
+  const download = body.source ?? body; // the stream that verifies a checksum has a source
+  body.transformToByteArray = () => {
+    markAsCollected(download);
+    return transformToByteArray.call(body);
+  };
+  body.transformToString = async (encoding?: string) => {
+    markAsCollected(download);
+    // The build for browsers skips a byte order mark, which would become part of a CSV file's first column.
+    return withoutByteOrderMark(await transformToString.call(body, encoding));
+  };
 }
 
 export const convertBodies = (next: Handler): Handler => async (args) => {
@@ -48,7 +56,7 @@ export const convertBodies = (next: Handler): Handler => async (args) => {
   const result = await next({ ...args, input });
   for (const body of streamsIn(result.output)) {
     adaptDownload(body);
-    skipByteOrderMark(body);
+    adaptTransforms(body);
   }
   return result;
 };

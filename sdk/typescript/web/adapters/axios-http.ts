@@ -1,6 +1,6 @@
 // Makes the http adapter of axios accept what its fetch adapter does.
 import { bytesOf } from "../compute";
-import { acceptsGzip, DECOMPRESSED } from "../http/encoding";
+import { acceptsGzip, DECOMPRESSED, DECOMPRESSED_AND_COLLECTED } from "../http/encoding";
 import { toBuffer } from "../node/bytes";
 import { isUpload, pipeInConstantMemory, type Send, upload } from "./axios-upload";
 import { checkUnread, ignore } from "./streams";
@@ -28,9 +28,11 @@ function withEscapes(serializer: Untyped): Untyped {
 }
 
 export function viaHttp(send: Send, config: Untyped): Promise<Untyped> {
-  const { headers, decompress, paramsSerializer, responseEncoding } = config;
+  const { headers, decompress, paramsSerializer, responseEncoding, responseType } = config;
   checkUnread(config.data, "data");
-  if (decompress !== false && acceptsGzip(headers.get("Accept-Encoding"))) headers.set("Accept-Encoding", DECOMPRESSED);
+  if (decompress !== false && acceptsGzip(headers.get("Accept-Encoding"))) {
+    headers.set("Accept-Encoding", responseType === "stream" ? DECOMPRESSED : DECOMPRESSED_AND_COLLECTED);
+  }
   if (responseEncoding === "utf-8") config.responseEncoding = "utf8"; // only this name skips a byte order mark
   if (Number(config.httpVersion) === 2) config.httpVersion = 1; // the host chooses the protocol
   const escaping = paramsSerializer ? { ...config, paramsSerializer: withEscapes(paramsSerializer) } : config;

@@ -5,7 +5,7 @@ import { standsFor } from "../../runtime/standins";
 import { toBuffer } from "../node/bytes";
 import { finished } from "../node/stream";
 import { Request, Response } from "./globals";
-import { adaptDownload, checkUnread, ignore, isAsyncIterable, isBlob, isWebForm, isWebStream, markAsEmpty, type NodeStream, tagOf, toNodeStream } from "./streams";
+import { adaptDownload, checkUnread, ignore, isAsyncIterable, isBlob, isWebForm, isWebStream, markAsCollected, markAsEmpty, type NodeStream, tagOf, toNodeStream } from "./streams";
 import { addWebView } from "./web-view";
 
 // biome-ignore lint/suspicious/noExplicitAny: the toolchain does not have the package, or its types
@@ -140,6 +140,7 @@ export function readAnyBody({ prototype }: Untyped): void {
       if (this.body?.getBoundary) return name === "buffer" ? toBuffer(await this.bytes()) : new Response(this.body)[name]();
       if (!isUsedByMethod.call(this)) checkUnread(this.body, "the body");
       if (this.body?.isPaused?.()) this.body.resume(); // version 2 would wait for ever
+      markAsCollected(this.body);
       return read.call(this);
     };
   }

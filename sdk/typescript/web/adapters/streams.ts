@@ -1,5 +1,5 @@
 // Plugins have fetch, so their code also gives web streams to clients that are written for Node's, and expects them back.
-import { LENGTH } from "../../runtime/pieces";
+import { COLLECTED, LENGTH } from "../../runtime/pieces";
 import { hasNoBody } from "../../runtime/status";
 import { bridge } from "../bridge";
 import { finished, Readable } from "../node/stream";
@@ -81,6 +81,10 @@ function keepErrorForReader(body: NodeStream): void {
 
 export function markAsEmpty(body: unknown): void {
   if (body instanceof Readable) Object.defineProperty(body, LENGTH, { value: 0 });
+}
+
+export function markAsCollected(body: NodeStream): void {
+  if (body instanceof Readable) Reflect.set(body, COLLECTED, true);
 }
 
 export const isWithoutBody = (method: unknown, status: number) => `${method}`.toUpperCase() === "HEAD" || hasNoBody(status);

@@ -8,7 +8,10 @@ export const DECOMPRESSED = "gzip;q=1.000";
 export const DECOMPRESSED_AND_NAMED = "gzip;q=1.00";
 export const FORMER_ENCODING = "parley-content-encoding";
 
-export const isLeftToHost = (offered: unknown) => offered === DECOMPRESSED || offered === DECOMPRESSED_AND_NAMED;
+/** The same for a client that hides the response's stream, and so cannot mark it as COLLECTED. */
+export const DECOMPRESSED_AND_COLLECTED = "gzip; q=1.000";
+
+export const isLeftToHost = (offered: unknown) => offered === DECOMPRESSED || offered === DECOMPRESSED_AND_NAMED || offered === DECOMPRESSED_AND_COLLECTED;
 
 /** Reports whether a client that decompresses can send DECOMPRESSED in the place of the header that its user gave. */
 export const acceptsGzip = (given: unknown) => given === undefined || given === null || /\bgzip\b(?!\s*;)/.test(`${given}`);

@@ -1,7 +1,7 @@
 // A response. Its body is read from the host as the stream asks for it.
 import type { Chunks } from "../../runtime/chunks";
 import type { Received } from "../../runtime/exchange";
-import { LENGTH } from "../../runtime/pieces";
+import { COLLECTED, LENGTH } from "../../runtime/pieces";
 import { PHRASES } from "../../runtime/status";
 import { nextTick } from "../bridge";
 import { toBuffer } from "../node/bytes";
@@ -79,6 +79,11 @@ export class IncomingMessage extends Readable {
     if (listener) this.on("timeout", listener);
     this.socket.setTimeout(ms);
     return this;
+  }
+
+  /** node-fetch's users get only the stream that it pipes the response to. */
+  isCollected(): boolean {
+    return COLLECTED in this || COLLECTED in Object(this._readableState.pipes[0]);
   }
 
   /** Called after the event response. As on Node, a short body is complete whether or not it is read. */

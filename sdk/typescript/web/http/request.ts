@@ -9,7 +9,7 @@ import { bridge, nextTick } from "../bridge";
 import { abortError } from "../fs/errors";
 import { Buffer } from "../node/buffer";
 import type { AnyAgent } from "./agent";
-import { isLeftToHost } from "./encoding";
+import { DECOMPRESSED_AND_COLLECTED, isLeftToHost } from "./encoding";
 import { coded, connectionReset, fromFailure } from "./errors";
 import { headersForHost, restoredHeaders, validateHeaderName } from "./headers";
 import { IncomingMessage } from "./incoming";
@@ -176,14 +176,15 @@ export class ClientRequest extends OutgoingMessage {
     }
     if (this.#attempt !== bridge.telemetry.currentAttempt()) throw coded(new Error("the request belongs to an earlier attempt"), "ERR_NO_UNIT");
     const signal = this.#cancellation as unknown as AbortSignal;
+    const offered = this.fields["accept-encoding"]?.[1];
     const observer: Observer = {
       onStart: (allowTime) => socket.connectTo(allowTime),
+      isCollected: () => offered === DECOMPRESSED_AND_COLLECTED || Boolean(this.res?.isCollected()),
       onEnd: (trailers) => {
         this.receivedTrailers = trailers;
         this.#free();
       },
     };
-    const offered = this.fields["accept-encoding"]?.[1];
     if (isLeftToHost(offered)) {
       observer.onEncoded = (removed) => {
         if (removed.length > 0) this.restoredHeaders = restoredHeaders(removed, offered);

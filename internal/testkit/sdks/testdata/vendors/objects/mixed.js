@@ -1,6 +1,8 @@
 // Uses the clients as their builds for browsers allow. It also runs with the packages of ../older.
 import { once } from "node:events";
+import { IncomingMessage } from "node:http";
 import { PassThrough, Readable } from "node:stream";
+import { buffer } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
 import { GetObjectCommand, PutObjectCommand, S3Client } from "@aws-sdk/client-s3";
 import { NodeHttp2Handler } from "@smithy/node-http-handler";
@@ -70,6 +72,25 @@ async function afterFirstRead() {
   return body;
 }
 
+/** A response's second chunk waits for the host to read far ahead, so that a large one is possible. */
+async function chunksDuring(download) {
+  const sizes = [];
+  const { _read: read, push } = IncomingMessage.prototype;
+  IncomingMessage.prototype.push = function (chunk) {
+    sizes.push(chunk?.length ?? 0);
+    return push.call(this, chunk);
+  };
+  IncomingMessage.prototype._read = function () {
+    void (sizes.length === 1 ? fetch(`${api}/streams/large`).then((response) => response.bytes()) : Promise.resolve()).then(() => read.call(this));
+  };
+  try {
+    const { length } = await download();
+    return `${length >> 20} ${Math.max(...sizes) > 65536 ? "large" : "small"}`;
+  } finally {
+    Object.assign(IncomingMessage.prototype, { _read: read, push });
+  }
+}
+
 const verbs = {
   watchedAfterRelease,
   async alternatingReaders() {
@@ -123,6 +144,24 @@ const verbs = {
     const before = process.memoryUsage().rss;
     await put("a", Readable.from([chunk]));
     return Math.round((process.memoryUsage().rss - before) / chunk.length);
+  },
+  async largeChunks() {
+    const url = `${api}/streams/large`;
+    const getLarge = async (Key) => (await send(new GetObjectCommand({ Bucket: "streams", Key, ChecksumMode: "ENABLED" }))).Body;
+    const collected = [
+      async () => (await axios.get(url, { responseType: "arraybuffer" })).data,
+      async () => (await nodeFetch(url)).text(),
+      async () => (await getLarge("large")).transformToString(),
+      async () => (await getLarge("large-checked")).transformToByteArray(),
+    ];
+    const streamed = [
+      async () => buffer((await axios.get(url, { responseType: "stream" })).data),
+      async () => buffer((await nodeFetch(url)).body),
+      async () => buffer(await getLarge("large")),
+    ];
+    const results = [];
+    for (const download of [...collected, ...streamed]) results.push(await chunksDuring(download));
+    return results;
   },
   emptyRest: async () => outcomes(put("a", await afterFirstRead())),
   drainedRest: async () => (await once((await afterFirstRead()).resume(), "end")).length,

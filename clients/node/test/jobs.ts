@@ -10,10 +10,16 @@ let queues = 0;
 
 export async function api(method: string, path: string, body: string | null = null) {
   const headers = { authorization: `Bearer ${process.env.PARLEY_TOKEN}` };
-  const response = await fetch(`${process.env.PARLEY_URL}/v1/${path}`, { method, headers, body });
-  const text = await response.text();
-  assert.ok(response.ok, text);
-  return JSON.parse(text);
+  for (;;) {
+    const response = await fetch(`${process.env.PARLEY_URL}/v1/${path}`, { method, headers, body });
+    const text = await response.text();
+    // A host applies one document at a time, and turns away those that wait too long on a busy machine.
+    if (response.status !== 503 || JSON.parse(text).code !== "Overloaded") {
+      assert.ok(response.ok, text);
+      return JSON.parse(text);
+    }
+    await delay(Number(response.headers.get("retry-after")) * 1000);
+  }
 }
 
 export async function until(condition: () => unknown): Promise<void> {

@@ -3,7 +3,7 @@
 package clients
 
 import (
-	"bufio"
+	"bytes"
 	"encoding/json"
 	"io"
 	"os"
@@ -51,6 +51,8 @@ type driver struct {
 
 	mu     sync.Mutex
 	orders int
+	output *os.File
+	unread []byte // the start of a line that is still being written
 	lines  []line
 }
 
@@ -61,21 +63,18 @@ func startDriver(t *testing.T, folder string, command []string) *driver {
 	var err error
 	d.input, err = d.cmd.StdinPipe()
 	must(t, err)
-	output, err := d.cmd.StdoutPipe()
+	// With a pipe, its reader could be behind when a test has seen a handler's outcome at the host, and counts the events.
+	stdout, err := os.Create(filepath.Join(t.TempDir(), "stdout"))
 	must(t, err)
+	defer stdout.Close()
+	d.cmd.Stdout = stdout
+	d.output, err = os.Open(stdout.Name())
+	must(t, err)
+	t.Cleanup(func() { _ = d.output.Close() })
 	must(t, d.cmd.Start())
 	go func() {
 		defer close(d.exited)
-		for lines := json.NewDecoder(bufio.NewReader(output)); ; {
-			var l line
-			if lines.Decode(&l) != nil {
-				_ = d.cmd.Wait()
-				return
-			}
-			d.mu.Lock()
-			d.lines = append(d.lines, l)
-			d.mu.Unlock()
-		}
+		_ = d.cmd.Wait()
 	}()
 	t.Cleanup(d.kill)
 	return d
@@ -101,21 +100,37 @@ func (d *driver) order(t *testing.T, order object) func() line {
 	}
 }
 
-func (d *driver) printed(matches func(line) bool) []line {
+// printed selects from all lines that the driver has printed before the call.
+func (d *driver) printed(t *testing.T, matches func(line) bool) []line {
+	t.Helper()
 	d.mu.Lock()
 	defer d.mu.Unlock()
+	added, err := io.ReadAll(d.output)
+	must(t, err)
+	d.unread = append(d.unread, added...)
+	for {
+		encoded, rest, isWhole := bytes.Cut(d.unread, []byte("\n"))
+		if !isWhole {
+			break
+		}
+		var l line
+		if err := json.Unmarshal(encoded, &l); err != nil {
+			t.Fatalf("the driver printed %.300q: %v", encoded, err)
+		}
+		d.lines, d.unread = append(d.lines, l), rest
+	}
 	return slices.DeleteFunc(slices.Clone(d.lines), func(l line) bool { return !matches(l) })
 }
 
 func (d *driver) await(t *testing.T, n int, what string, matches func(line) bool) []line {
 	t.Helper()
 	defer func() {
-		if t.Failed() && len(d.printed(matches)) < n {
-			t.Logf("errors so far: %.3000s", text(d.printed(func(l line) bool { return l.Event == "error" || l.Code != "" })))
+		if t.Failed() && len(d.printed(t, matches)) < n {
+			t.Logf("errors so far: %.3000s", text(d.printed(t, func(l line) bool { return l.Event == "error" || l.Code != "" })))
 		}
 	}()
-	redistest.Eventually(t, what, func() bool { return len(d.printed(matches)) >= n })
-	return d.printed(matches)
+	redistest.Eventually(t, what, func() bool { return len(d.printed(t, matches)) >= n })
+	return d.printed(t, matches)
 }
 
 // text returns a string as it is, and anything else as JSON with sorted names.

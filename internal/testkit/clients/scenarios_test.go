@@ -245,7 +245,7 @@ func settlements(s *session) {
 	}
 	s.contains("the properties of a dead letter", s.stored("deadletters", "properties"), `"field":"größe","line":7`)
 	s.contains("dead letters", dead, "mislabel Hopeless why (its properties were not set: ReservedProperty")
-	s.equal("reported errors", len(s.events("error")), 4)
+	s.equal("reported errors", len(s.await(4, "error")), 4) // a worker may report one after it has settled
 }
 
 func sessionOrder(s *session) {
@@ -262,7 +262,7 @@ func sessionOrder(s *session) {
 	s.work(4)
 	s.awaitEmpty()
 	latest, busy, busiest := map[string]float64{}, map[string]string{}, 0
-	for _, l := range s.driver.printed(func(l line) bool { return l.Queue == s.queue }) {
+	for _, l := range s.driver.printed(s.t, func(l line) bool { return l.Queue == s.queue }) {
 		if l.Event != "started" {
 			delete(busy, l.ID)
 			continue

@@ -204,7 +204,7 @@ func (s *session) work(concurrency int) (drain func()) {
 }
 
 func (s *session) events(event string) []line {
-	return s.driver.printed(func(l line) bool { return l.Queue == s.queue && l.Event == event })
+	return s.driver.printed(s.t, func(l line) bool { return l.Queue == s.queue && l.Event == event })
 }
 
 func (s *session) await(n int, event string) []line {

@@ -8,11 +8,12 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/numbering"
 	"parley/internal/workflow/journal"
 )
 
 // resubmitElsewhere moves dead letters to req.To. On a Cluster no script reaches both queues, so each is sent and then deleted. The send has an
-// idempotency key, so that a repeat after an interruption stores nothing twice.
+// idempotency key, so that a repeat after an interruption stores nothing twice. The deletion fails if Redis may have lost the send.
 func (a *Admin) resubmitElsewhere(ctx context.Context, req api.ResubmitRequest) ([]api.Resubmitted, error) {
 	path := api.DeadLetterPath(req.Path)
 	if path == api.DeadLetterPath(req.To) && !api.IsDeadLetterPath(req.To) { // that is their own queue
@@ -35,10 +36,15 @@ func (a *Admin) resubmitElsewhere(ctx context.Context, req api.ResubmitRequest) 
 	case target.Topic != nil:
 		return nil, broker.ErrInvalid.With("%q is a topic, which would drop the dead letters that no subscription takes: resubmit to a queue", req.To)
 	}
+	before, err := a.broker.PlanPurge(ctx, path)
+	if err != nil {
+		return nil, err
+	}
+	ctx = numbering.Require(ctx, before.Numbering)
 	results := make([]api.Resubmitted, 0, len(req.SequenceNumbers))
 	for _, seq := range req.SequenceNumbers {
 		receipt, err := a.moveDeadLetter(ctx, path, created, seq, req.To)
-		if err != nil && (ctx.Err() != nil || broker.Unanswered(err)) {
+		if err != nil && (ctx.Err() != nil || broker.Unanswered(err) || errors.Is(err, broker.ErrQueueInUse)) {
 			return results, err
 		}
 		req.Progress.Add(1)
@@ -73,6 +79,9 @@ func (a *Admin) moveDeadLetter(ctx context.Context, path string, queueCreated, s
 		return receipt, nil
 	case errors.Is(err, broker.ErrUnknownMessage):
 		return receipt, broker.ErrResubmitted.With("dead letter %d of %s was sent to %q, and somebody else has taken it out meanwhile; check whether it ran twice", seq, path, to)
+	case errors.Is(err, broker.ErrQueueInUse):
+		return receipt, broker.ErrQueueInUse.With("dead letter %d of %s was not deleted, since Redis has restarted or failed over and may have lost its copy in %q, "+
+			"or its queue was created again; repeat the resubmit, which stores nothing twice", seq, path, to)
 	case err != nil:
 		return receipt, fmt.Errorf("it was sent to %q but is still a dead letter, so repeat this: %w", to, err)
 	}

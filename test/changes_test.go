@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -227,4 +228,34 @@ func TestWhatBelongsToAWorkflowDoesNotMove(t *testing.T) {
 		seq := must(d.client.Broker().List(d.ctx, path, 0, 1))[0].SequenceNumber
 		d.says(path, must(d.admin.Resubmit(d.ctx, api.ResubmitRequest{Path: path, To: "to", SequenceNumbers: []int64{seq}}))[0].Err, why)
 	}
+}
+
+func TestADeadLetterStaysWhenRedisLosesItsMovedCopy(t *testing.T) {
+	t.Parallel()
+	server := redistest.Start(t, redistest.Persistent())
+	c := openAt(t, server.URL())
+	d := deskOn(t, c, "queues: [{name: in}, {name: to}]")
+	seq := must(c.Broker().Send(d.ctx, "in", parley.Outgoing{MessageID: "m"}))[0].SequenceNumber
+	must(d.admin.DeadLetterMessage(d.ctx, api.DeadLetterMessageRequest{Path: "in", SequenceNumber: seq}))
+	counts := func() string {
+		return fmt.Sprint(must(c.Broker().Queue(d.ctx, "in")).Counts.DeadLetter, must(c.Broker().Queue(d.ctx, "to")).Counts.Ready)
+	}
+	beforeTheMove := server.Written(t)
+	var watching sync.Mutex
+	hasLost := false
+	losesTheCopy := endsWhen{d.ctx, func() bool {
+		watching.Lock()
+		defer watching.Unlock()
+		if !hasLost && counts() == "1 1" {
+			hasLost = true
+			server.Lose(t, beforeTheMove)
+		}
+		return false
+	}}
+	move := api.ResubmitRequest{Path: "in", To: "to", SequenceNumbers: []int64{seq}}
+	_, err := d.admin.Resubmit(losesTheCopy, move)
+	d.equal("the dead letter and its copy after the loss", counts(), "1 0")
+	d.says("the move", err, "restarted or failed over")
+	check(must(d.admin.Resubmit(d.ctx, move))[0].Err)
+	d.equal("after a repeat", counts(), "0 1")
 }

@@ -8,6 +8,7 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker/internal/record"
+	"parley/internal/numbering"
 )
 
 // The actions of the takeout script on a message that it removes from its queue.
@@ -83,7 +84,7 @@ func (d *DeadLetters) takeOut(ctx context.Context, path string, seq int64, becom
 	}
 	a, err := d.conn.RepeatStrings(ctx, "takeout", prefix+"meta", d.conn.Now(), d.conn.Direct(), d.conn.CallNumber(), numberWithID(ctx, seq), becomes,
 		record.EscapeReason(s.Reason), record.EscapeReason(s.Description), record.Escape(path), record.Escape(d.conn.Actor(ctx)),
-		record.Changes(&broker.Outgoing{Properties: s.Properties, PropertyTypes: s.PropertyTypes}, s.Removed), broker.MaxHeaderSize)
+		record.Changes(&broker.Outgoing{Properties: s.Properties, PropertyTypes: s.PropertyTypes}, s.Removed), broker.MaxHeaderSize, numbering.Required(ctx))
 	if err != nil {
 		return err
 	}
@@ -92,6 +93,8 @@ func (d *DeadLetters) takeOut(ctx context.Context, path string, seq int64, becom
 		return nil
 	case "OTHER":
 		return broker.CheckMessageID(ctx, path, seq, otherID)
+	case record.Renumbered:
+		return record.RenumberedError(path)
 	case "LARGE":
 		return broker.ErrHeaderSize.With("with these changes, message %d of %s would have more than %d bytes of them", seq, path, broker.MaxHeaderSize)
 	case "HELD":

@@ -5,11 +5,11 @@
 -- KEYS 1: meta of the queue or sub-queue.
 -- ARGV 1: now in ms, '' for the server's  2: flags (d direct writes)  3: number of this call, never the same twice  4: sequence number, perhaps with its id  5: what
 --   becomes of it: X nothing, D a dead letter  6: reason  7: description  8: for the event: the path  9: who asked
---   10: changed properties of the dead letter  11: the limit of its properties, in bytes.
+--   10: changed properties of the dead letter  11: the limit of its properties, in bytes  12: the numbering that the queue must have, '' any.
 -- RETURNS OK, the same again when the call is repeated within a minute; GONE when no such message is there; HELD when somebody has it, or has the
 --   group that its dead letter would end or park, with the reader's name, the end of its lease and its record in win; SEQUENCE, of what must not be
 --   deleted, with the conversation; EARLIER with the conversation, the place in it and the place that comes next; LARGE past that limit;
---   OTHER if the number has another id; NOENT.
+--   OTHER if the number has another id; NOENT; RENUMBERED.
 local now = clock(ARGV[1])
 local c = open(sub(KEYS[1], 1, -5))
 if not c then return {'NOENT'} end
@@ -19,6 +19,7 @@ local number, expected_id = split_number(ARGV[4])
 local done = P .. 'done:' .. ARGV[3]
 local changes = ARGV[10] or ''
 if call('EXISTS', done) == 1 then return {'OK'} end
+if is_renumbered(c, ARGV[12]) then return {'RENUMBERED'} end
 if is_fenced(c) then return fence_error(c) end
 
 -- find_it returns lane, stream id, header and body of the message.

@@ -70,6 +70,9 @@ func (p *plan) config(at site) []byte {
 	if p.has["templates"] {
 		p.addTemplate(sections, at)
 	}
+	if p.has["resubmit-to"] {
+		p.addMisdirectedQueues(sections)
+	}
 	if p.has["outage"] {
 		sections["queues"] = append(sections["queues"], map[string]any{"name": bystander})
 	}

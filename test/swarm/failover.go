@@ -11,7 +11,7 @@ import (
 )
 
 // durableCalls succeed on a durable queue only once a replica has them. A settlement succeeds without one.
-var durableCalls = []verb{sendMessage, signalJob, cancelJob, forceCancel}
+var durableCalls = []verb{sendMessage, signalJob, cancelJob, forceCancel, misdirect}
 
 // replica follows the only node, over a link that a failover cuts first.
 type replica struct {

@@ -78,6 +78,7 @@ var features = []feature{
 	{name: "force-cancel", percent: 65, needs: needs("cancel", "workflows")},
 	{name: "retry", percent: 20},
 	{name: "resubmit", percent: 25},
+	{name: "resubmit-to", percent: 25}, // see redirectAll
 	{name: "purge", percent: 10},
 	{name: "disable", percent: 15},
 	{name: "recreate", percent: 15},

@@ -53,15 +53,12 @@ func pushes(_ *plan, e *entity) bool         { return e.consumer == push }
 // onlyNewHosts is for keys that a host of the last release would reject.
 func onlyNewHosts(p *plan, _ *entity) bool { return !p.has["release"] }
 
-// drawInstances leaves out warm beside a host of the last release, which would reject the config file.
 func drawInstances(p *plan, d dice, e *entity) any {
 	switch {
 	case !runsModule(p, e):
 		return nil
 	case d.chance(15):
 		return "per_attempt"
-	case p.has["release"]:
-		return "pooled"
 	}
 	return "warm"
 }

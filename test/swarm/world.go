@@ -306,6 +306,7 @@ func (w *world) play() {
 	}
 	w.startScenes(&actors, senders)
 	w.startTenants(&actors)
+	w.startRedirecting(&actors, senders)
 	if w.has["archive"] {
 		w.spawn(&actors, func() { w.runAuditedDialogs(senders) })
 	}
@@ -331,5 +332,5 @@ func (w *world) run() []string {
 	if problems := slices.Concat(w.checkOutput(), w.checkReruns(), w.checkDialogs(), w.checkReplacedVersions(), w.eventually(w.checkDeployments)); len(problems) > 0 {
 		return problems
 	}
-	return slices.Concat(w.checkCrashes(), w.checkTenants(), w.loadBackups(stopBackups()), w.checkTurns(), w.checkLeftovers())
+	return slices.Concat(w.checkCrashes(), w.checkTenants(), w.checkRedirected(), w.loadBackups(stopBackups()), w.checkTurns(), w.checkLeftovers())
 }

@@ -1,0 +1,116 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"time"
+
+	"parley/api"
+	"parley/broker"
+)
+
+// With the feature resubmit-to, two operators move the dead letters of one queue to another. A move is a send and a deletion, and faults or the
+// operator's own interruption come between them.
+const (
+	wrongQueue = "misdirected"
+	rightQueue = "redirected"
+
+	misdirect verb = "misdirect"
+	redirect  verb = "redirect"
+
+	misdirectedPerOperator = 12
+)
+
+func (p *plan) addMisdirectedQueues(sections map[string][]any) {
+	for _, name := range []string{wrongQueue, rightQueue} {
+		queue := map[string]any{"name": name}
+		if p.has["durable-failover"] {
+			queue["durable"] = 1
+		}
+		sections["queues"] = append(sections["queues"], queue)
+	}
+}
+
+func (w *world) startRedirecting(actors *sync.WaitGroup, senders broker.Sender) {
+	if !w.has["resubmit-to"] {
+		return
+	}
+	for _, operator := range []string{"first operator", "second operator"} {
+		w.spawn(actors, func() {
+			d := newDice(w.seed, operator)
+			for i := 0; i < misdirectedPerOperator && w.sleep(millis(d.between(0, activeMillis/6))); i++ {
+				id := fmt.Sprint(operator, " ", i)
+				_ = w.record(misdirect, func() error {
+					_, err := senders.Send(w.ctx, wrongQueue, broker.Outgoing{MessageID: id, Body: []byte(id)})
+					return err
+				}, id)
+				interruptAfter := pick(d, w.patience, time.Duration(d.between(200, 3000))*time.Microsecond)
+				_ = w.redirectAll(interruptAfter) // the next round tries again
+			}
+		})
+	}
+}
+
+// redirectAll dead-letters what waits in the wrong queue, and moves each dead letter.
+func (w *world) redirectAll(interruptAfter time.Duration) error {
+	waiting, peekErr := w.broker.Peek(w.ctx, wrongQueue, 0, 100)
+	errs := []error{peekErr}
+	for _, m := range waiting {
+		_, err := w.admin().DeadLetterMessage(w.ctx, api.DeadLetterMessageRequest{Path: wrongQueue, SequenceNumber: m.SequenceNumber})
+		errs = append(errs, err)
+	}
+	letters, listErr := w.broker.List(w.ctx, api.DeadLetterPath(wrongQueue), 0, 100)
+	for _, m := range letters {
+		errs = append(errs, w.record(redirect, func() error {
+			ctx, cancel := context.WithTimeout(broker.WithMessageIDs(w.ctx, map[int64]string{m.SequenceNumber: m.MessageID}), interruptAfter)
+			defer cancel()
+			results, err := w.admin().Resubmit(ctx, api.ResubmitRequest{Path: wrongQueue, To: rightQueue, SequenceNumbers: []int64{m.SequenceNumber}})
+			if err != nil {
+				return err
+			}
+			return results[0].Err
+		}, m.MessageID))
+	}
+	return errors.Join(append(errs, listErr)...)
+}
+
+// checkRedirected follows a run that has settled. It finishes the moves, after which the right queue has each message once.
+func (w *world) checkRedirected() (problems []string) {
+	if !w.has["resubmit-to"] {
+		return nil
+	}
+	w.insist("move the last dead letters", func() error { return w.redirectAll(w.patience) })
+	if left, err := w.broker.Queue(w.ctx, wrongQueue); err != nil || left.Counts != (broker.Counts{}) {
+		problems = append(problems, fmt.Sprintf("rule 5: after all moves %q counts %+v (%v)", wrongQueue, left.Counts, err))
+	}
+	arrived, err := w.broker.Peek(w.ctx, rightQueue, 0, 250)
+	w.must(err)
+	copies := map[string]int{}
+	for _, m := range arrived {
+		if copies[m.MessageID]++; string(m.Body) != m.MessageID {
+			problems = append(problems, fmt.Sprintf("rule 1: the moved message %q has the body %q", m.MessageID, m.Body))
+		}
+	}
+	for _, sent := range w.every(misdirect) {
+		if n := copies[sent.subject]; n > 1 || n == 0 && sent.answer != rejected && !w.excused(w.lossOfMisdirected(&sent), sent.subject) {
+			problems = append(problems, fmt.Sprintf("rule 1: the send of %q was %s, and its move has left %d copies", sent.subject, sent.answer, n))
+		}
+	}
+	w.insist("purge the moved messages", func() error {
+		_, err := w.broker.Purge(w.ctx, rightQueue)
+		return err
+	})
+	return problems
+}
+
+// lossOfMisdirected excuses a lost move only if one node of a Cluster goes back, which a deletion on another cannot notice.
+func (w *world) lossOfMisdirected(sent *event) *excuse {
+	for _, move := range w.find(redirect, sent.subject) {
+		if w.has["node-rewind"] && w.overlapsLoss(&move) {
+			return lostCall
+		}
+	}
+	return w.doubtOf(sent)
+}

@@ -19,7 +19,7 @@ local number, expected_id = split_number(ARGV[4])
 local done = P .. 'done:' .. ARGV[3]
 local changes = ARGV[10] or ''
 if call('EXISTS', done) == 1 then return {'OK'} end
-if is_renumbered(c, ARGV[12]) then return {'RENUMBERED'} end
+if is_renumbered(c, ARGV[12] or '') then return {'RENUMBERED'} end
 if is_fenced(c) then return fence_error(c) end
 
 -- find_it returns lane, stream id, header and body of the message.

@@ -40,6 +40,12 @@ func (t *Telemetry) newMetricExporter(ctx context.Context, e *endpoint, g *gauge
 
 // Export implements sdkmetric.Exporter. A rejected request does not stop the others.
 func (b *batchedMetrics) Export(ctx context.Context, collected *metricdata.ResourceMetrics) error {
+	// The SDK's shutdown cancels an export that is under way. The collector may have its deltas, and the last export would repeat them.
+	if deadline, ok := ctx.Deadline(); ok && b.deltas != nil {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithDeadline(b.t.life, deadline)
+		defer cancel()
+	}
 	if !b.isFailing && (b.hasAccepted || !b.hasNoRoute) { // else Redis keeps the increases for a host that can export them
 		b.totals.claim(ctx)
 	}

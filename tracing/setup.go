@@ -117,10 +117,11 @@ func Setup(ctx context.Context, o Options) (*Telemetry, error) {
 		return nil, err
 	}
 	if !o.SpansOnly {
-		if err := t.setupMetrics(ctx, t.env.endpoint(signalMetrics, otlp), t.res); err != nil {
+		if err := t.setupLogs(ctx, t.env.endpoint(signalLogs, otlp), t.res); err != nil {
 			return nil, errors.Join(err, t.Shutdown(ctx))
 		}
-		if err := t.setupLogs(ctx, t.env.endpoint(signalLogs, otlp), t.res); err != nil {
+		// Metrics come last, because their reader starts at once and looks at the other signals.
+		if err := t.setupMetrics(ctx, t.env.endpoint(signalMetrics, otlp), t.res); err != nil {
 			return nil, errors.Join(err, t.Shutdown(ctx))
 		}
 	}
@@ -260,6 +261,7 @@ func (t *Telemetry) Shutdown(ctx context.Context) error {
 	t.once.Do(func() {
 		if t.abandon != nil {
 			defer t.abandon()
+			defer context.AfterFunc(ctx, t.abandon)()
 			close(t.stop)
 		}
 		if t.page != nil {

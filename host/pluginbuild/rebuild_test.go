@@ -103,6 +103,10 @@ func (p *project) wantReuse(pattern, file, old, new string) {
 	p.Helper()
 	before := p.keptFiles(pattern)
 	p.replace(file, old, new, false)
+	// The kernel's clock for files is coarse. An edit right after a build could look older than its end, and then nothing is reused.
+	if err := os.Chtimes(filepath.Join(p.root, file), time.Time{}, time.Now()); err != nil {
+		p.Fatal(err)
+	}
 	if p.build(); p.keptFiles(pattern) != before {
 		p.Errorf("an edit of %s has rebuilt %s", file, pattern)
 	}

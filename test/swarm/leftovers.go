@@ -26,16 +26,10 @@ func (w *world) checkLeftovers() []string {
 		})
 	}
 	for _, q := range w.all(sink | ledgerQueue) {
-		w.insist("purge a sink", func() error {
-			_, err := w.broker.Purge(w.ctx, q.name)
-			return err
-		})
+		w.mustPurge(q.name)
 	}
 	if w.has["outage"] { // a later loss may have brought its message back
-		w.insist("purge the bystander", func() error {
-			_, err := w.broker.Purge(w.ctx, bystander)
-			return err
-		})
+		w.mustPurge(bystander)
 	}
 	w.purgeEarlySignals()
 	if w.has["forget"] {
@@ -52,6 +46,13 @@ func (w *world) checkLeftovers() []string {
 		ofArchives = w.forgetAuditedDialogs()
 	}
 	return slices.Concat(ofArchives, w.eventually(w.leftovers), w.eventually(w.incidents), w.eventually(w.audit), w.loadSnapshots())
+}
+
+func (w *world) mustPurge(queue string) {
+	w.insist("purge "+queue, func() error {
+		_, err := w.broker.Purge(w.ctx, queue)
+		return err
+	})
 }
 
 // checkJournals reads the journal of each workflow, as job show does. A host that has one in memory would not notice that it is damaged.

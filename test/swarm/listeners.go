@@ -136,10 +136,7 @@ func (w *world) purgeEarlySignals() {
 		if !w.has["early-signals"] && !w.has["cancel-effects"] && !w.has["carts"] {
 			continue
 		}
-		w.insist("purge early signals", func() error {
-			_, err := w.broker.Purge(w.ctx, q.name)
-			return err
-		})
+		w.mustPurge(q.name)
 		w.handleDeadLetters(q, true)
 	}
 }

@@ -98,10 +98,7 @@ func (w *world) checkRedirected() (problems []string) {
 			problems = append(problems, fmt.Sprintf("rule 1: the send of %q was %s, and its move has left %d copies", sent.subject, sent.answer, n))
 		}
 	}
-	w.insist("purge the moved messages", func() error {
-		_, err := w.broker.Purge(w.ctx, rightQueue)
-		return err
-	})
+	w.mustPurge(rightQueue)
 	return problems
 }
 

@@ -135,10 +135,7 @@ func (w *world) checkTenants() []string {
 	for _, name := range tenants {
 		w.deleteTenant(name)
 	}
-	w.insist("purge the answers", func() error {
-		_, err := w.broker.Purge(w.ctx, answers)
-		return err
-	})
+	w.mustPurge(answers)
 	return w.eventually(w.tenantLeftovers)
 }
 

@@ -6,6 +6,7 @@ import (
 	"crypto/x509"
 	"encoding/pem"
 	"errors"
+	"fmt"
 	"io"
 	"net/http"
 	"net/http/httptest"
@@ -227,14 +228,35 @@ func TestReloadLetsRunningAttemptsFinish(t *testing.T) {
 	}
 }
 
+func (x *reloadRig) writePublicKey(name string) {
+	public, _, _ := ed25519.GenerateKey(nil)
+	der, err := x509.MarshalPKIXPublicKey(public)
+	x.must(err)
+	x.write(name, string(pem.EncodeToMemory(&pem.Block{Type: "PUBLIC KEY", Bytes: der})))
+}
+
+func TestATemplateThatAReloadAddsRequiresSignatures(t *testing.T) {
+	t.Parallel()
+	const required = "name: f\nhost: {require_signature: on, trusted_keys: [key.pub]}\n"
+	x := newTemplateRig(t, required)
+	x.must(x.reloadWith(required + `plugin_templates: [{name: "t-*"}]`))
+	wantRejected := func(plugin, why string) {
+		t.Helper()
+		result, err := x.tryDeploy(plugin, module(plugin))
+		if got := fmt.Sprint(err, result.Incomplete); !strings.Contains(got, why) {
+			t.Errorf("deploying %s unsigned: got %q, want %q", plugin, got, why)
+		}
+	}
+	wantRejected("t-a", "the key key.pub cannot be read")
+	x.writePublicKey("key.pub")
+	wantRejected("t-b", "sign it with")
+}
+
 func TestReloadRequiresSignatures(t *testing.T) {
 	t.Parallel()
 	const required = "host: {require_signature: on, trusted_keys: [key.pub]}\n"
 	x := newReloadRig(t)
-	public, _, _ := ed25519.GenerateKey(nil)
-	der, err := x509.MarshalPKIXPublicKey(public)
-	x.must(err)
-	x.write("key.pub", string(pem.EncodeToMemory(&pem.Block{Type: "PUBLIC KEY", Bytes: der})))
+	x.writePublicKey("key.pub")
 	x.start(required, Options{})
 	for _, host := range []string{required, ""} { // turning it off needs a restart
 		if err := x.reloadWith(host + onePlugin); err == nil || !strings.Contains(err.Error(), "sign it with") || x.listed() != "" {

@@ -15,7 +15,7 @@ import (
 // loadSources adds the wanted plugins of the config file, each with its validated source.
 func (mgr *Manager) loadSources(ctx context.Context, wanted func(i int) bool) error {
 	if len(mgr.File.PluginTemplates) > 0 {
-		if err := mgr.verifier.open(mgr.File); err != nil {
+		if err := mgr.verifier.open(); err != nil {
 			return err
 		}
 	}

@@ -105,7 +105,7 @@ type pluginState struct {
 // NewManager returns a Manager without plugins.
 func NewManager(o Options) *Manager {
 	mgr := &Manager{Options: o, cache: newModuleCache(CacheDir(o.File.Host.Cache)), queues: map[string]*pluginState{}, recheck: make(chan struct{}, 1)}
-	mgr.verifier, mgr.steps = &verifier{onNewSignature: mgr.reconsider}, make(chan func())
+	mgr.verifier, mgr.steps = &verifier{file: o.File, onNewSignature: mgr.reconsider}, make(chan func())
 	mgr.loaded = &loadedVersions{ready: map[*loadedVersion]bool{}}
 	mgr.changes, mgr.firstLoadsEnded = newChangeSet(), make(chan struct{})
 	mgr.demand.suspects, mgr.demand.announced, mgr.demand.needed = newChangeSet(), newChangeSet(), newChangeSet()
@@ -134,13 +134,13 @@ func (mgr *Manager) newPlugin(i int) (*pluginState, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := mgr.verifier.open(mgr.File); err != nil {
+	if err := mgr.verifier.open(); err != nil {
 		return nil, err
 	}
 	return mgr.pluginWith(i, provide), nil
 }
 
-// pluginWith is newPlugin once the trusted keys have been read.
+// pluginWith is newPlugin for a caller that has the resources.
 func (mgr *Manager) pluginWith(i int, provide func(*guest.Options)) *pluginState {
 	p := &mgr.File.Plugins[i]
 	v := &pluginState{name: p.Name, queue: broker.ParsePath(p.Queue).String(), index: i, unlisted: capabilityLines(guest.Unlisted(GuestOptions(p).Capabilities))}

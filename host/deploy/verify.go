@@ -15,15 +15,17 @@ import (
 
 // verifier enforces require_signature. It collects signatures from files, registries and deployments, and checks every module itself.
 type verifier struct {
+	file           *config.File        // as at the start, since a reload does not change its host section
 	onNewSignature func(digest string) // may be nil
 
 	mu    sync.Mutex                                   // guards what follows
-	keys  [][]signature.Key                            // for each file of trusted_keys; nil: no signature is required
+	keys  [][]signature.Key                            // for each file of trusted_keys; nil until open has read them
 	known map[string]map[string]broker.ModuleSignature // by module digest, then by signature
 }
 
-// open reads the trusted keys on its first call.
-func (t *verifier) open(f *config.File) error {
+// open reads the trusted keys, unless it already has. Only a caller that wants the error before the first check needs to call it.
+func (t *verifier) open() error {
+	f := t.file
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if !f.Host.RequireSignature || t.keys != nil {
@@ -96,11 +98,14 @@ func (t *verifier) add(digest string, signatures []broker.ModuleSignature) {
 
 // check rejects a module without a trusted signature, if one is required (DP-8).
 func (t *verifier) check(plugin string, module []byte) error {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if t.keys == nil {
+	if !t.file.Host.RequireSignature {
 		return nil
 	}
+	if err := t.open(); err != nil {
+		return err
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
 	digest := Digest(module)
 	_, err := signature.Check(signature.Module{SHA256: digest, Code: module}, slices.Collect(maps.Values(t.known[digest])), slices.Concat(t.keys...))
 	if err != nil {
@@ -111,8 +116,8 @@ func (t *verifier) check(plugin string, module []byte) error {
 
 // Verify returns an error if f requires a signature and m has none from a trusted key.
 func Verify(f *config.File, plugin string, m *Module) error {
-	var t verifier
-	if err := t.open(f); err != nil {
+	t := verifier{file: f}
+	if err := t.open(); err != nil {
 		return err
 	}
 	t.add(Digest(m.Code), m.Signatures)

@@ -35,12 +35,12 @@ func TestAnUnreadableKeyFileIsRetriedWithTheOthers(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	var v verifier
-	if err := v.open(f); err == nil || !strings.Contains(err.Error(), "second.pub") {
+	v := verifier{file: f}
+	if err := v.open(); err == nil || !strings.Contains(err.Error(), "second.pub") {
 		t.Fatalf("with a missing file: got %v", err)
 	}
 	second := writeKey(t, filepath.Join(dir, "second.pub"))
-	if err := v.open(f); err != nil {
+	if err := v.open(); err != nil {
 		t.Fatal(err)
 	}
 	module := []byte("\x00asm")

@@ -3,7 +3,7 @@ module parley/compat
 go 1.26.8
 
 require (
-	github.com/redis/go-redis/v9 v9.24.1
+	github.com/redis/go-redis/v9 v9.23.0
 	golang.org/x/exp v0.0.0-20261211212107-2c960c75c82f
 	golang.org/x/tools v0.54.0
 	parley v0.0.0-00010101000000-000000000000

@@ -20,7 +20,7 @@ var expensiveTypes = []struct {
 		"redis.Client", "go.shape.struct { *github.com/redis/go-redis/v9.baseClient",
 		[]string{"broker/redisbroker", "broker/redisbroker/internal/server"},
 	},
-	{"the metric SDK's Reader", "sdk/metric/internal/aggregate.Builder[go.shape", []string{"tracing"}},
+	{"the metric SDK's Reader", "sdk/metric.(*cache[go.shape", []string{"tracing"}},
 }
 
 func TestExpensiveTypesStayWithTheirOwners(t *testing.T) {

@@ -2,6 +2,7 @@
 package pgtest
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"os"
@@ -74,7 +75,8 @@ func (s *Server) create(t testing.TB, settings []string) {
 // Program returns the path of a program of the newest installed PostgreSQL. Debian keeps them off PATH.
 func Program(t testing.TB, name string) string {
 	t.Helper()
-	if found, _ := filepath.Glob("/usr/lib/postgresql/*/bin/" + name); len(found) > 0 {
+	folders := cmp.Or(os.Getenv("PARLEY_TEST_POSTGRES"), "/usr/lib/postgresql/*/bin")
+	if found, _ := filepath.Glob(filepath.Join(folders, name)); len(found) > 0 {
 		return found[len(found)-1]
 	}
 	path, err := exec.LookPath(name)

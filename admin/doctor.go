@@ -37,7 +37,7 @@ func namespaceFindings(ctx context.Context, opt client.Options) []api.Finding {
 			{Check: "hosts", Level: api.LevelWarning, Value: "unknown", Advice: advice},
 		}
 	}
-	return slices.Concat(fenceFindings(&info), hostMemoryFindings(info.Hosts), differenceFindings(info.Settings))
+	return slices.Concat(fenceFindings(&info), hostMemoryFindings(info.Hosts), differenceFindings(info.Settings), secretFindings(&info))
 }
 
 // MinimumACL returns the permissions that the user of opt.URL needs for opt.Namespace. It does not connect.

@@ -74,7 +74,7 @@ func (d Diagnosis) Err() error {
 	for _, f := range d.Findings {
 		if f.Level == LevelError {
 			problems = append(problems, f.Check+" is "+f.Value+": "+f.Advice)
-			isRedisAtFault = isRedisAtFault || !strings.HasPrefix(f.Check, "database ")
+			isRedisAtFault = isRedisAtFault || !strings.HasPrefix(f.Check, "database ") && !strings.HasPrefix(f.Check, "secrets")
 		}
 	}
 	if len(problems) == 0 {

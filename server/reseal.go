@@ -12,30 +12,40 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/english"
 	"parley/internal/hostsettings"
 	"parley/internal/templates"
 )
 
-// resealSecrets encrypts with secret_key what previous_secret_key has encrypted, once that is the key of every host, until ctx ends.
-func (s *Server) resealSecrets(ctx context.Context) {
-	tick := time.NewTicker(settingsInterval)
-	defer tick.Stop()
-	reported := map[*templates.Template]bool{}
+// secretsInterval is the time between two checks while all is well and no key is being rotated. A check reads every plugin's deployment.
+const secretsInterval = 5 * time.Minute
+
+// keyStatus is a log line about the keys of one template. The zero value means that there is nothing to say.
+type keyStatus struct {
+	level           slog.Level
+	message, detail string
+}
+
+// tendSecrets checks and reseals the stored secrets until ctx ends. It logs a template's status when that changes, and after a reload.
+func (s *Server) tendSecrets(ctx context.Context) {
+	var logged map[*templates.Template]keyStatus
 	for {
-		for _, t := range *s.templates.Load() {
-			if len(t.Keys) < 2 {
-				continue
-			}
-			switch isDone, err := s.resealTemplate(ctx, t); {
-			case err != nil && ctx.Err() == nil:
-				s.log.Warn("failed to encrypt secrets with the new secret_key; retrying", slog.String("template", t.Entry().Name), slog.Any("error", err))
-			case isDone && !reported[t]:
-				reported[t] = true
-				s.log.Info("no secret needs previous_secret_key any more", slog.String("template", t.Entry().Name))
+		wait := secretsInterval
+		statuses, err := s.keyStatuses(ctx, *s.templates.Load())
+		if err != nil || len(statuses) > 0 {
+			wait = settingsInterval
+		}
+		if err != nil && ctx.Err() == nil {
+			s.log.Warn("failed to check the stored secrets of templates' plugins; retrying", slog.Any("error", err))
+		}
+		for t, status := range statuses {
+			if status != logged[t] && ctx.Err() == nil {
+				s.log.Log(ctx, status.level, status.message, slog.String("template", t.Entry().Name), slog.String("detail", status.detail))
 			}
 		}
+		logged = statuses
 		select {
-		case <-tick.C:
+		case <-time.After(wait):
 		case <-s.resealNow:
 		case <-ctx.Done():
 			return
@@ -43,42 +53,87 @@ func (s *Server) resealSecrets(ctx context.Context) {
 	}
 }
 
-func (s *Server) resealTemplate(ctx context.Context, t *templates.Template) (isDone bool, err error) {
+func (s *Server) keyStatuses(ctx context.Context, set templates.Set) (map[*templates.Template]keyStatus, error) {
+	if len(set) == 0 {
+		return nil, nil
+	}
+	// Hosts come first: once all have the new key, no secret that is set later has the old one.
 	stored, err := s.broker.HostSettings(ctx)
-	key, pattern := t.Keys.Public()[0], broker.PluginTemplate{Name: t.Entry().Name}
-	hasOtherKey := func(other hostsettings.Template) bool {
-		return len(other.Keys) == 0 || !bytes.Equal(other.Keys[0], key)
-	}
-	if err != nil || slices.ContainsFunc(hostsettings.TemplatesFor(hostsettings.Decode(stored), pattern.Name), hasOtherKey) {
-		return false, err
-	}
-	names, err := s.broker.TemplatePlugins().Names(ctx)
 	if err != nil {
-		return false, err
+		return nil, err
 	}
-	deployments, err := s.broker.TemplatePlugins().Deployments(ctx, slices.DeleteFunc(names, func(name string) bool { return !pattern.Matches(name) }))
-	isDone = true
-	for _, was := range deployments {
-		failed := s.resealPlugin(ctx, t, was)
-		if isDone = isDone && failed == nil; !errors.Is(failed, broker.ErrDeployedMeanwhile) { // most likely by another host that does the same
-			err = cmp.Or(err, failed)
+	deployments, err := s.broker.TemplatePlugins().All(ctx)
+	if err != nil {
+		return nil, err
+	}
+	hosts, statuses := hostsettings.Decode(stored), map[*templates.Template]keyStatus{}
+	for _, t := range set {
+		var status keyStatus
+		if len(t.Keys) > 1 {
+			status = s.rotate(ctx, t, hostsettings.TemplatesFor(hosts, t.Entry().Name), deployments)
+		}
+		if lost := templates.Unreadable(t.Entry().Name, t.Keys.Public(), deployments); lost != "" {
+			status = keyStatus{slog.LevelError, "the template's keys cannot open " + lost, templates.Remedy}
+		}
+		if status.message != "" {
+			statuses[t] = status
 		}
 	}
-	return isDone && err == nil, err
+	return statuses, nil
 }
 
-// resealPlugin keeps the stamp, since no value changes. A secret of an unknown key stays as it is, and its plugin reports that.
-func (s *Server) resealPlugin(ctx context.Context, t *templates.Template, was broker.Deployment) error {
-	keys, to, changed := t.Keys.Public(), was, false
+// rotate encrypts with secret_key what previous_secret_key has encrypted, once that is the key of every host.
+func (s *Server) rotate(ctx context.Context, t *templates.Template, hosts []hostsettings.Template, deployments []broker.Deployment) keyStatus {
+	current, previous := t.Keys[:1].Public(), t.Keys[1:].Public()
+	if slices.ContainsFunc(previous, func(key []byte) bool { return isAmong(current, key) }) {
+		return keyStatus{slog.LevelWarn, "secret_key and previous_secret_key are the same key, so nothing is rotated", "keep that key, and check where each is read from"}
+	}
+	// A host of release 0.9 has only one spelling of its key, so the secrets get a spelling that every host has.
+	common := []hostsettings.Template{{Keys: current}}
+	var others []string
+	for _, h := range hosts {
+		common = append(common, h)
+		if len(h.Keys) == 0 || !isAmong(current, h.Keys[0]) {
+			others = append(others, h.Host)
+		}
+	}
+	key := hostsettings.CommonKey(common)
+	if key == nil || len(others) > 0 {
+		slices.Sort(others)
+		return keyStatus{slog.LevelWarn, "the key rotation waits until all hosts have the same secret_key", "it differs on " + cmp.Or(english.FirstFew(others), "hosts of an older release")}
+	}
+	pattern := broker.PluginTemplate{Name: t.Entry().Name}
+	var failed error
+	for _, was := range deployments {
+		if was.Own != nil && pattern.Matches(was.Plugin) {
+			failed = cmp.Or(failed, s.resealPlugin(ctx, t, previous, key, was))
+		}
+	}
+	switch {
+	case errors.Is(failed, broker.ErrDeployedMeanwhile): // most likely by another host that does the same
+		return keyStatus{slog.LevelDebug, "a plugin changed while its secrets got the new secret_key; retrying", failed.Error()}
+	case failed != nil:
+		return keyStatus{slog.LevelWarn, "failed to encrypt secrets with the new secret_key; retrying", failed.Error()}
+	}
+	return keyStatus{slog.LevelInfo, "no secret needs previous_secret_key any more", "keep that key for as long as you keep backups from before now"}
+}
+
+func isAmong(keys [][]byte, key []byte) bool {
+	return slices.ContainsFunc(keys, func(other []byte) bool { return bytes.Equal(key, other) })
+}
+
+// resealPlugin keeps the stamp, since no value changes. A secret of an unknown key stays as it is.
+func (s *Server) resealPlugin(ctx context.Context, t *templates.Template, previous [][]byte, key []byte, was broker.Deployment) error {
+	to, changed := was, false
 	to.Own = new(*was.Own)
 	to.Own.Secrets = maps.Clone(was.Own.Secrets)
 	for name, sealed := range was.Own.Secrets {
-		if !templates.IsSealedTo(keys[1], sealed) || bytes.Equal(keys[0], keys[1]) {
+		if !templates.IsSealedTo(previous, sealed) {
 			continue
 		}
 		value, err := t.Keys.Open(was.Plugin, name, sealed)
 		if err == nil {
-			to.Own.Secrets[name], err = templates.Seal(keys[0], was.Plugin, name, value)
+			to.Own.Secrets[name], err = templates.Seal(key, was.Plugin, name, value)
 		}
 		if err != nil {
 			return fmt.Errorf("the secret %s of plugin %s: %w", name, was.Plugin, err)

@@ -45,7 +45,7 @@ func (x *templateRig) connect(url string) {
 }
 
 func (x *templateRig) addHost(name, yaml string) *reloadRig {
-	keys := map[string]string{"FIRST": firstKey, "SECOND": secondKey}
+	keys := map[string]string{"FIRST": firstKey, "SECOND": secondKey, "WRONG": strings.ToUpper(firstKey), "FIRST_LINE": firstKey + "\n"}
 	return newReloadRig(x.t.(*testing.T)).start(yaml, Options{Name: name, Redis: client.Options{URL: x.redis.URL()}, Getenv: func(name string) string { return keys[name] }})
 }
 

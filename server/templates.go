@@ -47,7 +47,7 @@ func (s *Server) startTemplates(context.Context) error {
 		Open: s.openTemplatePlugin, FlushLogs: s.recorder.Flush,
 	}
 	s.resealNow = make(chan struct{}, 1)
-	s.tasks = append(s.tasks, s.resealSecrets)
+	s.tasks = append(s.tasks, s.tendSecrets)
 	s.serveTemplates(*s.templates.Load())
 	return nil
 }

@@ -43,6 +43,8 @@ type NamespaceInfo struct {
 	Holds    []recovery.Hold // see InspectFence
 	Hosts    []broker.HostReport
 	Settings map[string]string // see Broker.HostSettings
+
+	TemplatePlugins []broker.Deployment
 }
 
 // InspectNamespace reads what package admin diagnoses. Unlike Open it migrates nothing.
@@ -57,6 +59,9 @@ func InspectNamespace(ctx context.Context, opt Options) (info NamespaceInfo, err
 		return info, err
 	}
 	if info.Hosts, err = b.ListHosts(ctx); err != nil {
+		return info, err
+	}
+	if info.TemplatePlugins, err = b.TemplatePlugins().All(ctx); err != nil {
 		return info, err
 	}
 	info.Settings, err = b.HostSettings(ctx)

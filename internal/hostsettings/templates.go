@@ -14,7 +14,7 @@ type Template struct {
 	MaxReaders   int                  `json:"max_readers"`
 	Limits       broker.AttemptLimits `json:"limits"`                 // of time and memory
 	Capabilities []string             `json:"capabilities,omitempty"` // with its own name in the place of a plugin's
-	Keys         [][]byte             `json:"keys,omitempty"`         // the public halves of secret_key and previous_secret_key
+	Keys         [][]byte             `json:"keys,omitempty"`         // the public halves of secret_key and previous_secret_key, in each spelling
 }
 
 // TemplatesFor returns the template of each host that has one for a plugin.

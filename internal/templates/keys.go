@@ -7,6 +7,8 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
+	"slices"
+	"strings"
 )
 
 // A secret is encrypted to a public key (HPKE, RFC 9180) that hosts derive from secret_key and publish. So whoever sets one needs no key, and
@@ -18,21 +20,41 @@ const (
 
 var kem, kdf, aead = hpke.DHKEM(ecdh.X25519()), hpke.HKDFSHA256(), hpke.AES256GCM()
 
+// lineEndings follow a key in its other spellings. Release 0.9 kept the final newline of a variable and dropped that of a file, so it derived
+// two keys from one text.
+var lineEndings = []string{"", "\n", "\r\n", "\r", "\n\n"}
+
+// Key is what is derived from each spelling of one text. The spelling that was given is first, and encrypts, so that release 0.9 can still
+// open new secrets with the same config file.
+type Key []hpke.PrivateKey
+
 // Keyring has a template's keys, the current one first. The zero value has none.
-type Keyring []hpke.PrivateKey
+type Keyring []Key
 
 // With returns the keyring with the key that is derived from text. The error text is phrased to follow the key's name.
 func (k Keyring) With(text string) (Keyring, error) {
 	if len(text) < minKeyLength {
 		return nil, fmt.Errorf("has fewer than %d characters; make one with: openssl rand -hex 32", minKeyLength)
 	}
-	key, err := kem.DeriveKeyPair([]byte(text))
-	return append(k, key), err
+	spellings, bare := []string{text}, strings.TrimRight(strings.TrimPrefix(text, "\ufeff"), "\r\n")
+	for _, ending := range lineEndings {
+		if bare+ending != text {
+			spellings = append(spellings, bare+ending)
+		}
+	}
+	key := make(Key, len(spellings))
+	for i, spelling := range spellings {
+		var err error
+		if key[i], err = kem.DeriveKeyPair([]byte(spelling)); err != nil {
+			return nil, err
+		}
+	}
+	return append(k, key), nil
 }
 
-// Public returns the public keys.
+// Public returns the public keys of all spellings.
 func (k Keyring) Public() (keys [][]byte) {
-	for _, key := range k {
+	for _, key := range slices.Concat(k...) {
 		keys = append(keys, key.PublicKey().Bytes())
 	}
 	return keys
@@ -48,13 +70,15 @@ func Seal(publicKey []byte, plugin, secret, value string) ([]byte, error) {
 	return append(keyID(publicKey), sealed...), err
 }
 
-// IsSealedTo reports whether Seal was given that key.
-func IsSealedTo(publicKey, sealed []byte) bool { return bytes.HasPrefix(sealed, keyID(publicKey)) }
+// IsSealedTo reports whether Seal was given one of the keys.
+func IsSealedTo(publicKeys [][]byte, sealed []byte) bool {
+	return slices.ContainsFunc(publicKeys, func(key []byte) bool { return bytes.HasPrefix(sealed, keyID(key)) })
+}
 
 // Open decrypts what Seal returned.
 func (k Keyring) Open(plugin, secret string, sealed []byte) (string, error) {
-	for _, key := range k {
-		if IsSealedTo(key.PublicKey().Bytes(), sealed) {
+	for _, key := range slices.Concat(k...) {
+		if bytes.HasPrefix(sealed, keyID(key.PublicKey().Bytes())) {
 			value, err := hpke.Open(key, kdf, aead, boundTo(plugin, secret), sealed[keyIDBytes:])
 			return string(value), err
 		}

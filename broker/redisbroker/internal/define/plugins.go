@@ -60,6 +60,15 @@ func (ps *Plugins) Deployments(ctx context.Context, names []string) ([]broker.De
 	return ps.deployments.OfTemplates(ctx, names)
 }
 
+// All returns the deployments of all, sorted by name.
+func (ps *Plugins) All(ctx context.Context) ([]broker.Deployment, error) {
+	names, err := ps.Names(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return ps.Deployments(ctx, names)
+}
+
 // CheckNew returns what Create would reject, by the cached catalog.
 func (ps *Plugins) CheckNew(name string) error {
 	_, err := templateOfNew(ps.definer.dir.Now(), name)

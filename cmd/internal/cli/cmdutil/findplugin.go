@@ -26,7 +26,7 @@ func (s *Settings) findPlugin(file, name, queue string) (f *config.File, i int, 
 	}
 	i = slices.IndexFunc(f.Plugins, func(p config.Plugin) bool { return p.Name == name || name == "" && p.Queue == queue })
 	own := cmp.Or(name, queue) // a template's plugin has a queue of its name
-	t := slices.IndexFunc(f.PluginTemplates, func(t config.PluginTemplate) bool { return broker.PluginTemplate{Name: t.Name}.Matches(own) })
+	t := templateOf(f, own)
 	switch {
 	case i >= 0:
 		return f, i, nil, nil
@@ -36,6 +36,11 @@ func (s *Settings) findPlugin(file, name, queue string) (f *config.File, i int, 
 		return nil, 0, nil, Usagef("%s has no plugin for the queue %q", file, queue)
 	}
 	return nil, 0, nil, Usagef("%s has no plugin %q", file, name)
+}
+
+// templateOf returns the index of the template that matches a plugin's name, or -1.
+func templateOf(f *config.File, plugin string) int {
+	return slices.IndexFunc(f.PluginTemplates, func(t config.PluginTemplate) bool { return broker.PluginTemplate{Name: t.Name}.Matches(plugin) })
 }
 
 // PluginWithConfig returns the entry of a queue's plugin with the config values that a host gives it.

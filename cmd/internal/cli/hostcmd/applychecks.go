@@ -1,6 +1,7 @@
 package hostcmd
 
 import (
+	"context"
 	"fmt"
 	"log/slog"
 	"slices"
@@ -15,6 +16,7 @@ import (
 	"parley/host/config"
 	"parley/host/deploy"
 	"parley/internal/english"
+	"parley/internal/templates"
 	"parley/server"
 )
 
@@ -50,12 +52,26 @@ func (p *applying) check(cmd *cobra.Command, f *config.File, connect func() (*cm
 		log := slog.New(term.LogHandler(cmd.ErrOrStderr(), slog.LevelError, p.Settings.JSON()))
 		opt := serverOptions(p.Settings, f, log)
 		opt.Client = direct
-		err = server.CheckPlugins(cmd.Context(), opt)
+		if err = server.CheckPlugins(cmd.Context(), opt); err == nil {
+			err = p.checkStoredSecrets(cmd.Context(), f, connect)
+		}
 	}
 	if err != nil {
 		return err
 	}
 	return p.rejectWarningsIfStrict()
+}
+
+func (p *applying) checkStoredSecrets(ctx context.Context, f *config.File, connect func() (*cmdutil.Link, error)) error {
+	c, err := connect()
+	if err != nil {
+		return nil // run reports it, after the file's own mistakes
+	}
+	lost, err := p.Settings.UnreadableSecrets(ctx, c.Admin, f)
+	if lost != "" {
+		return cmdutil.Usagef("the keys of %s cannot open %s; %s", p.file, lost, templates.Remedy)
+	}
+	return err
 }
 
 func hasGrantFindings(f *config.File) (found bool) {

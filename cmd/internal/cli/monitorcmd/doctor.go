@@ -3,16 +3,19 @@ package monitorcmd
 import (
 	"cmp"
 	"context"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"parley/admin"
+	"parley/api"
 	"parley/client"
 	"parley/cmd/internal/cli/cmdutil"
 	"parley/cmd/internal/cli/term"
 	"parley/host/config"
 	"parley/host/postgres"
+	"parley/internal/templates"
 )
 
 // doctor opens no broker before Redis has passed, because a broker rejects a server that is not fit.
@@ -25,11 +28,11 @@ func (g commands) doctor() *cobra.Command {
 		Long: `Check whether a Redis server is suitable: version, eviction policy, ACL permissions, persistence, cluster, clock and
 latency. On a Cluster, every master is checked. It also shows the namespace's storage format, and suggests a faster one
 if there is one, and lists the databases that queues would wait for after a restart, and the running hosts that have no
-memory limit or differ in revision, grants or settings. Nothing is changed.
+memory limit, differ in revision, grants or settings, or lack the key to a stored secret. Nothing is changed.
 
 With -f, the server is the one of that config file, and its PostgreSQL databases are checked too: version, schema,
 durability, whether the role is too powerful for a plugin, and whether the connections of the running hosts fit
-max_connections.
+max_connections. So are its templates' keys: they must open every stored secret.
 
 --acl skips the checks and needs no Redis: it prints an ACL SETUSER command that grants the URL's user the minimum
 permissions for the namespace. Add the password yourself (>password, or a hash).
@@ -49,6 +52,7 @@ Exits with 0 if there are no errors (warnings are allowed), and with 2 if a sett
 			if err != nil {
 				return err
 			}
+			diagnosis.Findings = append(diagnosis.Findings, g.fileKeyFindings(cmd.Context(), f, opt, diagnosis.Findings)...)
 			databases := make([]postgres.Options, len(f.Databases))
 			for i := range databases {
 				if databases[i], err = g.Settings.Database(f, i, opt.Namespace); err != nil {
@@ -72,6 +76,28 @@ Exits with 0 if there are no errors (warnings are allowed), and with 2 if a sett
 	cmd.Flags().BoolVar(&acl, "acl", false, "print an ACL SETUSER command with the minimum permissions that Parley needs")
 	cmd.Flags().StringVarP(&file, "file", "f", "", "config file whose Redis server and databases to check")
 	return cmd
+}
+
+// fileKeyFindings checks the stored secrets with the keys of the file, unless earlier findings say that Redis is not fit.
+func (g commands) fileKeyFindings(ctx context.Context, f *config.File, opt cmdutil.ConnectOptions, earlier []api.Finding) []api.Finding {
+	isUnfit := slices.ContainsFunc(earlier, func(f api.Finding) bool { return f.Level == api.LevelError && f.Check != "secrets" })
+	if isUnfit || len(f.PluginTemplates) == 0 {
+		return nil
+	}
+	var lost string
+	c, err := g.Conn.Link(ctx, opt)
+	if err == nil {
+		defer c.Close()
+		lost, err = g.Settings.UnreadableSecrets(ctx, c.Admin, f)
+	}
+	finding := api.Finding{Check: "secrets with the file", Level: api.LevelOK, Value: "its keys open all that are stored"}
+	switch {
+	case err != nil: // often a variable that only hosts have
+		finding.Level, finding.Value, finding.Advice = api.LevelWarning, "unknown", "it could not be checked: "+err.Error()
+	case lost != "":
+		finding.Level, finding.Value, finding.Advice = api.LevelError, "unreadable: "+lost, templates.Remedy
+	}
+	return []api.Finding{finding}
 }
 
 // countHosts also rejects the hosts of another environment.

@@ -15,7 +15,7 @@ import (
 )
 
 // schemaOf has the version of the PostgreSQL schema that each release creates.
-var schemaOf = map[*build]string{third: "1", fourth: "2", fifth: "2", sixth: "2", seventh: "2", eighth: "2"}
+var schemaOf = map[*build]string{third: "1", fourth: "2", fifth: "2", sixth: "2", seventh: "2", eighth: "2", ninth: "2"}
 
 // bank runs the plugin testdata/bank. It books each message in a table, and sends its number to the queue done.
 type bank struct {

@@ -24,6 +24,7 @@ type cli struct {
 	build     *build
 	server    *redistest.Server
 	namespace string
+	env       []string // in addition to the test's own
 
 	remote, token string // of a host's API, which then takes the place of Redis
 }
@@ -52,10 +53,11 @@ func (c cli) command(line string, more ...string) *exec.Cmd {
 	ctx, cancel := context.WithTimeout(c.t.Context(), 3*time.Minute)
 	c.t.Cleanup(cancel)
 	cmd := exec.CommandContext(ctx, binary, append(append(strings.Fields(line), more...), "--namespace", c.namespace)...)
+	cmd.Env = append(os.Environ(), c.env...)
 	if c.remote == "" {
 		cmd.Args = append(cmd.Args, "--redis", c.server.URL())
 	} else {
-		cmd.Args, cmd.Env = append(cmd.Args, "--remote", c.remote), append(os.Environ(), "PARLEY_TOKEN="+c.token)
+		cmd.Args, cmd.Env = append(cmd.Args, "--remote", c.remote), append(cmd.Env, "PARLEY_TOKEN="+c.token)
 	}
 	return cmd
 }

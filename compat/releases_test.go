@@ -21,7 +21,8 @@ var (
 	sixth    = release("3539b80c", 4)
 	seventh  = release("b9948d13", 4)
 	eighth   = release("0cf6cbb4", 4)
-	releases = []*build{first, second, third, fourth, fifth, sixth, seventh, eighth}
+	ninth    = release("41a1c996", 4)
+	releases = []*build{first, second, third, fourth, fifth, sixth, seventh, eighth, ninth}
 
 	selections = map[string][]*build{"last": releases[len(releases)-1:], "older": releases[:len(releases)-1], "all": releases}
 	selection  = flag.String("releases", "last", "the releases to build and test: last, older or all")

@@ -141,7 +141,7 @@ func (c *checker) checkCart(cart *client) {
 func (c *checker) hasDrainedEachTime(cart *client) bool {
 	q := cart.queue
 	mayRejectItems := q.initial["requires_duplicate_detection"] != nil || q.drops || c.hasTinyQuota(q) || c.operates(q, "purge", "recreate", "disable")
-	if mayRejectItems || c.has["release"] || len(c.every(lostWrites)) > 0 {
+	if mayRejectItems || len(c.every(lostWrites)) > 0 {
 		return false
 	}
 	return !slices.ContainsFunc(cart.messages, func(m message) bool {

@@ -90,7 +90,7 @@ func (p *plan) config(at site) []byte {
 	if p.has["small-budget"] {
 		hostKeys = ", memory_budget: " + pick(newDice(p.seed, "small-budget"), "192MiB", "256MiB", "384MiB")
 	}
-	if p.has["compact-spans"] && !at.isLastRelease {
+	if p.has["compact-spans"] {
 		hostKeys += ", telemetry: {spans: compact}"
 	}
 	var text bytes.Buffer

@@ -170,10 +170,5 @@ func (w *world) checkDeployments() (problems []string, err error) {
 	if !w.has["deploy"] && !w.deploysLoans() {
 		return nil, nil
 	}
-	problems, err = w.hostsBehind()
-	mayMissOne := w.has["release"] && len(w.faults) > 0
-	if len(problems) > 0 && w.excused(oldMissedDeploy.onlyIf(mayMissOne), "the deploy") {
-		return nil, nil
-	}
-	return problems, err
+	return w.hostsBehind()
 }

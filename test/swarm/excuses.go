@@ -50,13 +50,6 @@ var (
 	retriedJob      = newExcuse("retried-job", "**Move too**, so that a retry can take any fix.")
 )
 
-// Excuses of a host of the last release.
-var (
-	oldReceipt      = newExcuse("old-receipt", "If an old host writes or applies a receipt, its request can be missing from the dialog archive, or be out of order there.")
-	oldChildMove    = newExcuse("old-child-move", "An old host can run a child on another version than the one that wrote its input.")
-	oldMissedDeploy = newExcuse("old-missed-deploy", "An old host that misses the notification of a deploy keeps its version.")
-)
-
 func (e *excuse) onlyIf(applies bool) *excuse {
 	if applies {
 		return e

@@ -53,7 +53,7 @@ var features = []feature{
 	{name: "delays", percent: 25},
 	{name: "schedule", percent: 12},
 	{name: "schedule-run", percent: 50, needs: needs("schedule")}, // it runs only on demand
-	{name: "overlap", percent: 70, needs: needs("schedule", "failures"), excludes: []string{"release", "schedule-run"}},
+	{name: "overlap", percent: 70, needs: needs("schedule", "failures"), excludes: []string{"schedule-run"}},
 	{name: "outbox", percent: 30, needs: needs("database")},
 	{name: "topics", percent: 20},
 	{name: "forwarding", percent: 15},

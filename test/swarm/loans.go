@@ -187,7 +187,7 @@ func (w *world) writeLicence(text string) {
 }
 
 // failStart restarts the hosts while the deployed version of the loans cannot start. Its jobs get their signals meanwhile, and new ones begin.
-// All of them wait, unless it is a canary or a host of the last release falls back.
+// All of them wait, unless it is a canary.
 func (w *world) failStart(f fault) {
 	restartWith := func(licence string) {
 		w.writeLicence(licence)

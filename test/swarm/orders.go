@@ -47,7 +47,7 @@ func (p *plan) addOrders() {
 	p.addNamed(program.Ledger, ledgerQueue)
 	drawDatabase := func() bool { return p.has["database"] && (!p.has["some-databases"] || d.chance(50)) }
 	orders.database, warehouse.database, warehouse.service = drawDatabase() && !p.has["tasks"], drawDatabase(), warehouse.name
-	if d.chance(50) || p.has["release"] {
+	if d.chance(50) {
 		warehouse.settings["on_dead_letter"] = "end"
 	}
 	for i := range orderIDs * ordersPerID {
@@ -244,10 +244,6 @@ func (c *checker) checkBookings(o *stockOrder, workflow string, service []string
 		return
 	}
 	metLoss := c.lostBetween(start.begin, time.Now())
-	gotNoError := o.Order.Ending == program.IsDeadLettered && workflow == ending.workflow && slices.Equal(service, want[:requests])
-	if gotNoError && c.has["release"] { // an older host ends the service's side with the dead letter
-		return
-	}
 	outlivedCancel := o.Order.Ending == program.AwaitsCancel && strings.Contains(workflow, "error 127") && slices.Equal(service, want)
 	if outlivedCancel && c.excused(lostCall.onlyIf(metLoss), o.ID) {
 		return

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"slices"
 	"strconv"
 	"strings"
@@ -62,7 +61,7 @@ func (w *trace) checkPrice(index int, child *childTrace) {
 		if !w.Calls[index].Priced || end.Charged == program.PriceCents {
 			continue
 		}
-		if !w.excused(cmp.Or(retriedJob.onlyIf(w.wasResubmitted(end.Job)), oldChildMove.onlyIf(w.has["release"])), end.Program) {
+		if !w.excused(retriedJob.onlyIf(w.wasResubmitted(end.Job)), end.Program) {
 			w.fail(2, "%s asked its child %s for %d cents, and that charged %d on version %q", w.ID, end.Program, program.PriceCents, end.Charged, end.Version)
 		}
 	}

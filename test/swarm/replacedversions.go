@@ -16,7 +16,7 @@ const (
 func (w *world) watchFailedStart(q *entity, before broker.Deployment) {
 	hosts, _ := w.broker.ListHosts(w.ctx) // after a fault there is nothing to record
 	now, err := w.broker.Deployment(w.ctx, w.pluginOf(q))
-	if err != nil || now.Digest == "" || now.Revision != before.Revision || w.has["release"] { // the last release falls back
+	if err != nil || now.Digest == "" || now.Revision != before.Revision {
 		return
 	}
 	for _, host := range hosts {

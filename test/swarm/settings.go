@@ -50,9 +50,6 @@ func runsModule(p *plan, e *entity) bool     { return p.has["plugin"] && e.consu
 func usesFiles(p *plan, e *entity) bool      { return runsModule(p, e) && e.packsFiles }
 func pushes(_ *plan, e *entity) bool         { return e.consumer == push }
 
-// onlyNewHosts is for keys that a host of the last release would reject.
-func onlyNewHosts(p *plan, _ *entity) bool { return !p.has["release"] }
-
 func drawInstances(p *plan, d dice, e *entity) any {
 	switch {
 	case !runsModule(p, e):
@@ -85,7 +82,7 @@ var settings = []setting{
 	{key: "expected_duration", of: worker, percent: 10, live: true, draw: oneOf("15m", "2h")},
 	{key: "max_message_size", of: worker | sink | topic, percent: 15, draw: drawMessageLimit},
 	{key: "max_size", of: anyQueue, percent: 30, live: true, draw: drawQuota},
-	{key: "on_full_target", of: worker, percent: 40, live: true, draw: when(onlyNewHosts, "wait", "wait", "dead_letter")},
+	{key: "on_full_target", of: worker, percent: 40, live: true, draw: oneOf("wait", "wait", "dead_letter")},
 	{key: "max_state_size", of: worker, percent: 10, live: true, draw: oneOf(64, "1MiB")},
 	{key: "default_message_time_to_live", of: messageQueue | sink | topic, percent: 15, draw: drawTimeToLive},
 	{key: "dead_lettering_on_message_expiration", of: messageQueue, percent: 70, draw: drawExpiry},
@@ -139,7 +136,7 @@ var settings = []setting{
 	{key: "max_postponement", of: worker, plugin: true, percent: 15, draw: drawPostponement("1s", "1h")},
 	{key: "max_unanswered", of: worker, plugin: true, percent: 15, draw: drawPostponement(1, 100)},
 	{key: "unavailable_statuses", of: worker, plugin: true, percent: 30, draw: when(func(p *plan, e *entity) bool { return pushes(p, e) && e.plugin["on_unavailable"] == nil }, []int{529})},
-	{key: "trace_paths", of: worker, plugin: true, percent: 15, draw: when(onlyNewHosts, "on")},
+	{key: "trace_paths", of: worker, plugin: true, percent: 15, draw: oneOf("on")},
 	{key: "service_name", of: worker, plugin: true, percent: 15, draw: oneOf("billing", "shop/api v2")},
 	{key: "push.headers", of: worker, plugin: true, percent: 30, draw: when(pushes, map[string]string{"X-Swarm": "1"})},
 }

@@ -28,7 +28,7 @@ var setupFeatures = []feature{
 	{name: "archive", percent: 50},
 	{name: archiveKey, percent: 75, needs: needs("database", "archive")},
 	{name: "handler-ends", percent: 60, needs: needs("archive")},
-	{name: "small-budget", percent: 40, needs: needs("plugin"), excludes: []string{"release"}}, // plugins wait for memory, and close each other's instances
+	{name: "small-budget", percent: 40, needs: needs("plugin")}, // plugins wait for memory, and close each other's instances
 
 	// See loan. Its checker needs all its queues to go back to the same moment.
 	{name: "loans", percent: 50, excludes: []string{"node-rewind"}},
@@ -57,7 +57,7 @@ func (p *plan) fitSetup() {
 }
 
 // lastRelease is a commit, spelled as in compat so that both use one binary.
-const lastRelease = "0cf6cbb4"
+const lastRelease = "41a1c996"
 
 // notWithRelease are the features whose rules lastRelease does not keep, and one-host, because it runs beside this build.
-var notWithRelease = []string{"one-host", "loans", "crashes", "turns", "detours", "lose-notifications", "expected_duration", "on_full_target", "cycles", "rotate-token"}
+var notWithRelease = []string{"one-host"}

@@ -33,7 +33,7 @@ func (p *plan) addTemplate(sections map[string][]any, at site) {
 	if d.chance(40) {
 		queue["jobs"] = map[string]any{"retention": "1s"}
 	}
-	if p.has["release"] || d.chance(30) {
+	if d.chance(30) {
 		queue["on_full_target"] = "dead_letter"
 	}
 	shared := map[string]any{"name": answers, "requires_duplicate_detection": d.chance(50)}
@@ -41,12 +41,10 @@ func (p *plan) addTemplate(sections map[string][]any, at site) {
 		queue["durable"], shared["durable"] = 1, 1
 	}
 	sections["queues"] = append(sections["queues"], shared)
-	if !at.isLastRelease {
-		sections["plugin_templates"] = []any{map[string]any{
-			"name": "tenant-*", "queue": queue, "capabilities": []string{"queue:" + answers}, "secret_key": "file:" + at.keyFile,
-			"instances": pick(d, "pooled", "warm"), "max_queue_readers": d.between(1, 4),
-		}}
-	}
+	sections["plugin_templates"] = []any{map[string]any{
+		"name": "tenant-*", "queue": queue, "capabilities": []string{"queue:" + answers}, "secret_key": "file:" + at.keyFile,
+		"instances": pick(d, "pooled", "warm"), "max_queue_readers": d.between(1, 4),
+	}}
 }
 
 func (w *world) admin() *admin.Admin { return admin.New(jobclient.New(w.broker, jobclient.Options{})) }

@@ -63,7 +63,6 @@ func (p *plan) drawHandlerEnds(d dice, q *entity) *scene {
 // that attempt, once and in order, and nothing else.
 func (c *checker) checkTranscript(client *client, transcript []broker.RetainedMessage) {
 	requests, replies := direction{name: "request"}, direction{name: "reply to"}
-	requests.mayBeLate = oldReceipt.onlyIf(c.has["release"] && client.queue.database)
 	for _, m := range transcript {
 		switch {
 		case m.Kind != broker.KindApp:
@@ -83,7 +82,7 @@ func (c *checker) checkTranscript(client *client, transcript []broker.RetainedMe
 		mayLackBoth := cmp.Or(c.deletion(t), lostDialog.onlyIf(c.mayLackConversation(client)))
 		mayLackRequest := mayLackBoth
 		if client.queue.database { // only then can a commit outlast its message
-			mayLackRequest = cmp.Or(mayLackBoth, lostCall.onlyIf(c.overlapsLoss(&send)), c.removal(t), requests.mayBeLate.onlyIf(client.queue.name == answering))
+			mayLackRequest = cmp.Or(mayLackBoth, lostCall.onlyIf(c.overlapsLoss(&send)), c.removal(t))
 		}
 		c.matchArchived(&requests, m.ID, program.Encode(m.Program), mayLackRequest)
 		if m.Action.Reply {
@@ -100,8 +99,7 @@ func (c *checker) checkTranscript(client *client, transcript []broker.RetainedMe
 type direction struct {
 	name      string
 	unmatched [][]byte
-	position  int     // in unmatched, of what follows the last match
-	mayBeLate *excuse // why a row may follow later ones, or be missing after a handler's END
+	position  int // in unmatched, of what follows the last match
 }
 
 func (c *checker) matchArchived(in *direction, id string, want []byte, mayLack *excuse) {
@@ -118,7 +116,7 @@ func (c *checker) matchArchived(in *direction, id string, want []byte, mayLack *
 	hasPlace := sent == surely && len(c.find(reordered, id)) == 0 // as in checkClient
 	if i < in.position {
 		in.position--
-		if hasPlace && !c.excused(in.mayBeLate, id) {
+		if hasPlace {
 			c.fail(1, "the archive has %s out of order", what)
 		}
 	} else if hasPlace {

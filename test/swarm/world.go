@@ -267,7 +267,7 @@ func (w *world) startHosts() {
 		if w.has["collector-away"] {
 			host.Env = append(host.Env, w.awayCollector()...)
 		}
-		if i == 0 && w.has["release"] { // as in an upgrade: a new host that starts alone gives its workflows keys that the old one lacks
+		if i == 0 && w.has["release"] { // it starts first, as in an upgrade
 			host.Binary, host.Args = w.tools.release, []string{"serve", "-f", w.path(lastReleaseFile), "--redis", w.url}
 		}
 		w.startProcess(fmt.Sprint("host-", i), host)

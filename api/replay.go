@@ -17,6 +17,8 @@ type Replay struct {
 	Result      string   `json:"result,omitempty"`
 	Differences []string `json:"differs_in,omitempty"`   // from what the job did
 	NotRecorded []string `json:"not_recorded,omitempty"` // what the replay therefore lacks
+
+	ResultBase64 []byte `json:"result_base64,omitempty"` // a result that is not UTF-8
 }
 
 // StoppedCall is the call at which a replay stopped.

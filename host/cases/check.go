@@ -156,6 +156,9 @@ func (f *File) checkWant(w *Want, at []any) error {
 	if outcomes := []string{"", Committed, RolledBack, DeadLettered, Released, Postponed}; !slices.Contains(outcomes, w.Outcome) {
 		return f.refuse(fmt.Errorf("outcome must be one of %s, got %q", strings.Join(outcomes[1:], ", "), w.Outcome), at, "outcome")
 	}
+	if w.Result != "" && w.ResultBase64 != nil {
+		return f.refuse(errors.New("state only one of result and result_base64"), at, "result_base64")
+	}
 	known := []string{endError, timerCron}
 	for kind, name := range functions {
 		if !strings.HasPrefix(name, "state_") && kind != 0 {

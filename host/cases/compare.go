@@ -69,7 +69,8 @@ func (c *comparison) want(want, got *Want) {
 	for _, t := range []struct{ key, want, got string }{
 		{"last_error", want.LastError, got.LastError}, {"reason", want.Reason, got.Reason}, {"description", want.Description, got.Description},
 	} {
-		if t.want != "" && !matches(t.want, t.got) {
+		// A recorded case has these texts as the broker stores them, without zero bytes and cut to its limit.
+		if t.want != "" && !matches(t.want, t.got) && !matches(t.want, broker.Truncate(t.got)) {
 			w, g := apart(t.want, t.got)
 			c.differ(t.key, w, g, t.key)
 		}

@@ -89,6 +89,8 @@ type Want struct {
 	Logs        Logs             `yaml:"logs,omitempty"`       // all lines: the level, or stdout or stderr, and the text
 	Attributes  Logs             `yaml:"attributes,omitempty"` // all that the handler set on the attempt's span, as key=value
 	Spans       Logs             `yaml:"spans,omitempty"`      // all of the handler's own; see spanLines
+
+	ResultBase64 Bytes `yaml:"result_base64,omitempty"` // in place of Result, for exactly these bytes
 }
 
 // The outcomes of a step, as `parley trace` names them.

@@ -87,7 +87,9 @@ func (r *Runner) run(ctx context.Context, f *File, i int) (*Result, error) {
 	if setup.Capabilities == nil && !o.Confined {
 		o.Capabilities = append(o.Capabilities, c.httpGrants()...)
 	}
-	o.Secrets = guest.NewSecrets(setup.Secrets)
+	if o.Secrets == nil || len(setup.Secrets) > 0 { // a replay brings the plugin's own
+		o.Secrets = guest.NewSecrets(setup.Secrets)
+	}
 	o.CacheDir, o.Peeker, o.Retainer, o.Deterministic, o.Seed = r.cacheDir, w, w, true, uint64(setup.Seed)
 	p, err := guest.Load(ctx, r.module, o)
 	if err != nil && ctx.Err() != nil { // an interrupted compilation is no fault of the case
@@ -256,6 +258,14 @@ func WantOf(res *host.Result) Want {
 
 // SetState sets the state that w expects.
 func (w *Want) SetState(state map[string][]byte) { w.State, w.StateBase64 = textsOf(state) }
+
+// SetResult sets the job result that w expects, as text if it is UTF-8.
+func (w *Want) SetResult(result []byte) {
+	w.Result, w.ResultBase64 = string(result), nil
+	if !utf8.Valid(result) {
+		w.Result, w.ResultBase64 = "", result
+	}
+}
 
 // Values returns the state that w expects.
 func (w *Want) Values() map[string][]byte { return valuesOf(w.State, w.StateBase64) }

@@ -53,6 +53,7 @@ func (f *File) Update(results []*Result) ([]byte, error) {
 // keys returns the fields of w to write for a step whose previous want was old.
 func (w *Want) keys(old *Want) *Want {
 	n := *w
+	n.SetResult([]byte(w.Result))
 	if len(n.Logs) == 0 || old != nil && old.Logs == nil {
 		n.Logs = nil
 	}
@@ -75,8 +76,9 @@ func (w *Want) keys(old *Want) *Want {
 	if old.Timeline == nil {
 		n.Timeline = nil
 	}
-	if n.WaitsFor = kept(old.WaitsFor, w.WaitsFor); old.Result == "" {
-		n.Result = ""
+	n.WaitsFor = kept(old.WaitsFor, w.WaitsFor)
+	if old.Result == "" && old.ResultBase64 == nil {
+		n.SetResult(nil)
 	}
 	if old.RetryAfter == nil {
 		n.RetryAfter = (*config.Duration)(nil)

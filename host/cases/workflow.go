@@ -95,5 +95,9 @@ func (c *comparison) workflow(want, got *Want) {
 	if want.Result != "" {
 		c.body("result", []byte(want.Result), []byte(got.Result), "result")
 	}
+	if want.ResultBase64 != nil && string(want.ResultBase64) != got.Result {
+		a, b := apart(string(want.ResultBase64), got.Result)
+		c.differ("result_base64", a, b, "result_base64")
+	}
 	c.lines("timeline", want.Timeline, got.Timeline)
 }

@@ -17,7 +17,7 @@ import (
 	"parley/sdk/abi"
 )
 
-const settingsGap = "the plugin's config and secrets at the time, its random numbers, and the exact readings of its clock"
+const settingsGap = "the plugin's config, secrets and limits at the time, its random numbers, and the exact readings of its clock"
 
 // PlainGaps says what the case of a job that is no workflow lacks.
 var PlainGaps = []string{"the answers to HTTP calls and SQL statements, so the case stops at the first that it does not list", "what the job sent", settingsGap}
@@ -43,15 +43,24 @@ func Record(queue string, job *broker.Job, history *journal.Journal) (f *cases.F
 	if job.Input == nil {
 		gaps = append(slices.Clip(gaps), "the properties of its start")
 	}
-	c.Steps[len(c.Steps)-1].Want = ending(job, history != nil)
+	want := ending(job, history != nil)
+	if want == nil {
+		gaps = append(slices.Clip(gaps), "how its last attempt ended")
+	}
+	c.Steps[len(c.Steps)-1].Want = want
 	return f, gaps
+}
+
+// HideInput removes the input that a case has taken from a workflow's journal or a dead letter, and returns that gap.
+func HideInput(f *cases.File) (gap string) {
+	start := &f.Cases[0].Steps[0].Messages[0]
+	start.Content = cases.Content{MessageID: start.MessageID, SessionID: start.SessionID}
+	return "its input and type, which were not kept (jobs.keep_input): add them to the first message as body and message_type"
 }
 
 func ending(job *broker.Job, isWorkflow bool) *cases.Want {
 	want := &cases.Want{}
-	if utf8.Valid(job.Result) {
-		want.Result = string(job.Result)
-	}
+	want.SetResult(job.Result)
 	switch {
 	case job.DeadLettered:
 		want.Outcome, want.Reason = cases.DeadLettered, job.Reason
@@ -89,11 +98,22 @@ func (r *recorder) record() (gaps []string) {
 			}
 		case e.Kind.IsOutcome():
 			r.end(e)
+			if command := r.history.Command(e.Command); !command.IsDialog() && !utf8.Valid(r.dataOf(command, e)) {
+				gaps = append(gaps, "the bytes that "+command.String()+" got, which are not UTF-8")
+			}
 		case e.Kind == journal.KindCancel:
 			r.add(cases.Step{Cancel: true}, r.beforeDeadlines(e.At))
 		}
 	}
 	return gaps
+}
+
+// dataOf returns the result, error or signal that ended a command.
+func (r *recorder) dataOf(command, outcome *journal.Entry) []byte {
+	if command.Kind == journal.KindAwait && outcome.Kind == journal.KindResolved {
+		return r.history.Entries[outcome.SignalIndex()].Data
+	}
+	return outcome.Data
 }
 
 func (r *recorder) begin(n int, command *journal.Entry) {

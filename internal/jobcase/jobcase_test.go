@@ -10,6 +10,26 @@ import (
 	"parley/sdk/abi"
 )
 
+func TestABinaryOutcomeIsNamedAsNotRecorded(t *testing.T) {
+	history := journal.New("o")
+	for _, e := range []journal.Entry{
+		{Kind: journal.KindStart},
+		{Kind: journal.KindStep, Name: "text"},
+		{Kind: journal.KindResolved, Command: 1, Data: []byte("é")},
+		{Kind: journal.KindStep, Name: "image"},
+		{Kind: journal.KindResolved, Command: 2, Data: []byte("\xff")},
+		{Kind: journal.KindAwait, Name: "scan"},
+		{Kind: journal.KindSignal, Name: "scan", Text: "k", Data: []byte("\xfe")},
+		{Kind: journal.KindResolved, Command: 3, Number: 6},
+	} {
+		history.Add(e)
+	}
+	_, gaps := Record("q", &broker.Job{ID: "o", UID: "u", Status: broker.JobCompleted}, history)
+	if got := strings.Join(gaps, "; "); strings.Count(got, "not UTF-8") != 2 || !strings.Contains(got, `"image"`) || !strings.Contains(got, `"scan"`) {
+		t.Errorf("got %s", got)
+	}
+}
+
 // The step takes 9 s, which its mock does not. The signal came in time, and must in the case too.
 func TestEventsKeepTheirOrderWithDeadlines(t *testing.T) {
 	history := journal.New("o")

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"parley"
 	"parley/admin"
 	"parley/api"
 	"parley/broker"
@@ -13,6 +14,7 @@ import (
 	"parley/host/guest"
 	"parley/internal/testkit/compiled"
 	"parley/internal/testkit/tier"
+	"parley/sdk/flow"
 )
 
 func TestAFinishedJobRunsAgainFromItsRecord(t *testing.T) {
@@ -66,6 +68,41 @@ func TestAFinishedJobRunsAgainFromItsRecord(t *testing.T) {
 		replayed, err := a.ReplayDeadLetter(x.ctx, api.ReplayRequest{Path: "in", JobID: id}, other)
 		if x.check(err); (len(replayed.Differences) > 0) != differs || differs && replayed.Result != `"B"` || len(replayed.NotRecorded) == 0 {
 			t.Errorf("%s on another version: %+v", id, replayed.Replay)
+		}
+	}
+}
+
+func TestACaseHasAWorkflowsInputOnlyIfThatWasKept(t *testing.T) {
+	t.Parallel()
+	for keepInput, isKept := range map[string]bool{"on": true, "off": false} {
+		t.Run(keepInput, func(t *testing.T) { checkInputOfCases(newRig(t), keepInput, isKept) })
+	}
+}
+
+func checkInputOfCases(x *rig, keepInput string, isKept bool) {
+	x.config = strings.ReplaceAll(queues, "jobs: {}", "jobs: {keep_input: "+keepInput+"}")
+	x.host(parley.Workflow(func(w *flow.Workflow, input string) (any, error) {
+		switch input {
+		case "private restart":
+			return nil, w.Restart("private")
+		case "private bug":
+			panic("parked")
+		}
+		return flow.Child[any](w, "part", "kids", input).Wait()
+	}), parley.Workflow(func(*flow.Workflow, string) (any, error) { return nil, nil }))
+	wantInput := func(ref api.JobRef) {
+		text, err := admin.New(x.client).JobCase(x.ctx, ref)
+		x.check(err)
+		if strings.Contains(text, "private") != isKept || strings.Contains(text, "its input") == isKept {
+			x.Errorf("%v with keep_input: %s:\n%s", ref, keepInput, text)
+		}
+	}
+	for _, job := range []struct{ id, input, end string }{{"plain", "private", "completed"}, {"again", "private restart", "completed"}, {"bug", "private bug", "failed"}} {
+		x.start(job.id, `"`+job.input+`"`)
+		x.await(job.id, job.end)
+		wantInput(api.JobRef{Queue: "in", ID: job.id})
+		if job.id == "plain" {
+			wantInput(api.JobRef{Queue: "kids", ID: x.onlyJob("kids", broker.JobCompleted).ID})
 		}
 	}
 }

@@ -2,13 +2,9 @@ package plugincmd
 
 import (
 	"context"
-	"errors"
-	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
-	"strings"
 )
 
 // ciCommitVariables name the commit of a run in GitHub Actions, GitLab, CircleCI, Buildkite, Bitbucket, Azure Pipelines and Jenkins.
@@ -33,52 +29,58 @@ func commitOf(ctx context.Context, path string) (string, error) {
 // gitCommitOf returns the checked-out commit of the repository that tracks a file or folder, or "" if none does. An untracked module
 // may have been built from any commit.
 func gitCommitOf(ctx context.Context, path string) (string, error) {
+	root := repositoryOf(path)
+	if root == "" {
+		return "", nil // reading the module reports a wrong path
+	}
+	c, err := openCheckout(ctx, root)
+	if err != nil {
+		return "", err
+	}
+	defer c.close()
+	if c.commit == "" {
+		return "", nil
+	}
+	path = realPath(path)
+	if tracked, err := c.git(ctx, "ls-files", "--", path); err != nil || tracked == "" {
+		return "", err
+	}
+	// A plugin can import from anywhere in the repository, but stray files count only in its own folder.
+	isChanged, err := c.hasChanges(ctx)
+	if err != nil {
+		return "", err
+	}
+	added, err := c.git(ctx, "ls-files", "--others", "--exclude-standard", "--", path)
+	if err != nil {
+		return "", err
+	}
+	if isChanged || added != "" {
+		return c.commit + "-dirty", nil
+	}
+	return c.commit, nil
+}
+
+// realPath returns an absolute path without links, or "" if nothing is there.
+func realPath(path string) string {
 	path, err := filepath.Abs(path)
 	if err == nil {
 		path, err = filepath.EvalSymlinks(path)
 	}
-	if err != nil || !isInRepository(path) {
-		return "", nil // reading the module reports a wrong path
-	}
-	dir, name := path, "."
-	if info, err := os.Stat(path); err == nil && !info.IsDir() {
-		dir, name = filepath.Split(path)
-	}
-	if tracked, err := git(ctx, dir, "ls-files", "--", name); err != nil || tracked == "" {
-		return "", err
-	}
-	commit, err := git(ctx, dir, "rev-parse", "--verify", "HEAD")
 	if err != nil {
-		return "", err
+		return ""
 	}
-	// A plugin can import from anywhere in the repository, but stray files count only in its own folder.
-	changed, err := git(ctx, dir, "status", "--porcelain", "--untracked-files=no")
-	if err != nil {
-		return "", err
-	}
-	added, err := git(ctx, dir, "ls-files", "--others", "--exclude-standard", "--", name)
-	if err != nil {
-		return "", err
-	}
-	if changed != "" || added != "" {
-		commit += "-dirty"
-	}
-	return commit, nil
+	return path
 }
 
-// isInRepository needs no git, so that its absence is reported only where it matters.
-func isInRepository(path string) bool {
-	if _, err := os.Stat(filepath.Join(path, ".git")); err == nil {
-		return true
+// repositoryOf returns the real path of the checkout that has path, or "". It needs no git, so that its absence is reported only where it matters.
+func repositoryOf(path string) string {
+	for dir := realPath(path); dir != ""; dir = filepath.Dir(dir) {
+		if _, err := os.Stat(filepath.Join(dir, ".git")); err == nil {
+			return dir
+		}
+		if dir == filepath.Dir(dir) {
+			break
+		}
 	}
-	parent := filepath.Dir(path)
-	return parent != path && isInRepository(parent)
-}
-
-func git(ctx context.Context, dir string, args ...string) (string, error) {
-	out, err := exec.CommandContext(ctx, "git", append([]string{"-C", dir, "--no-optional-locks", "--literal-pathspecs"}, args...)...).Output()
-	if exit, ok := errors.AsType[*exec.ExitError](err); ok {
-		err = fmt.Errorf("git %s: %s", args[0], strings.TrimSpace(string(exit.Stderr)))
-	}
-	return strings.TrimSpace(string(out)), err
+	return ""
 }

@@ -18,6 +18,8 @@ type toolchain struct{ goroot string }
 // run returns the standard output of the go command in dir.
 func (t *toolchain) run(ctx context.Context, dir string, args ...string) ([]byte, error) {
 	program, env := "go", append(os.Environ(), "GOOS=wasip1", "GOARCH=wasm", "GOWORK=off", "CGO_ENABLED=0", "GOFLAGS=")
+	// Go's index of imports and build tags goes by sizes and times, so it would miss an edit that keeps both.
+	env = append(env, "GODEBUG="+os.Getenv("GODEBUG")+",goindex=0")
 	if t.goroot != "" {
 		program, env = filepath.Join(t.goroot, "bin", "go"), append(env, "GOROOT="+t.goroot, "GOTOOLCHAIN=local")
 	}

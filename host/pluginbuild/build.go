@@ -34,7 +34,7 @@ func Build(ctx context.Context, dir, out string) error {
 
 // Compile is like Build, but returns the module instead of writing it.
 func Compile(ctx context.Context, dir string) ([]byte, error) {
-	return compileWithManifest(ctx, dir, nil)
+	return compileWithManifest(ctx, dir, nil, compile)
 }
 
 // Report describes a build.
@@ -46,11 +46,14 @@ type Report struct {
 
 // CompileAndReport is Compile, and returns a report after an error too.
 func CompileAndReport(ctx context.Context, dir string) (code []byte, report Report, err error) {
-	code, err = compileWithManifest(ctx, dir, &report)
+	code, err = compileWithManifest(ctx, dir, &report, compile)
 	return code, report, err
 }
 
-func compileWithManifest(ctx context.Context, dir string, report *Report) ([]byte, error) {
+// sourceCompiler compiles the sources in dir. It sets report, unless that is nil.
+type sourceCompiler func(ctx context.Context, dir string, report *Report) ([]byte, error)
+
+func compileWithManifest(ctx context.Context, dir string, report *Report, compile sourceCompiler) ([]byte, error) {
 	m, err := Manifest(dir) // first, so that a bad manifest fails before a slow compilation
 	if err != nil {
 		return nil, err

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -19,17 +20,19 @@ type language struct {
 	// compile builds a module from the folder dir, with temp for intermediate files.
 	compile func(ctx context.Context, dir, temp string) ([]byte, error)
 	inputs  inputLister // nil: the compiler reads only the plugin's folder
+	// whyTrusted is the reason why only a trusted folder can be built, or "" if CompileUntrusted builds the language.
+	whyTrusted string
 }
 
 // languages are detected in this order. A language whose marker files also occur in other projects, such as package.json, comes later.
 var languages = []language{
-	{"Go", []string{"go.mod", "*.go"}, compileGo, goInputs},
-	{"Rust", []string{"Cargo.toml"}, compileRust, listedInputs},
-	{"Zig", []string{"*.zig", "src/*.zig"}, compileZig, nil},
-	{"C", []string{"*.c"}, compileC, cInputs},
-	{"TypeScript", typeScriptEntries, compileTypeScript, listedInputs},
-	{"JavaScript", javaScriptEntries, compileTypeScript, listedInputs},
-	{"AssemblyScript", []string{"asconfig.json", "package.json"}, compileAssemblyScript, assemblyScriptInputs},
+	{"Go", []string{"go.mod", "*.go"}, compileGo, goInputs, "go.mod can name any folder, download and toolchain"},
+	{"Rust", []string{"Cargo.toml"}, compileRust, listedInputs, "cargo runs its build scripts and macros"},
+	{"Zig", []string{"*.zig", "src/*.zig"}, compileZig, nil, "its compiler cannot be confined to the folder"},
+	{"C", []string{"*.c"}, compileC, cInputs, "#include can read any file"},
+	{"TypeScript", typeScriptEntries, compileTypeScript, listedInputs, ""},
+	{"JavaScript", javaScriptEntries, compileTypeScript, listedInputs, ""},
+	{"AssemblyScript", []string{"asconfig.json", "package.json"}, compileAssemblyScript, assemblyScriptInputs, "the folder can bring its own asc and transforms, which would run"},
 }
 
 // languageOf is the language of a folder; false when it holds none of their files.
@@ -67,7 +70,7 @@ func compile(ctx context.Context, dir string, report *Report) ([]byte, error) {
 	}
 	l, found := languageOf(dir)
 	if !found {
-		return nil, fmt.Errorf("plugin folder %s: it contains no plugin: give a folder with Go files, Cargo.toml, main.zig, .c files, handler.ts, handler.js or asconfig.json; for a prebuilt module, add module: FILE.wasm to its plugin.yaml", dir)
+		return nil, errNoPlugin(dir)
 	}
 	shown := dir
 	dir, err := filepath.Abs(dir)
@@ -96,6 +99,10 @@ func compile(ctx context.Context, dir string, report *Report) ([]byte, error) {
 	return nil, fmt.Errorf("plugin folder %s does not compile: %w", shown, err)
 }
 
+func errNoPlugin(dir string) error {
+	return fmt.Errorf("plugin folder %s: it contains no plugin: give a folder with Go files, Cargo.toml, main.zig, .c files, handler.ts, handler.js or asconfig.json; for a prebuilt module, add module: FILE.wasm to its plugin.yaml", dir)
+}
+
 // missingError names a tool that is needed to compile a language and is not installed.
 type missingError struct{ what, install string }
 
@@ -107,6 +114,9 @@ type tool struct {
 	dir     string         // where it runs
 	env     []string       // in addition to this process's environment
 	errors  *regexp.Regexp // matches the relevant lines of its output
+	stdout  io.Writer      // nil: it counts as diagnostics
+	// isIsolated gives it no other variables than env, and ends its child processes with it.
+	isIsolated bool
 }
 
 // run runs the tool. Its error holds the tool's diagnostics on one line.
@@ -115,7 +125,14 @@ func (t tool) run(ctx context.Context, args ...string) error {
 	cmd.Dir, cmd.Env = t.dir, append(os.Environ(), t.env...)
 	var said bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &said, &said
-	err := cmd.Run()
+	if t.stdout != nil {
+		cmd.Stdout = t.stdout
+	}
+	run := (*exec.Cmd).Run
+	if t.isIsolated {
+		cmd.Env, run = t.env, runWithChildren
+	}
+	err := run(cmd)
 	if err == nil {
 		return nil
 	}

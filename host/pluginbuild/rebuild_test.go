@@ -212,7 +212,7 @@ func TestEachInputChangesARustModule(t *testing.T) {
 	t.Parallel()
 	p := rustProject(t)
 	p.last = p.build()
-	p.wantReuse("*.rlib", "p/src/lib.rs", "1000", "2000")
+	p.wantReuse("libvendored-*.rlib", "p/src/lib.rs", "1000", "2000")
 	for _, c := range []struct {
 		input, file, old, new string
 		keepTime              bool
@@ -228,18 +228,151 @@ func TestEachInputChangesARustModule(t *testing.T) {
 	}
 }
 
-func TestAFileThatOnlyAMacroReadsChangesARustModule(t *testing.T) {
+// cargo is told of none of these files.
+func TestAFileThatOnlyAMacroOrABuildScriptReadsChangesARustModule(t *testing.T) {
 	t.Parallel()
+	const script = `fn main() {
+		println!("cargo:rerun-if-changed=build.rs");
+		println!("cargo:rustc-env=WORD={}", std::fs::read_to_string("FILE").unwrap());
+	}`
 	p := newProject(t, map[string]string{
-		"p/Cargo.toml":    "[package]\nname = \"p\"\nversion = \"0.1.0\"\n[lib]\ncrate-type = [\"cdylib\"]\n[dependencies]\nread = { path = \"../read\" }\n",
-		"p/src/lib.rs":    `extern crate read; #[no_mangle] pub extern "C" fn n() -> i32 { read::number!() }`,
-		"p/number.txt":    "1",
+		"p/Cargo.toml": "[package]\nname = \"p\"\nversion = \"0.1.0\"\n[lib]\ncrate-type = [\"cdylib\"]\n" +
+			"[dependencies]\nread = { path = \"../read\" }\nnear = { path = \"../near\" }\n",
+		"p/src/lib.rs": `extern crate read; extern crate near;
+			#[no_mangle] pub extern "C" fn n() -> usize { read::number!() + near::WORD.len() + env!("WORD").len() }`,
+		"p/build.rs":      strings.Replace(script, "FILE", ".hidden", 1),
+		"near/Cargo.toml": "[package]\nname = \"near\"\nversion = \"0.1.0\"\n",
+		"near/build.rs":   strings.Replace(script, "FILE", "../near.txt", 1),
+		"near/src/lib.rs": `pub const WORD: &str = env!("WORD");`,
 		"read/Cargo.toml": "[package]\nname = \"read\"\nversion = \"0.1.0\"\n[lib]\nproc-macro = true\n",
+		"read/build.rs":   strings.Replace(script, "FILE", "../read.txt", 1),
 		"read/src/lib.rs": `extern crate proc_macro; use proc_macro::TokenStream;
-			#[proc_macro] pub fn number(_: TokenStream) -> TokenStream { std::fs::read_to_string("number.txt").unwrap().parse().unwrap() }`,
+			#[proc_macro] pub fn number(_: TokenStream) -> TokenStream {
+				(std::fs::read_to_string("../macro.txt").unwrap() + env!("WORD")).parse().unwrap()
+			}`,
+		"p/.hidden": "1", "near.txt": "1", "read.txt": "1", "macro.txt": "1",
 	})
 	p.last = p.build()
-	p.wantReuse("libread-*.so", "p/number.txt", "1", "2")
+	for _, file := range []string{"p/.hidden", "near.txt", "read.txt", "macro.txt"} {
+		p.replace(file, "1", "22", true)
+		p.wantChange(file)
+	}
+}
+
+// Each edit keeps the file's size and time.
+func TestEachInputChangesAModuleOfTheOtherLanguages(t *testing.T) {
+	for language, files := range map[string]map[string]string{
+		"C": {
+			"p/main.c": "#include \"own.h\"\n#include \"../far.h\"\nint b(void); __attribute__((export_name(\"n\"))) int n(void) { return 111 + OWN + FAR + b(); }",
+			"p/b.c":    "int b(void) { return 111; }", "p/own.h": "#define OWN 111", "far.h": "#define FAR 111",
+		},
+		"Zig": {
+			"p/main.zig": `export fn n() i32 { return 111 + @import("b.zig").n + @as(i32, @embedFile("text")[0]); }`,
+			"p/b.zig":    "pub const n = 111;", "p/text": "111",
+		},
+		"AssemblyScript": {
+			"p/index.ts":      `import { far } from "../far"; export function n(): i32 { return 111 + far; }`,
+			"p/asconfig.json": `{"entries": ["index.ts"], "options": {"initialMemory": 111}}`, "far.ts": "export const far = 111;",
+		},
+	} {
+		t.Run(language, func(t *testing.T) {
+			t.Parallel()
+			p := newProject(t, files)
+			p.last = p.build()
+			for file := range files {
+				p.replace(file, "111", "222", true)
+				p.wantChange(file)
+			}
+		})
+	}
+}
+
+// The cache is Go's own. A clean build starts from a copy of one that has only the standard library.
+func TestEachInputChangesAGoModule(t *testing.T) {
+	p := newProject(t, map[string]string{
+		"p/go.mod":  "module p\ngo 1.24\nrequire far v0.0.0\nreplace far => ../far1\n",
+		"p/main.go": "package main\nimport (_ \"embed\"; \"far\")\n//go:embed text\nvar text string\nvar word = \"111\"\nfunc main() { println(text, word, far.Word) }",
+		"p/text":    "111", "far1/tagged.go": "//go:build wasip2\n\npackage far\nfunc init() { println() }",
+		"far1/go.mod": "module far", "far1/a.go": `package far; const Word = "111"`,
+		"far2/go.mod": "module far", "far2/a.go": `package far; const Word = "other"`,
+	})
+	// Go indexes only files that are some seconds old.
+	eachFile(p.root, nil, func(path string, _ fs.FileInfo) { _ = os.Chtimes(path, time.Time{}, time.Now().Add(-time.Hour)) })
+	library := t.TempDir()
+	t.Setenv("GOCACHE", library)
+	if _, err := Compile(t.Context(), folder(t, map[string]string{"main.go": "package main\nimport _ \"embed\"\nfunc main() { println() }"})); err != nil {
+		t.Fatal(err)
+	}
+	buildWith := func(cache string) []byte {
+		t.Setenv("GOCACHE", cache)
+		return p.build()
+	}
+	cleanCache := func() string {
+		cache := t.TempDir()
+		if err := os.CopyFS(cache, os.DirFS(library)); err != nil {
+			t.Fatal(err)
+		}
+		return cache
+	}
+	kept := cleanCache()
+	last := buildWith(kept)
+	for _, c := range [][3]string{{"far1/tagged.go", "wasip2", "wasip1"}, {"p/main.go", "111", "222"}, {"p/text", "111", "222"}, {"far1/a.go", "111", "222"}, {"p/go.mod", "far1", "far2"}} {
+		p.replace(c[0], c[1], c[2], true)
+		cached := buildWith(kept)
+		if bytes.Equal(cached, last) || !bytes.Equal(cached, buildWith(cleanCache())) {
+			t.Errorf("%s: the module is the same as before, or not that of a clean build", c[0])
+		}
+		last = cached
+	}
+}
+
+// A package looks for each of these, and does without until it is there.
+func TestAnOptionalImportThatAppearsChangesATypeScriptModule(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct{ specifier, existing, added string }{
+		{"@scope/late", "@scope/other/index.js", "@scope/late/index.js"},
+		{"other/late", "other/index.js", "other/late.js"},
+		{"./deep/late", "seeker/deep/other.js", "seeker/deep/late.js"},
+	} {
+		p := newProject(t, map[string]string{
+			"p/handler.ts":                   `import load from "seeker"; export default () => load()`,
+			"p/node_modules/seeker/index.js": `module.exports = () => require("` + c.specifier + `")`, "p/node_modules/" + c.existing: "",
+		})
+		p.settle()
+		p.last = p.build()
+		p.replace("p/node_modules/"+c.added, "", `module.exports = "found"`, false)
+		p.wantChange(c.specifier)
+	}
+}
+
+func TestAWorkspacesPackageGetsTheBuildOfAnInstalledOne(t *testing.T) {
+	t.Parallel()
+	p := newProject(t, map[string]string{
+		"p/package.json": `{"parley": {"compatibility": "0.9", "builds": {}}}`, "node_modules/@team/.keep": "",
+		"p/handler.ts":      `import { kind } from "@team/twin"; export default () => "own-1" + kind`,
+		"twin/package.json": `{"exports": {"browser": "./web.js", "node": "./node.js"}}`,
+		"twin/node.js":      `export const kind = "node"`, "twin/web.js": `export const kind = "web"`,
+	})
+	if err := os.Symlink("../../twin", filepath.Join(p.root, "node_modules/@team/twin")); err != nil {
+		t.Fatal(err)
+	}
+	want := func(file, warning string) {
+		t.Helper()
+		p.settle()
+		code, report, err := CompileAndReport(t.Context(), p.dir())
+		if err != nil || !bytes.Contains(code, []byte("twin/"+file)) || !strings.Contains(report.Warning, warning) {
+			t.Errorf("want %s and the warning %q, got %q and %v", file, warning, report.Warning, err)
+		}
+	}
+	want("node.js", "")
+	p.wantReuse("packages-*", "p/handler.ts", "own-1", "own-2")
+	p.replace("p/package.json", "{}", `{"@team/twin": "browser"}`, false)
+	want("web.js", "")
+	p.replace("twin/node.js", "export", `import "node:net"; export`, false)
+	p.replace("p/package.json", "browser", "node", false)
+	want("node.js", "packages (@team/twin) import Node modules")
+	p.replace("p/package.json", `"@team/twin": "node"`, "", false)
+	want("web.js", "@team/twin gets its browser build")
 }
 
 func TestABadCacheGivesTheRightModule(t *testing.T) {
@@ -254,7 +387,7 @@ func TestABadCacheGivesTheRightModule(t *testing.T) {
 					t.Errorf("%s: another module, or %v", situation, err)
 				}
 			}
-			eachFile(cache, func(name string) bool { return name == "target.json" }, func(path string, info fs.FileInfo) { _ = os.Truncate(path, info.Size()/2) })
+			eachFile(cache, func(name string) bool { return name == "crates.json" }, func(path string, info fs.FileInfo) { _ = os.Truncate(path, info.Size()/2) })
 			check("damaged")
 			_ = os.RemoveAll(cache)
 			var builds sync.WaitGroup

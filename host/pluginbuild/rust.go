@@ -4,6 +4,8 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"io"
+	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -26,7 +28,6 @@ var (
 type rustBuild struct {
 	cargo  tool
 	target string
-	name   string // of the package; "" if its manifest is invalid or only has a workspace
 }
 
 // compileRust compiles a package of cargo whose library is a cdylib.
@@ -52,23 +53,23 @@ func compileRust(ctx context.Context, dir, temp string) ([]byte, error) {
 	return b.build(ctx, filepath.Join(temp, "target"), temp)
 }
 
+// cargoIn returns a cargo that keeps all intermediate files in targetDir, even if the user's config names a folder for those.
+func (b rustBuild) cargoIn(targetDir string) tool {
+	cargo := b.cargo
+	cargo.env = append(slices.Clone(cargo.env), "CARGO_BUILD_BUILD_DIR="+targetDir)
+	return cargo
+}
+
 // build compiles into targetDir, and lists the inputs in temp.
 func (b rustBuild) build(ctx context.Context, targetDir, temp string) ([]byte, error) {
-	modules := func() []string {
-		found, _ := filepath.Glob(filepath.Join(escape(targetDir), b.target, "release", "*.wasm")) // the pattern is valid
-		return found
-	}
-	for _, earlier := range modules() { // it may have another name by now
-		if err := os.Remove(earlier); err != nil {
-			return nil, err
-		}
-	}
-	err := b.cargo.run(ctx, "build", "--release", "--lib", "--message-format=short", "--target="+b.target, "--target-dir="+targetDir)
+	const format = "--message-format=json-render-diagnostics,json-diagnostic-short" // errors stay text
+	err := b.cargoIn(targetDir).run(ctx, "build", "--release", "--lib", format, "--target="+b.target, "--target-dir="+targetDir)
 	_ = os.WriteFile(filepath.Join(temp, inputsFile), []byte(strings.Join(b.inputs(targetDir, err), "\n")), 0o600) // only dev reads it
 	if err != nil {
 		return nil, err
 	}
-	if found := modules(); len(found) == 1 {
+	found, _ := filepath.Glob(filepath.Join(escape(targetDir), b.target, "release", "*.wasm")) // the pattern is valid
+	if len(found) == 1 {
 		return os.ReadFile(found[0])
 	}
 	return nil, errors.New(`it made no module: Cargo.toml needs crate-type = ["cdylib"] under [lib]`)
@@ -87,7 +88,7 @@ func findRust(ctx context.Context, dir string) (rustBuild, error) {
 			continue
 		}
 		// Incremental code depends on the builds before it.
-		b := rustBuild{cargo: tool{program: cargo, dir: dir, env: []string{"RUSTC=" + rustc, "CARGO_INCREMENTAL=0"}, errors: complaintsRust}}
+		b := rustBuild{cargo: tool{program: cargo, dir: dir, env: []string{"RUSTC=" + rustc, "CARGO_INCREMENTAL=0"}, stdout: io.Discard, errors: complaintsRust}}
 		targets, err := b.readManifest(ctx)
 		if err != nil {
 			return b, err
@@ -105,14 +106,13 @@ func findRust(ctx context.Context, dir string) (rustBuild, error) {
 	return rustBuild{}, missing
 }
 
-// readManifest sets the package's name, and returns the targets that suit it.
-func (b *rustBuild) readManifest(ctx context.Context) (targets []string, err error) {
+// readManifest returns the targets that suit the package.
+func (b rustBuild) readManifest(ctx context.Context) (targets []string, err error) {
 	cmd := exec.CommandContext(ctx, b.cargo.program, "metadata", "--no-deps", "--format-version=1")
 	cmd.Dir, cmd.Env = b.cargo.dir, append(os.Environ(), b.cargo.env...)
 	text, err := cmd.Output()
 	var workspace struct {
 		Packages []struct {
-			Name     string
 			Manifest string `json:"manifest_path"`
 			Metadata map[string]json.RawMessage
 		}
@@ -126,7 +126,6 @@ func (b *rustBuild) readManifest(ctx context.Context) (targets []string, err err
 		if manifest, _ := os.Stat(p.Manifest); !os.SameFile(manifest, own) {
 			continue
 		}
-		b.name = p.Name
 		if table := p.Metadata["parley"]; table != nil {
 			err = json.Unmarshal(table, &settings)
 		}
@@ -175,9 +174,8 @@ var makePath = regexp.MustCompile(`(?:\\ |\S)+`)
 
 // sources returns the files that the dependency files of rustc and cargo list, as absolute paths.
 func (b rustBuild) sources(targetDir string) (sources []string) {
-	for _, folder := range []string{b.target + "/release", b.target + "/release/deps", "release/deps", "release/build/*"} {
-		files, _ := filepath.Glob(filepath.Join(escape(targetDir), folder, "*.d")) // the pattern is valid
-		for _, file := range files {
+	eachFile(targetDir, nil, func(file string, _ fs.FileInfo) {
+		if filepath.Ext(file) == ".d" {
 			rules, _ := os.ReadFile(file)
 			rule, _, _ := strings.Cut(string(rules), "\n") // the others have the same prerequisites, or none
 			_, prerequisites, _ := strings.Cut(rule, ": ")
@@ -188,7 +186,7 @@ func (b rustBuild) sources(targetDir string) (sources []string) {
 				}
 			}
 		}
-	}
+	})
 	slices.Sort(sources)
 	return slices.Compact(sources)
 }

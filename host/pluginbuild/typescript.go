@@ -53,9 +53,6 @@ func isAssemblyScript(dir string) bool {
 
 // compileTypeScript bundles a plugin with its npm packages and links it with the JavaScript engine. The work is done by sdk/typescript/build.
 func compileTypeScript(ctx context.Context, dir, temp string) ([]byte, error) {
-	if _, err := exec.LookPath("node"); err != nil {
-		return nil, &missingError{"a plugin in TypeScript or JavaScript needs Node.js 18 or later to build, and there is no node on PATH", "apt-get install nodejs npm"}
-	}
 	toolchain, err := installToolchain(ctx, temp)
 	if err != nil {
 		return nil, err
@@ -64,16 +61,30 @@ func compileTypeScript(ctx context.Context, dir, temp string) ([]byte, error) {
 	// The script opens no connection, and loading extra certificates would take a third of its time.
 	// The rest trades memory for fewer garbage collections, in esbuild and in Node.
 	node := tool{program: "node", dir: dir, env: []string{"NODE_EXTRA_CA_CERTS=", "GOGC=400"}, errors: complaintsScript}
-	script, entry := filepath.Join(toolchain, "sdk", "typescript", "build", "build.mjs"), firstFile(dir, slices.Concat(typeScriptEntries, javaScriptEntries)...)
 	cache, release := holdCache(ctx, dir)
 	defer release()
-	if err := node.run(ctx, "--min-semi-space-size=32", script, dir, entry, out, cache); err != nil {
-		if isCrash := !strings.HasPrefix(err.Error(), "error: "); isCrash && ctx.Err() == nil && !strings.HasPrefix(toolchain, temp) {
+	if err := node.run(ctx, "--min-semi-space-size=32", buildScript(toolchain, "build.mjs"), dir, scriptEntry(dir), out, cache); err != nil {
+		mistakes, isMistake := scriptMistakes(err)
+		if !isMistake && ctx.Err() == nil && !strings.HasPrefix(toolchain, temp) {
 			return nil, fmt.Errorf("%w; if the build tools are damaged, delete %s, and the next build installs them again", err, filepath.Dir(toolchain))
 		}
-		return nil, errors.New(strings.ReplaceAll(strings.TrimPrefix(err.Error(), "error: "), "; error: ", "; "))
+		return nil, errors.New(mistakes)
 	}
 	return os.ReadFile(out)
+}
+
+func buildScript(toolchain, name string) string {
+	return filepath.Join(toolchain, "sdk", "typescript", "build", name)
+}
+
+func scriptEntry(dir string) string {
+	return firstFile(dir, slices.Concat(typeScriptEntries, javaScriptEntries)...)
+}
+
+// scriptMistakes returns the text of the build script's failure, and whether that is about the plugin. Otherwise the script has crashed.
+func scriptMistakes(err error) (text string, isMistake bool) {
+	text, isMistake = strings.CutPrefix(err.Error(), "error: ")
+	return strings.ReplaceAll(text, "; error: ", "; "), isMistake
 }
 
 // installing keeps parallel builds from each downloading the same packages.
@@ -82,6 +93,9 @@ var installing sync.Mutex
 // installToolchain returns the folder of the SDK's sources in the user's cache, below the npm packages that they need. Without a writable cache it
 // installs both in temp.
 func installToolchain(ctx context.Context, temp string) (string, error) {
+	if _, err := exec.LookPath("node"); err != nil {
+		return "", &missingError{"a plugin in TypeScript or JavaScript needs Node.js 18 or later to build, and there is no node on PATH", "apt-get install nodejs npm"}
+	}
 	installing.Lock()
 	defer installing.Unlock()
 	packages, sources, err := toolchainFiles()

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"os"
 	"os/exec"
 	"slices"
 	"strings"
@@ -115,6 +116,24 @@ func TestAVersionHasTheCommitOfATrackedModule(t *testing.T) {
 	t.Setenv("CI_COMMIT_SHA", "0123abc")
 	wantCommit(module("untracked", "5"), "0123abc")
 	wantCommit(module("tracked", "6"), head+"-dirty")
+
+	// A customer's upload has neither its repository's commit nor that of the operator's CI run.
+	d.must("plugin", "deploy", "shop", "--file", module("tracked", "7"), "--untrusted")
+	if got := d.must("plugin", "history", "shop").lines(t)[0]["commit"]; got != "" {
+		t.Errorf("an untrusted module has the commit %q", got)
+	}
+}
+
+func TestAnUntrustedDeployReadsNothingOutside(t *testing.T) {
+	t.Parallel()
+	d := deployments(t)
+	upload, other := t.TempDir(), d.module("other", variant(handlerModule(1, "parley_handle"), "2"))
+	if err := os.Symlink(other, upload+"/m.wasm"); err != nil {
+		t.Fatal(err)
+	}
+	d.refused(2, []string{"plugin", "deploy", "shop", "--untrusted", "--file", upload + "/m.wasm"}, "is a link")
+	d.refused(2, []string{"plugin", "deploy", "shop", "--untrusted", "--dir", upload}, "leads outside the folder")
+	d.refused(2, []string{"plugin", "build", upload, "--untrusted", "--out", upload + "/out.wasm"}, "leads outside the folder")
 }
 
 func TestNeitherARollbackNorAReloadFollowsUpAFailedPromotion(t *testing.T) {

@@ -1,5 +1,5 @@
 // Lets the runtime observe the awaits of workflows and of plugins with spans or AsyncLocalStorage.
-import { transform } from "esbuild";
+import { transform } from "./bundler.mjs";
 import { mayOpenSpans } from "./telemetry.mjs";
 import { mayRace, WORKFLOW_CALL } from "./workflow.mjs";
 

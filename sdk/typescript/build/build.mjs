@@ -4,6 +4,7 @@ import { readFileSync, realpathSync, writeFileSync } from "node:fs";
 import { setFlagsFromString } from "node:v8";
 import { linkAssets } from "./assets.mjs";
 import { BRIDGE, bundlePlugin, bundleSdk } from "./bundle.mjs";
+import { isUntrusted } from "./bundler.mjs";
 import { cached, PluginCache } from "./cache.mjs";
 import { buildEngine, nativeNames, toBytecode } from "./engine.mjs";
 import { BuildError } from "./errors.mjs";
@@ -75,15 +76,13 @@ async function setupForHttp(polyfills, { hasScopes, areTracked }) {
 }
 
 /**
- * @param {string} linked
- * @param {number} firstPage the number of the source's first page in the payload
- * @param {import("./sources.mjs").Helpers} helpers
- * @param {PluginCache} cache
+ * Runs a step whose failure is a mistake in the plugin.
+ * @template Result
+ * @param {() => Result} step
  */
-async function compilePlugin(linked, firstPage, helpers, cache) {
+async function compiling(step) {
   try {
-    const { code, functions } = analyze(linked, helpers, cache);
-    return { code, ...functionSources(code, functions, firstPage, cache), bytecode: await toBytecode(code, "<bundle>", "module") };
+    return await step();
   } catch (error) {
     throw new BuildError(`the engine cannot compile the bundle: ${/** @type {Error} */ (error).message}`);
   }
@@ -114,18 +113,21 @@ try {
   if (globals.hasMessaging) prelude += `Object.assign(globalThis, ${(await bundleSdk("web/messaging.ts")).replaceAll("\n", "")});`;
   const ofSdk = [...polyfills, ...(await localeData(unlinked))];
   const { code: linked, parts: assets } = linkAssets(unlinked, FIRST_POLYFILL + ofSdk.length, BRIDGE);
-  const { code, bytecode, table, pages } = await compilePlugin(prelude + linked, FIRST_POLYFILL + ofSdk.length + assets.length, helpers, cache);
+  const { code, functions } = await compiling(() => analyze(prelude + linked, helpers, cache));
+  const { table, pages } = functionSources(code, functions, FIRST_POLYFILL + ofSdk.length + assets.length, cache);
   const ownCode = code.slice(prelude.length);
   const omitted = Object.entries({ ...privileged, ...ofWorkflows, ...ofOutput }).flatMap(([name, method]) => (method.test(ownCode) ? [] : [name]));
   if (!usesOpenTelemetry(bundle)) omitted.push(...TELEMETRY_FUNCTIONS);
   if (!hasFiles) omitted.push("files");
   const engine = await cached(["engine", ...omitted].join("-"), async () => buildEngine(await compileRuntime(), omitted));
   const setup = hasHttp ? await setupForHttp(polyfills, promises) : undefined;
+  // The engine sees the plugin's code last, so that this code cannot affect what is cached for all plugins.
+  const bytecode = await compiling(() => toBytecode(code, "<bundle>", "module"));
   writeFileSync(out, finishModule(engine, [bytecode, lines, files, table, ...ofSdk, ...assets, ...pages], polyfills, setup));
 } catch (error) {
   if (!(error instanceof BuildError)) throw error;
   for (const line of error.message.split("\n")) console.error(`error: ${line}`);
   process.exitCode = 1;
 } finally {
-  writeFileSync(`${out}.inputs`, listInputs(realpathSync(dir)).join("\n"));
+  if (!isUntrusted) writeFileSync(`${out}.inputs`, listInputs(realpathSync(dir)).join("\n"));
 }

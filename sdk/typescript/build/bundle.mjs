@@ -1,12 +1,12 @@
 // Bundles a plugin, the runtime and the polyfills with esbuild.
 import { resolve } from "node:path";
 import { fileURLToPath } from "node:url";
-import { build } from "esbuild";
 import { searchedGlobals } from "../frozen/globals.mjs";
 import { Searches } from "../frozen/searches.mjs";
 import { adaptedClients } from "./adapters.mjs";
 import { assets } from "./assets.mjs";
 import { prepareAwaits } from "./awaits.mjs";
+import { build } from "./bundler.mjs";
 import { isOfPackage, onlyFiles, packageOf, rewriteFiles, rootOf } from "./chunks.mjs";
 import { ENVIRONMENT, environmentPrelude, PRODUCTION, productionPackages } from "./environment.mjs";
 import { BuildError } from "./errors.mjs";
@@ -16,6 +16,7 @@ import { recordInputs } from "./inputs.mjs";
 import { checkLocale, LOCALE_MARK } from "./intl/index.mjs";
 import { courseOf, recall, remember } from "./lastbuild.mjs";
 import { fileTable, lineTable } from "./lines.mjs";
+import { resetLinked } from "./linked.mjs";
 import { LOCATION_MARKS, withLocation, withRootAsTarget } from "./locations.mjs";
 import { isSupplied, nodeModules, searchStreamsIn, usedMembers } from "./modules.mjs";
 import { createdRequires, withNodeErrors } from "./requires.mjs";
@@ -122,6 +123,7 @@ function rejectNamesForBrowsers({ lackedNames, chosen, browser }) {
 async function bundleWithStubs(dir, entry, { isExplicit, builds }, known) {
   const stdin = { contents: `import * as plugin from ${JSON.stringify(`./${entry}`)}; ${BRIDGE}.register(plugin);`, resolveDir: dir, sourcefile: "parley:entry" };
   const options = { ...common, absWorkingDir: dir, stdin, format: /** @type {const} */ ("esm"), outfile: "bundle.js" };
+  resetLinked(dir, known?.surveys.linked);
   const surveys = known?.surveys ?? (await surveyVariants(options, builds));
   if (isExplicit) rejectNamesForBrowsers(surveys);
   const searches = isExplicit ? undefined : new Searches(surveys, dir);

@@ -1,16 +1,20 @@
 // Rewrites a bundle one source file at a time.
+import { linkedPackages, linkedRootOf } from "./linked.mjs";
 
 /** @param {string} file */
-export const isOfPackage = (file) => /(?:^|[\\/:])node_modules[\\/]/.test(file);
+export const isInstalled = (file) => /(?:^|[\\/:])node_modules[\\/]/.test(file);
 
 /** @param {string} file */
-export const packageOf = (file) => file.replaceAll("\\", "/").replace(/.*node_modules\/((?:@[^/]+\/)?[^/]+).*/, "$1");
+export const isOfPackage = (file) => isInstalled(file) || linkedRootOf(file) !== "";
+
+/** @param {string} file */
+export const packageOf = (file) => linkedPackages.get(rootOf(file)) ?? file.replaceAll("\\", "/").replace(/.*node_modules\/((?:@[^/]+\/)?[^/]+).*/, "$1");
 
 /**
  * Returns the folder of a file's package.
  * @param {string} file
  */
-export const rootOf = (file) => /^.*node_modules[\\/](?:@[^\\/]+[\\/])?[^\\/]+/.exec(file)?.[0] ?? "";
+export const rootOf = (file) => /^.*node_modules[\\/](?:@[^\\/]+[\\/])?[^\\/]+/.exec(file)?.[0] ?? linkedRootOf(file);
 
 /**
  * @param {string} bundle in which a comment with its name precedes each file

@@ -1,6 +1,6 @@
 // Gives NODE_ENV to packages when they are built, and to the plugin's own code when it runs.
 import { readFileSync } from "node:fs";
-import { transform } from "esbuild";
+import { transform } from "./bundler.mjs";
 import { packageOf } from "./chunks.mjs";
 import { withPlainRequire } from "./requires.mjs";
 

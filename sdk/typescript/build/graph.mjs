@@ -1,11 +1,12 @@
 // Finds out which files a plugin would consist of for browsers, and which for Node.
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync, readFileSync, realpathSync } from "node:fs";
 import { createRequire, isBuiltin } from "node:module";
-import { join, resolve } from "node:path";
-import { build } from "esbuild";
+import { dirname, join, resolve } from "node:path";
 import { assets } from "./assets.mjs";
+import { build } from "./bundler.mjs";
 import { memoized } from "./cache.mjs";
-import { isOfPackage, packageOf, rootOf } from "./chunks.mjs";
+import { isInstalled, isOfPackage, packageOf, rootOf } from "./chunks.mjs";
+import { isWithin, linkedPackages } from "./linked.mjs";
 
 /** @typedef {{specifier: string, kind: string, file: string | undefined}} Import It has no file if it is a Node module, or was not found. */
 /** @typedef {Map<string, Import[]>} Graph by absolute path */
@@ -22,6 +23,9 @@ export const manifestOf = memoized((folder) => {
 /** @param {string} file */
 export const manifestFor = (file) => (isOfPackage(file) ? manifestOf(rootOf(file)) : {});
 
+/** @type {(dir: string) => string} Returns the nearest folder with a package.json. */
+export const projectOf = memoized((dir) => (existsSync(join(dir, "package.json")) || dirname(dir) === dir ? dir : projectOf(dirname(dir))));
+
 const COMMENT_LINE = /^[ \t]*(?:\/\/|\* ).*/gm;
 
 /** Returns a script without its lines of comments, and "" for any other file. */
@@ -31,8 +35,35 @@ const PACKAGE_NAME = /^(?:@[^/]+\/)?[^./#][^/:]*$/;
 
 const exists = memoized(existsSync);
 
-/** @param {import("esbuild").OnResolveArgs} args whose path is the name of a package */
-const installedFolder = ({ path, importer }) => createRequire(importer).resolve.paths(path)?.map((modules) => join(modules, path)).find(exists);
+/**
+ * Returns the folders in which a file's import looks for its package, nearest first.
+ * @param {{path: string, importer: string}} args
+ */
+export function packageFolders({ path, importer }) {
+  const name = packageOf(`node_modules/${path}`);
+  return PACKAGE_NAME.test(name) ? (createRequire(importer).resolve.paths(name) ?? []).map((modules) => join(modules, name)) : [];
+}
+
+/** @param {{path: string, importer: string}} args */
+export const installedFolder = (args) => packageFolders(args).find(exists);
+
+export const hasVariantsIn = memoized((root) => {
+  const { browser, exports, imports } = manifestOf(root);
+  return Boolean(browser) || /"(?:browser|node)":/.test(JSON.stringify([exports, imports]));
+});
+
+const realFolder = memoized((folder) => realpathSync(folder));
+
+/**
+ * Records the package of an import if linked.mjs has to know it.
+ * @param {import("esbuild").OnResolveArgs} args
+ * @param {string} dir the plugin's folder, which may be in a linked package itself
+ */
+function noteIfLinked(args, dir) {
+  const folder = args.namespace === "file" && !args.path.startsWith(".") && installedFolder(args);
+  const root = folder && realFolder(folder);
+  if (root && root !== folder && !isInstalled(root) && !isWithin(dir, root) && hasVariantsIn(root)) linkedPackages.set(root, packageOf(folder));
+}
 
 /** @type {import("esbuild").Plugin} For browsers the bundler does this itself: import takes a package's `module`, and require its `main`. */
 const requireMain = {
@@ -77,6 +108,7 @@ export async function survey(options) {
     setup(bundler) {
       const filter = [...external].some((path) => path.startsWith(".")) ? /^/ : /^[^.]/;
       bundler.onResolve({ filter }, (args) => {
+        noteIfLinked(args, options.absWorkingDir);
         // Finding that out here saves a second run.
         const isAbsent = () => isOfPackage(args.importer) && PACKAGE_NAME.test(args.path) && !installedFolder(args);
         return isBuiltin(args.path) || external.has(args.path) || isAbsent() ? { external: true } : undefined;

@@ -1,5 +1,5 @@
 // Finds at build time that a plugin exports no handler. Only its start can tell whether an export is a function.
-import { build } from "esbuild";
+import { build } from "./bundler.mjs";
 
 /**
  * Reports whether the entry file certainly exports neither a default nor batch.

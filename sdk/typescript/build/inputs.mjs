@@ -2,6 +2,8 @@
 import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { dirname, isAbsolute, join, resolve } from "node:path";
+import { isUntrusted } from "./bundler.mjs";
+import { isWithin } from "./linked.mjs";
 
 /** @type {Set<string>} */
 export const loadedFiles = new Set();
@@ -13,7 +15,12 @@ let errors = [];
 export const recordInputs = {
   name: "inputs",
   setup(bundler) {
-    bundler.onLoad({ filter: /^/, namespace: "file" }, ({ path }) => void loadedFiles.add(path));
+    bundler.onLoad({ filter: /^/, namespace: "file" }, ({ path }) => {
+      loadedFiles.add(path);
+      // The toolchain has to be visible to the bundler, but its files are not the plugin's to import.
+      const isForbidden = isUntrusted && !isWithin(path, bundler.initialOptions.absWorkingDir ?? "");
+      return isForbidden ? { errors: [{ text: "imports a file outside the plugin's folder" }] } : undefined;
+    });
     bundler.onEnd((result) => {
       errors = result.errors;
     });

@@ -1,11 +1,13 @@
 // Lets a build skip what the last one has found out about the plugin's packages: their two graphs, and the imports that need stubs. That holds
 // while no file of a package changes, and the plugin's own scripts import and export the same.
 import { statSync } from "node:fs";
-import { basename, extname, join } from "node:path";
-import { build } from "esbuild";
+import { basename, dirname, extname, join, resolve } from "node:path";
+import { build, isUntrusted } from "./bundler.mjs";
 import { digestOf } from "./cache.mjs";
 import { isOfPackage } from "./chunks.mjs";
+import { installedFolder, packageFolders } from "./graph.mjs";
 import { loadedFiles, surroundingsOf } from "./inputs.mjs";
+import { isUnresolved } from "./variants.mjs";
 
 const NAME = "packages";
 
@@ -62,6 +64,27 @@ function stampedPaths(files) {
   return [...new Set([...files.filter(isOfPackage), ...settings, ...searched])];
 }
 
+/**
+ * Returns the folders whose appearance or replacement would change what an import finds. It is undefined if they cannot be known, as for a
+ * missing file of an installed package.
+ * @param {Findings} findings
+ * @param {string} dir
+ */
+function soughtFolders({ surveys, missing }, dir) {
+  const surveyed = [...surveys.browser, ...surveys.node].flatMap(([importer, imports]) => imports.map((each) => ({ importer, ...each })));
+  const stubbed = missing.map(({ module, importer }) => ({ importer: resolve(dir, importer), specifier: module, kind: "", file: undefined }));
+  /** @type {Map<string, string[]>} The files of one folder look in the same places. */
+  const sought = new Map();
+  for (const each of [...surveyed, ...stubbed]) {
+    const args = { path: each.specifier, importer: each.importer };
+    const key = `${dirname(each.importer)}\0${each.specifier}`;
+    const folders = sought.get(key) ?? packageFolders(args);
+    if (isUnresolved(each) && (folders.length === 0 || installedFolder(args))) return undefined;
+    sought.set(key, folders);
+  }
+  return [...new Set([...sought.values()].flat())];
+}
+
 const LINKING_STATEMENT = /^(?:import|export)\b(?:[\w$\s,*]|\{[^{}]*\})*(?:"[^\n]*)?;$/gm;
 
 /**
@@ -105,9 +128,11 @@ export async function recall(cache, dir, entry) {
 export async function remember(cache, dir, entry, findings) {
   const { browser, node, areComplete } = findings.surveys;
   const files = [...new Set([...browser.keys(), ...node.keys(), ...loadedFiles])];
-  if (!areComplete || !files.some(isOfPackage)) return; // a change in a package that was left out would go unnoticed
+  if (isUntrusted || !areComplete || !files.some(isOfPackage)) return; // a change in a package that was left out would go unnoticed
+  const sought = soughtFolders(findings, dir);
+  if (!sought) return;
   const scripts = files.filter((file) => !isOfPackage(file) && /^\.[cm]?[jt]sx?$/.test(extname(file)) && statOf(file));
-  const paths = stampedPaths(files);
+  const paths = [...stampedPaths(files), ...sought];
   const links = await linksOf(scripts, dir);
   const { stamp, newest } = stampOf(paths);
   const mayHaveChangedMeanwhile = endOfTick(newest) > performance.timeOrigin || stampOf(scripts).newest > performance.timeOrigin;

@@ -1,8 +1,6 @@
 // Reads the member "parley" of a plugin's package.json.
-import { existsSync } from "node:fs";
-import { dirname, join } from "node:path";
 import { BuildError } from "./errors.mjs";
-import { manifestOf } from "./graph.mjs";
+import { manifestOf, projectOf } from "./graph.mjs";
 
 /** The only value so far of parley.compatibility, which names the release whose rules a project was written for. */
 export const COMPATIBILITY = "0.9";
@@ -12,12 +10,6 @@ export const COMPATIBILITY = "0.9";
  * @property {boolean} isExplicit the project has parley.compatibility, so no search of its text decides a result
  * @property {Record<string, string | undefined>} builds "browser" or "node", by the name of a package
  */
-
-/**
- * @param {string} dir
- * @returns {string}
- */
-const projectOf = (dir) => (existsSync(join(dir, "package.json")) || dirname(dir) === dir ? dir : projectOf(dirname(dir)));
 
 /**
  * @param {string} dir

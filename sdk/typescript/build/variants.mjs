@@ -5,8 +5,10 @@ import { basename, relative, resolve } from "node:path";
 import { ADAPTED, isAlwaysForNode } from "./adapters.mjs";
 import { memoized } from "./cache.mjs";
 import { isOfPackage, packageOf, rootOf } from "./chunks.mjs";
-import { manifestFor, manifestOf, reachable, sourceOf, survey } from "./graph.mjs";
+import { hasVariantsIn, manifestFor, manifestOf, reachable, sourceOf, survey } from "./graph.mjs";
+import { foldersInBundle, linkedPackages } from "./linked.mjs";
 import { FS_MODULE, isSupplied, isWithheld, resolveModule, variantFor } from "./modules.mjs";
+import { hasSideEffects } from "./sideeffects.mjs";
 import { ABSENT_OF_CRYPTO, isOfNode, NEEDS, resolveStub } from "./stubs.mjs";
 
 /** A package's data files are not packed. Its build for browsers has them built in. The path of a script is for a thread or a process. */
@@ -23,11 +25,6 @@ const JIMP_SCRIPT = "browser/lib/jimp.js";
 
 const HTTP_MODULE = /^(?:node:)?https?$/;
 
-const hasVariantsIn = memoized((root) => {
-  const { browser, exports, imports } = manifestOf(root);
-  return Boolean(browser) || /"(?:browser|node)":/.test(JSON.stringify([exports, imports]));
-});
-
 /** @param {string} file */
 const hasVariants = (file) => isOfPackage(file) && hasVariantsIn(rootOf(file));
 
@@ -37,12 +34,13 @@ const hasVariants = (file) => isOfPackage(file) && hasVariantsIn(rootOf(file));
  * @property {import("./graph.mjs").Graph} node
  * @property {Set<string>} broken packages that do not build for Node
  * @property {Map<string, string>} lackedNames see survey
+ * @property {Map<string, string>} linked see linked.mjs
  * @property {boolean} areComplete no package is left out of either graph
  * @property {Record<string, string | undefined>} chosen "browser" or "node", by the name of a package
  */
 
 /** @param {import("./graph.mjs").Import} each */
-const isUnresolved = ({ specifier, file }) => !file && !isBuiltin(specifier) && !/^(?:parley\b|<runtime>)/.test(specifier);
+export const isUnresolved = ({ specifier, file }) => !file && !isBuiltin(specifier) && !/^(?:parley\b|<runtime>)/.test(specifier);
 
 /**
  * @param {import("esbuild").BuildOptions & {absWorkingDir: string}} options
@@ -55,7 +53,7 @@ export async function surveyVariants(options, chosen) {
   const { graph, broken, lackedNames } = mayDiffer ? await survey({ ...options, platform: "node" }) : browser;
   const withoutChoice = [...browser.broken].filter((name) => !broken.has(name)).map((name) => [name, "node"]);
   const areComplete = broken.size + browser.broken.size === 0 && graph.size > 0 && browser.graph.size > 0;
-  return { browser: browser.graph, node: graph, broken, lackedNames, areComplete, chosen: { ...Object.fromEntries(withoutChoice), ...chosen } };
+  return { browser: browser.graph, node: graph, broken, lackedNames, linked: new Map(linkedPackages), areComplete, chosen: { ...Object.fromEntries(withoutChoice), ...chosen } };
 }
 
 /**
@@ -146,7 +144,7 @@ export function chooseBuilds(surveys, missing, dir, searches) {
  */
 export const choiceWarnings = ({ reasons }, bundle) =>
   [...reasons]
-    .filter(([name]) => bundle.includes(`node_modules/${name}/`))
+    .filter(([name]) => foldersInBundle(name).some((folder) => bundle.includes(folder)))
     .map(([name, reason]) => `${name} gets its browser build, because ${reason}: to choose yourself, set "parley": {"builds": {"${name}": "browser"}} or "node" in package.json`);
 
 /**
@@ -179,7 +177,9 @@ export function nodeVariants(surveys, { forBrowsers }, dir, searches) {
     if (!file || file === usual || !isOfPackage(file) || forBrowsers.has(rootOf(file))) return undefined;
     const dependsOnPlatform = path.startsWith(".") ? typeof replacements === "object" : hasVariants(file) || path.startsWith("#") || replacements?.[path] !== undefined;
     const isReplacedByPlugin = !isOfPackage(importer) && manifestOf(dir).browser?.[path] !== undefined;
-    return dependsOnPlatform && !isReplacedByPlugin ? { path: file, sideEffects: manifestFor(file).sideEffects !== false } : undefined;
+    if (!dependsOnPlatform || isReplacedByPlugin) return undefined;
+    // The bundler may resolve a file of both builds by itself too.
+    return { path: file, sideEffects: browser.has(file) ? hasSideEffects(file) : manifestFor(file).sideEffects !== false };
   }
   return { name: "variants", setup: (bundler) => bundler.onResolve({ filter: /^/, namespace: "file" }, redirect) };
 }

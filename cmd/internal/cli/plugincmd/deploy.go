@@ -6,6 +6,7 @@ import (
 	"errors"
 	"maps"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -17,6 +18,7 @@ import (
 	"parley/cmd/internal/cli/cmdutil"
 	"parley/cmd/internal/cli/term"
 	"parley/host/deploy"
+	"parley/host/manifest"
 	"parley/host/registry"
 	"parley/internal/english"
 )
@@ -30,6 +32,9 @@ version does nothing. The default --wait is extended while a host compiles a lar
 
 Added and removed capabilities are printed, and added ones require --allow. If no host is up, the comparison is with the
 deployed version; if there is none, every capability counts as added.
+
+A build trusts its folder: it can run the folder's programs and read any file. For a folder or a module that somebody else
+supplied, pass --untrusted. See parley plugin build --help.
 
 The first deploy to a name that matches one of the hosts' plugin_templates creates the plugin and its queue. Such a
 plugin needs no --allow, since its template is the bound. See parley docs templates.
@@ -49,7 +54,8 @@ If a host rejects the canary, it is aborted, --trial-timeout passes or the comma
 the exit code is 1. So too little traffic fails.
 
 plugin history shows who deployed a version, its --note, and its git commit: that of a --dir or --file that git tracks,
-with -dirty if there are uncommitted changes, or else the one that CI names, as in GITHUB_SHA. --git-commit overrides both.`
+with -dirty if there are uncommitted changes, or else the one that CI names, as in GITHUB_SHA. --git-commit overrides both.
+With --untrusted, a version has only the commit that --git-commit gives.`
 
 // deployFlags are what plugin deploy was asked for.
 type deployFlags struct {
@@ -80,6 +86,7 @@ func (g commands) deploy() *cobra.Command {
 	cmd.Flags().StringVar(&f.from.file, "file", "", "the module")
 	cmd.Flags().StringVar(&f.from.dir, "dir", "", "plugin folder to build and deploy")
 	cmd.Flags().StringVar(&f.from.ref, "from", "", "the module in a registry, oci://HOST/REPOSITORY:TAG")
+	cmd.Flags().BoolVar(&f.from.untrusted, "untrusted", false, "somebody else supplied --dir or --file: run nothing of it, and read nothing outside it")
 	g.Settings.RegistryFlags(cmd.Flags())
 	cmd.Flags().BoolVar(&f.allow, "allow", false, "allow capabilities that the running version does not have")
 	cmd.Flags().Var(cmdutil.DurationFlag{To: &f.wait}, "wait", "how long to wait for the hosts to run it")
@@ -96,7 +103,7 @@ func (g commands) runDeploy(cmd *cobra.Command, c *cmdutil.Link, f *deployFlags,
 		return err
 	}
 	commit := f.commit
-	if commit == "" && f.from.ref == "" {
+	if commit == "" && f.from.ref == "" && !f.from.untrusted {
 		var err error
 		if commit, err = commitOf(ctx, f.from.name()); err != nil { // before the build, which may write files
 			g.Out.Warn("the version gets no git commit; pass one with --git-commit", "error", err)
@@ -119,6 +126,7 @@ func (g commands) runDeploy(cmd *cobra.Command, c *cmdutil.Link, f *deployFlags,
 // moduleFlags say which module is meant.
 type moduleFlags struct {
 	file, dir, ref string
+	untrusted      bool
 	signatures     []broker.ModuleSignature // that came with the module, once it was read
 }
 
@@ -137,6 +145,9 @@ func (m *moduleFlags) check(s *cmdutil.Settings) error {
 	if given != 1 {
 		return cmdutil.Usagef("pass a module with --file FILE.wasm, a folder with --dir DIR, or a registry reference with --from oci://HOST/REPOSITORY:TAG")
 	}
+	if m.untrusted && m.ref != "" && !s.FromEnv["untrusted"] {
+		return cmdutil.Usagef("--untrusted is for --dir and --file; a module from a registry is never built, so leave it out")
+	}
 	return nil
 }
 
@@ -153,6 +164,11 @@ func (m *moduleFlags) module(ctx context.Context, out *term.Console, registries 
 		}
 		return pulled.Code, err
 	}
+	if m.untrusted && m.file != "" {
+		if err := checkUntrustedFile(m.file); err != nil {
+			return nil, err
+		}
+	}
 	info, err := os.Stat(m.name())
 	switch {
 	case err != nil:
@@ -161,12 +177,24 @@ func (m *moduleFlags) module(ctx context.Context, out *term.Console, registries 
 		return nil, cmdutil.Usagef("%s is a folder: build it with --dir %s", m.file, m.file)
 	case m.dir != "" && !info.IsDir():
 		return nil, cmdutil.Usagef("%s is not a folder: deploy a module with --file %s", m.dir, m.dir)
+	case m.dir != "" && m.untrusted:
+		return buildModule(ctx, out, m.dir, true)
 	case m.dir != "":
 		defer out.Progress("compiling "+m.dir, 0).End()
 	}
 	read, err := deploy.Load(ctx, registries, m.name())
 	m.signatures = read.Signatures
 	return read.Code, err
+}
+
+// checkUntrustedFile rejects links and pipes among a module and the files that are read beside it.
+func checkUntrustedFile(module string) error {
+	for _, path := range []string{module, deploy.SignatureFile(module), deploy.BundleFile(module), filepath.Join(filepath.Dir(module), manifest.File)} {
+		if info, err := os.Lstat(path); err == nil && !info.Mode().IsRegular() && !info.IsDir() {
+			return cmdutil.Usagef("%s is a link or a special file, which --untrusted does not read; replace it with a copy", path)
+		}
+	}
+	return nil
 }
 
 // runRollout calls a use case that changes a plugin's version, and prints its result.

@@ -2,6 +2,7 @@ package plugincmd
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"maps"
@@ -12,6 +13,7 @@ import (
 
 	"parley/broker"
 	"parley/cmd/internal/cli/cmdutil"
+	"parley/cmd/internal/cli/term"
 	"parley/host/config"
 	"parley/host/deploy"
 	"parley/host/guest"
@@ -51,21 +53,25 @@ var anyMemory = guest.Limits{Memory: 4 << 30}
 // a plugin.
 func (g commands) build() *cobra.Command {
 	var out string
+	var untrusted bool
 	cmd := &cobra.Command{
-		Use:   "build DIR --out FILE.wasm",
+		Use:   "build DIR --out FILE.wasm [--untrusted]",
 		Short: "Compile a plugin folder: Go, TypeScript, JavaScript, Rust, C, AssemblyScript or Zig",
-		Args:  cmdutil.Exactly("DIR"),
+		Long: `Compile a plugin folder: Go, TypeScript, JavaScript, Rust, C, AssemblyScript or Zig.
+
+A build trusts its folder: it can run the folder's programs, and put any file or variable of yours into the module.
+
+--untrusted is for a folder that somebody else wrote. It takes TypeScript, JavaScript or a prebuilt module, and gives the
+same module more slowly. It runs no program of the folder, and sees no file outside it and none of your variables, so the
+folder needs its own node_modules. The limits are 100,000 files, 512 MiB of input, 5 minutes, and 1 GiB for each heap.`,
+		Args: cmdutil.Exactly("DIR"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if out == "" {
 				return cmdutil.Usagef("--out FILE.wasm is missing")
 			}
-			p := g.Out.Progress("compiling "+args[0], 0)
-			code, report, err := pluginbuild.CompileAndReport(cmd.Context(), args[0])
-			if p.End(); err != nil {
+			code, err := buildModule(cmd.Context(), g.Out, args[0], untrusted)
+			if err != nil {
 				return err
-			}
-			if report.Warning != "" {
-				g.Out.Warn(report.Warning)
 			}
 			if len(code) > config.MaxModuleBytes {
 				return broker.ErrInvalid.With("the module has %d bytes, and the limit is %d", len(code), config.MaxModuleBytes)
@@ -81,7 +87,24 @@ func (g commands) build() *cobra.Command {
 		},
 	}
 	cmd.Flags().StringVar(&out, "out", "", "output file for the module")
+	cmd.Flags().BoolVar(&untrusted, "untrusted", false, "somebody else wrote the folder: run nothing of it, and read nothing outside it")
 	return cmd
+}
+
+// buildModule compiles a folder, and prints the build's warning.
+func buildModule(ctx context.Context, out *term.Console, dir string, untrusted bool) (code []byte, err error) {
+	var report pluginbuild.Report
+	progress := out.Progress("compiling "+dir, 0)
+	if untrusted {
+		code, report.Warning, err = pluginbuild.CompileUntrusted(ctx, dir)
+	} else {
+		code, report, err = pluginbuild.CompileAndReport(ctx, dir)
+	}
+	progress.End()
+	if err == nil && report.Warning != "" {
+		out.Warn(report.Warning)
+	}
+	return code, err
 }
 
 // inspect makes the checks that serve makes, under the limits that the flags say.

@@ -1,5 +1,6 @@
 // Records the locale data that a plugin needs from the ICU library in Node, by asking its Intl. web/intl formats with the recorded patterns, so
 // it gives Node's answers without ICU's size or its search for patterns.
+import { isUntrusted } from "../bundler.mjs";
 import { cached } from "../cache.mjs";
 import { recordDates } from "./dates.mjs";
 import { recordCurrencies, recordNumbers, recordUnits } from "./numbers.mjs";
@@ -53,7 +54,12 @@ function synonymsOf(tag) {
  * @param {string} name
  * @param {() => unknown} record
  */
-const recorded = (name, record) => cached(`intl-${process.version}-${process.versions.icu}-${name}`, async () => Buffer.from(JSON.stringify(await record())));
+function recorded(name, record) {
+  const make = async () => Buffer.from(JSON.stringify(await record()));
+  // An untrusted plugin could name any number of locales, and so fill the shared cache.
+  const isShared = !isUntrusted || name === "zones" || Object.keys(SECTIONS).some((section) => name === `${DEFAULT_LOCALE}-${section}`);
+  return isShared ? cached(`intl-${process.version}-${process.versions.icu}-${name}`, make) : make();
+}
 
 /**
  * Returns the parts of the payload that web/intl/data.ts reads. The first says where the others are.

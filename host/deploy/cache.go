@@ -53,10 +53,7 @@ func (m *moduleCache) get(ctx context.Context, d broker.Deployments, digest stri
 	code, err := d.Module(ctx, digest)
 	if err == nil {
 		m.write(digest, code) // on failure it is fetched again next time
-		select {
-		case m.grew <- struct{}{}:
-		default:
-		}
+		notify(m.grew)
 	}
 	return code, err
 }
@@ -123,10 +120,9 @@ func (mgr *Manager) collectModules(ctx context.Context) {
 		}
 		mgr.mu.Unlock()
 		mgr.cache.collect(used)
-		mgr.tendHolds(ctx)
 		select {
 		case <-mgr.firstLoadsEnded: // until then, it is not known which code this host needs
-			mgr.warnOfPinnedJobs(ctx)
+			mgr.tendHolds(ctx)
 			guest.PruneCache(mgr.cache.root)
 		case <-ctx.Done():
 		}

@@ -3,8 +3,7 @@ package deploy
 import (
 	"cmp"
 	"context"
-	"slices"
-	"sync"
+	"time"
 
 	"parley/host"
 	"parley/host/config"
@@ -13,8 +12,8 @@ import (
 
 // Change holds plugins of a reloaded config file that are loaded, but get no messages yet. Call Commit or Discard.
 type Change struct {
-	mgr    *Manager
-	staged *Manager // has the new plugins, and no host
+	mgr     *Manager
+	plugins []*pluginState
 }
 
 // Prepare loads the wanted plugins of f as a starting host would, beside the running ones. provide is as in Options. It waits for each to compile,
@@ -24,27 +23,16 @@ func (mgr *Manager) Prepare(ctx context.Context, f *config.File, wanted func(i i
 	if err := mgr.inFollow(ctx, func() { sources = mgr.settledSources() }); err != nil {
 		return nil, err
 	}
-	staged := mgr.beside(f, provide)
-	staged.sourcesBefore = sources
-	c := &Change{mgr, staged}
-	err := staged.loadSources(ctx, wanted)
+	plugins, err := mgr.loadSources(ctx, f, wanted, provide, sources)
+	c := &Change{mgr, plugins}
 	if err == nil {
-		err = staged.startAndWait(ctx, mgr.running())
+		err = c.start(ctx)
 	}
 	if err != nil {
 		c.Discard()
 		return nil, err
 	}
 	return c, nil
-}
-
-// beside returns a Manager for the plugins of another file, which shares the stores and caches of mgr.
-func (mgr *Manager) beside(f *config.File, provide func(i int) (func(*guest.Options), error)) *Manager {
-	return &Manager{
-		Options: Options{File: f, Log: mgr.Log, Registries: mgr.Registries, Redact: mgr.Redact, Provide: provide},
-		cache:   mgr.cache, loaded: mgr.loaded, verifier: mgr.verifier, store: mgr.store, bareStore: mgr.bareStore, workflows: mgr.workflows,
-		recheck: mgr.recheck, changes: mgr.changes, queues: map[string]*pluginState{}, firstLoadsEnded: make(chan struct{}),
-	}
 }
 
 // settledSources returns the digest of each plugin's source, except for a changed one that has not reached Redis yet.
@@ -58,86 +46,62 @@ func (mgr *Manager) settledSources() map[string]string {
 	return sources
 }
 
-// startAndWait returns when every plugin has started, or hangs at its start and replaces none of running. The loads and canaries that it starts
-// outlive ctx.
-func (mgr *Manager) startAndWait(ctx context.Context, running map[string]string) error {
+// start returns when every plugin has started, or hangs at its start and replaces none. The loads and canaries that it begins outlive ctx.
+func (c *Change) start(ctx context.Context) error {
 	starting, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	defer context.AfterFunc(ctx, cancel)()
-	for _, v := range mgr.plugins {
-		v.runsNow = running[v.name]
+	running := c.mgr.running()
+	for _, v := range c.plugins {
+		v.replaces = running[v.name]
 	}
-	starts, err := mgr.beginStartup(starting)
-	if err != nil {
-		return err
-	}
-	var waits sync.WaitGroup
-	for _, s := range starts {
-		waits.Go(func() { s.awaitStart(ctx, s.loading, startupWait) })
-	}
-	waits.Wait()
-	now := make(chan struct{})
-	close(now)
-	for _, s := range starts {
-		giveUp := ctx.Done()
-		if s.runsNow == "" {
-			giveUp = now
-		}
-		if err := mgr.finishStart(starting, s, giveUp); err != nil {
-			return cmp.Or(ctx.Err(), err)
-		}
-	}
-	return ctx.Err()
+	err := c.mgr.startAll(starting, c.plugins, func(v *pluginState) bool {
+		compiledAt := v.life.Load().CompiledAt
+		return v.replaces != "" || compiledAt.IsZero() || time.Since(compiledAt) < startupWait
+	})
+	return cmp.Or(ctx.Err(), err)
 }
 
 // Discard frees the prepared plugins.
-func (c *Change) Discard() { c.staged.Close(context.Background()) }
+func (c *Change) Discard() {
+	c.mgr.freeAll(context.Background(), c.plugins)
+	c.plugins = nil
+}
 
 // Commit removes the plugins of some queues, and activates the prepared ones and others, each with its entry of databases. It calls freed when the
 // attempts of the removed plugins have ended. After an error nothing has changed.
 func (c *Change) Commit(ctx context.Context, removeQueues []string, others []host.PluginConfig, databases map[string]host.Database, freed func()) (err error) {
-	c.staged.closing.Wait()
-	c.staged.Databases = databases
-	if ended := c.mgr.inFollow(ctx, func() { err = c.swap(ctx, removeQueues, others, freed) }); ended != nil {
+	if ended := c.mgr.inFollow(ctx, func() { err = c.swap(ctx, removeQueues, others, databases, freed) }); ended != nil {
 		return ended
 	}
 	return err
 }
 
-func (c *Change) swap(ctx context.Context, removeQueues []string, others []host.PluginConfig, freed func()) error {
+func (c *Change) swap(ctx context.Context, removeQueues []string, others []host.PluginConfig, databases map[string]host.Database, freed func()) error {
 	mgr := c.mgr
 	mgr.mu.Lock()
 	defer mgr.mu.Unlock()
-	drained, err := mgr.host.Load().ReplacePlugins(removeQueues, c.staged.hostPlugins(others))
+	drained, err := mgr.host.ReplacePlugins(removeQueues, hostConfigs(c.plugins, others, databases))
 	if err != nil {
 		return err
 	}
 	var removed []*pluginState
 	for _, queue := range removeQueues {
-		removed = append(removed, mgr.queues[queue])
-		delete(mgr.queues, queue)
+		v := mgr.queues[queue]
+		mgr.untrack(v)
+		if v.pinned != nil {
+			removed = append(removed, v)
+		}
 	}
-	isRemoved := func(v *pluginState) bool { return mgr.queues[v.queue] != v }
-	mgr.plugins, mgr.all = slices.DeleteFunc(mgr.plugins, isRemoved), slices.DeleteFunc(mgr.all, isRemoved)
-	for _, v := range c.staged.plugins {
-		mgr.plugins = append(mgr.plugins, v)
+	for _, v := range c.plugins {
 		mgr.track(v)
 	}
-	mgr.trackUnmanaged(others)
-	c.staged.plugins, c.staged.all, c.staged.queues = nil, nil, nil // the options of each new plugin keep staged alive
-	c.staged.Provide, c.staged.Databases = nil, nil
-	mgr.requestRecheck() // to pick up shadows, rejections, and deployments made since Prepare
+	mgr.noteHosted(c.plugins, others)
+	c.plugins = nil
+	mgr.changes.add("") // to pick up shadows, rejections, and deployments made since Prepare
 	mgr.closing.Go(func() {
 		mgr.tendHolds(ctx)
-		mgr.warnOfPinnedJobs(ctx)
 		<-drained
-		for _, v := range removed {
-			if v.pinned != nil {
-				mgr.stop(v)
-			}
-			if v.runner != nil {
-				mgr.closeLater(v, v.runner)
-			}
-		}
+		mgr.freeAll(context.Background(), removed)
 		freed()
 	})
 	return nil

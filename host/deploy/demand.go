@@ -1,6 +1,7 @@
 package deploy
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"log/slog"
@@ -27,7 +28,6 @@ type demand struct {
 	served    atomic.Pointer[servedTemplates] // nil: none
 	suspects  *changeSet                      // may have work
 	announced *changeSet                      // their deployments have changed
-	needed    *changeSet                      // have work, and are for follow to load
 }
 
 type servedTemplates struct {
@@ -40,7 +40,7 @@ type servedTemplates struct {
 func (mgr *Manager) ServeTemplates(h *templates.Host, set templates.Set) {
 	mgr.demand.served.Store(&servedTemplates{h, set})
 	mgr.demand.suspects.add("")
-	mgr.demand.needed.add("") // so that those of a changed template are unloaded at once
+	notify(mgr.changes.ready) // so that those of a changed template are unloaded at once
 }
 
 // templateFor returns the template that this host has for a plugin's name, or nil.
@@ -75,6 +75,11 @@ func (mgr *Manager) watchDemand(ctx context.Context) {
 			return
 		case <-poll.C:
 			polledUpTo = d.suspectNext(ctx, polledUpTo)
+		case <-d.announced.ready:
+			for name := range d.announced.take() {
+				_ = mgr.offer(ctx, name, false) // a deploy that waits announces it again
+				d.suspects.add(name)
+			}
 		case <-d.suspects.ready:
 			suspects := d.suspects.take()
 			if err := mgr.sweepSuspects(ctx, suspects); err != nil && ctx.Err() == nil {
@@ -87,6 +92,17 @@ func (mgr *Manager) watchDemand(ctx context.Context) {
 			}
 		}
 	}
+}
+
+// offer passes a plugin on to follow if it has work, or a version that no host has started. So a deploy learns at once whether that starts.
+func (mgr *Manager) offer(ctx context.Context, name string, hasWork bool) error {
+	d, err := mgr.store.Deployment(ctx, name)
+	stable, _ := d.Version(d.Digest)
+	onTrial, _ := d.Version(d.OnTrial())
+	if err != nil || !isLoadable(&d) || !hasWork && !stable.Unstarted && !onTrial.Unstarted {
+		return err
+	}
+	return mgr.inFollow(ctx, func() { mgr.want(ctx, d, hasWork) })
 }
 
 // allPlugins does not call Redis for a host without templates.
@@ -124,7 +140,7 @@ func (mgr *Manager) sweepSuspects(ctx context.Context, suspects map[string]bool)
 	for some := range slices.Chunk(names, idleQueuesPerPoll) {
 		withWork, err := d.served.Load().Sweeper.Sweep(ctx, some)
 		for _, name := range withWork {
-			d.needed.add(name)
+			failed = cmp.Or(failed, mgr.offer(ctx, name, true))
 		}
 		if err != nil && (broker.Unanswered(err) || !errors.Is(err, broker.ErrUnknownEntity)) { // such a queue has just been deleted, or is being created
 			failed = err

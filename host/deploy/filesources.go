@@ -9,57 +9,100 @@ import (
 
 	"parley/broker"
 	"parley/host/config"
+	"parley/host/guest"
 	"parley/host/registry"
 )
 
-// loadSources adds the wanted plugins of the config file, each with its validated source.
-func (mgr *Manager) loadSources(ctx context.Context, wanted func(i int) bool) error {
-	if len(mgr.File.PluginTemplates) > 0 {
+// fileSource is the module that a plugin's entry in the config file names.
+type fileSource struct {
+	source        broker.DeployedVersion // without a digest if there is none
+	registered    bool                   // the deployment has recorded it
+	sourceChanged bool                   // it changed under this running host, so the config file is not an outdated one
+	replaces      string                 // in a reload, the digest that the plugin ran until then
+
+	checked            *guest.Plugin // the validated source, until the first load takes it
+	sourceInfo         guest.Info
+	sourceCapabilities string
+	sourceWarnings     []string // logged only if it is started
+}
+
+type provider = func(i int) (func(*guest.Options), error)
+
+// loadSources returns the wanted plugins of f, each with its validated source, and after an error those before it. In a reload, before has the
+// digest of each plugin's source until now.
+func (mgr *Manager) loadSources(ctx context.Context, f *config.File, wanted func(i int) bool, provide provider, before map[string]string) (plugins []*pluginState, err error) {
+	if len(f.PluginTemplates) > 0 {
 		if err := mgr.verifier.open(); err != nil {
-			return err
+			return nil, err
 		}
 	}
 	modules := map[string]Module{} // by source, while a later plugin has the same one
 	lastUser := map[string]int{}
-	for i := range mgr.File.Plugins {
-		lastUser[mgr.File.Path(mgr.File.Plugins[i].Source)] = i
+	for i := range f.Plugins {
+		lastUser[f.Path(f.Plugins[i].Source)] = i
 	}
-	for i := range mgr.File.Plugins {
-		p := &mgr.File.Plugins[i]
+	for i := range f.Plugins {
+		p := &f.Plugins[i]
 		if p.Push != nil || !wanted(i) {
 			continue
 		}
-		source := mgr.File.Path(p.Source)
+		source := f.Path(p.Source)
 		m, loaded := modules[source]
 		if !loaded && p.Source != "" {
-			var err error
-			if m, err = mgr.readSource(ctx, i); err != nil {
-				return err
+			if m, err = mgr.readSource(ctx, f, i); err != nil {
+				return plugins, err
 			}
 		}
-		if modules[source] = m; lastUser[source] == i || m.Code == nil {
+		modules[source] = m
+		if lastUser[source] == i || m.Code == nil {
 			delete(modules, source)
 		}
-		v, err := mgr.newPlugin(i)
+		v, err := mgr.pluginOfFile(f, i, provide)
 		if err == nil && m.Code != nil {
-			err = mgr.adoptSource(ctx, v, m)
+			err = mgr.adoptSource(ctx, v, m, before)
 		}
 		if err != nil {
-			return err
+			return plugins, err
 		}
 		if !loaded && m.Code != nil {
 			mgr.cache.put(v.source.Digest, m.Code)
 		}
-		mgr.plugins = append(mgr.plugins, v)
-		mgr.track(v)
+		plugins = append(plugins, v)
 	}
-	return nil
+	return plugins, nil
+}
+
+// pluginOfFile returns plugin i of f, without a source.
+func (mgr *Manager) pluginOfFile(f *config.File, i int, provide provider) (*pluginState, error) {
+	resources, err := provide(i)
+	if err != nil {
+		return nil, err
+	}
+	v := mgr.newPlugin(f.Plugins[i].Name, f.Plugins[i].Queue)
+	v.life.IsPermanent = true
+	mgr.describe(v, f, i, resources)
+	return v, mgr.verifier.open()
+}
+
+func (mgr *Manager) check(v *pluginState, m Module, warn func(string, ...any)) (*guest.Plugin, error) {
+	if len(m.Signatures) > 0 { // hashing is much of the time that loading takes
+		mgr.verifier.add(Digest(m.Code), m.Signatures)
+	}
+	o, err := v.options(m.Code, warn)
+	if err != nil {
+		return nil, err
+	}
+	checked, err := guest.Check(m.Code, o)
+	if err != nil {
+		return nil, v.file.Refuse(err, "plugins", v.index, "source")
+	}
+	return checked, nil
 }
 
 // readSource returns the source of plugin i, or no module if that is gone and has been replaced.
-func (mgr *Manager) readSource(ctx context.Context, i int) (Module, error) {
-	p := &mgr.File.Plugins[i]
-	m, err := mgr.source(ctx, i)
+func (mgr *Manager) readSource(ctx context.Context, f *config.File, i int) (Module, error) {
+	p := &f.Plugins[i]
+	m, err := mgr.source(ctx, f, i)
 	if err == nil {
 		if m.Code == nil {
 			m.Code = []byte{} // an empty file is still a source
@@ -69,7 +112,7 @@ func (mgr *Manager) readSource(ctx context.Context, i int) (Module, error) {
 		}
 		return m, nil
 	}
-	if d, unknown := mgr.deploymentOf(ctx, p.Name); unknown != nil || !isGoneAndReplaced(mgr.File, p, &d) {
+	if d, unknown := mgr.deploymentOf(ctx, p.Name); unknown != nil || !isGoneAndReplaced(f, p, &d) {
 		return m, err
 	}
 	mgr.Log.Warn("the config file's source cannot be read, and a deploy has replaced it; remove the key source", slog.String("plugin", p.Name),
@@ -89,13 +132,13 @@ func isGoneAndReplaced(f *config.File, p *config.Plugin, d *broker.Deployment) b
 }
 
 // adoptSource makes m the source of v. It must be valid, unless another version will run.
-func (mgr *Manager) adoptSource(ctx context.Context, v *pluginState, m Module) error {
+func (mgr *Manager) adoptSource(ctx context.Context, v *pluginState, m Module, before map[string]string) error {
 	checked, invalid := mgr.check(v, m, func(text string, _ ...any) { v.sourceWarnings = append(v.sourceWarnings, text) })
 	v.source = broker.DeployedVersion{Digest: digestOf(checked), Bytes: len(m.Code), From: m.From, Signatures: m.Signatures}
 	if invalid != nil {
 		v.source.Digest = Digest(m.Code)
 	}
-	v.sourceChanged = mgr.sourcesBefore != nil && v.source.Digest != mgr.sourcesBefore[v.name]
+	v.sourceChanged = before != nil && v.source.Digest != before[v.name]
 	if invalid == nil {
 		v.checked, v.sourceInfo, v.sourceCapabilities = checked, checked.Info(), capabilityLines(checked.Capabilities())
 		if InRegistry(m.From) {
@@ -108,7 +151,7 @@ func (mgr *Manager) adoptSource(ctx context.Context, v *pluginState, m Module) e
 		mgr.Log.Warn("the config file's source cannot run, unless a deploy has replaced it", slog.String("plugin", v.name), slog.String("error", errorText(invalid)))
 		return err
 	}
-	if d, _ = v.meetSource(d); v.wantedIn(&d) == v.source.Digest {
+	if d, _ = mgr.meetSource(v, d); v.wantedIn(&d) == v.source.Digest {
 		return invalid
 	}
 	return nil
@@ -126,7 +169,9 @@ func (mgr *Manager) deploymentOf(ctx context.Context, plugin string) (broker.Dep
 	if mgr.store == nil {
 		return broker.Deployment{}, nil
 	}
-	return mgr.store.Deployment(ctx, plugin)
+	d, err := mgr.store.Deployment(ctx, plugin)
+	mgr.verifier.learn(&d)
+	return d, err
 }
 
 // WithoutReplacedSources returns a copy of f without the sources that a starting host would not run. A source stays if that cannot be told.

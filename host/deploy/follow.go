@@ -5,15 +5,19 @@ import (
 	"context"
 	"errors"
 	"log/slog"
-	"maps"
+	"slices"
 	"sync"
 	"time"
 
 	"parley/broker"
+	"parley/host/deploy/internal/life"
 )
 
-// followBackoff is the pause after a failure to read a deployment or fetch its module.
-const followBackoff = 2 * time.Second
+const (
+	followBackoff    = 2 * time.Second       // after a failure to read a deployment
+	tendInterval     = time.Second           // while a template's plugin is loaded
+	busyTendInterval = 20 * time.Millisecond // while a plugin waits to be loaded or unloaded
+)
 
 // changeSet collects the plugins whose deployments may have changed.
 type changeSet struct {
@@ -31,8 +35,13 @@ func (n *changeSet) add(plugin string) {
 	n.mu.Lock()
 	n.plugins[plugin] = true
 	n.mu.Unlock()
+	notify(n.ready)
+}
+
+// notify wakes the reader of a channel that has a capacity of 1.
+func notify(ready chan<- struct{}) {
 	select {
-	case n.ready <- struct{}{}:
+	case ready <- struct{}{}:
 	default:
 	}
 }
@@ -41,8 +50,8 @@ func (n *changeSet) add(plugin string) {
 func (n *changeSet) take() map[string]bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	changed := maps.Clone(n.plugins)
-	clear(n.plugins)
+	changed := n.plugins
+	n.plugins = map[string]bool{}
 	return changed
 }
 
@@ -60,80 +69,105 @@ func (mgr *Manager) follow(ctx context.Context, allStarted func()) {
 			n.add(plugin)
 		})
 	})
+	endFirstLoads := sync.OnceFunc(func() { close(mgr.firstLoadsEnded) })
 	for ctx.Err() == nil {
 		if mgr.Started() {
 			allStarted()
 		}
+		if !slices.ContainsFunc(mgr.plugins, func(v *pluginState) bool { return v.life.IsPermanent && v.isStarting() }) {
+			endFirstLoads()
+		}
 		select {
-		case <-time.After(mgr.tendResidents(ctx)):
-			continue
-		case <-mgr.demand.needed.ready:
-			continue
-		case <-n.ready:
+		case <-time.After(mgr.tend(ctx)):
 		case step := <-mgr.steps:
 			step()
-			continue
-		case <-mgr.recheck:
-			n.add("")
-			continue
+		case <-n.ready:
+			mgr.followAll(ctx, n.take())
 		case <-ctx.Done():
+		}
+	}
+}
+
+// tend loads and unloads plugins, and returns when to do that again.
+func (mgr *Manager) tend(ctx context.Context) time.Duration {
+	isOnDemand := func(v *pluginState) bool { return v.onDemand != nil }
+	if slices.ContainsFunc(mgr.plugins, isOnDemand) {
+		mgr.observe(ctx)
+	}
+	mgr.serveQueue(ctx, &mgr.queue, slices.Clone(mgr.plugins))
+	switch {
+	case slices.ContainsFunc(mgr.plugins, func(v *pluginState) bool { return v.status.State == life.Queued || v.status.State == life.Leaving }):
+		return busyTendInterval
+	case slices.ContainsFunc(mgr.plugins, isOnDemand):
+		return tendInterval
+	}
+	return time.Hour
+}
+
+// serveQueue admits and dismisses those of plugins that q chooses.
+func (mgr *Manager) serveQueue(ctx context.Context, q *life.Queue, plugins []*pluginState) {
+	lives := make([]*life.Plugin, len(plugins))
+	for i, v := range plugins {
+		lives[i] = &v.life
+		if v.load != nil && v.load.isCompiled() {
+			mgr.step(ctx, v, life.Compiled{})
+		}
+	}
+	for ctx.Err() == nil {
+		i, e := q.Next(time.Now(), lives)
+		if e == nil {
 			return
 		}
-		for plugin, err := range mgr.followAll(ctx, n.take()) {
-			if ctx.Err() != nil {
+		if v := plugins[i]; v.onDemand != nil && e == (life.Admitted{}) {
+			if time.Now().Before(mgr.admitsAgain) {
 				return
 			}
-			mgr.Log.Warn("failed to fetch deployments; retrying", slog.String("plugin", plugin), slog.Any("error", err))
-			time.AfterFunc(followBackoff, func() { n.add(plugin) })
+			var err error
+			if e, err = mgr.admit(ctx, v); err != nil {
+				mgr.admitsAgain = time.Now().Add(followBackoff)
+				return
+			}
+		}
+		mgr.step(ctx, plugins[i], e)
+	}
+}
+
+// followAll brings the changed plugins up to date; "" stands for all.
+func (mgr *Manager) followAll(ctx context.Context, changed map[string]bool) {
+	var all map[string]broker.Deployment
+	if changed[""] {
+		var err error
+		if all, err = mgr.deployments(ctx); err != nil {
+			delete(changed, "")
+			mgr.followLater(ctx, "", err)
 		}
 	}
-}
-
-// requestRecheck has follow read all deployments again.
-func (mgr *Manager) requestRecheck() {
-	select {
-	case mgr.recheck <- struct{}{}:
-	default:
-	}
-}
-
-// followAll brings the changed plugins up to date. It returns those that must be retried; "" stands for all.
-func (mgr *Manager) followAll(ctx context.Context, changed map[string]bool) map[string]error {
-	failed := map[string]error{}
-	all, err := mgr.deployed(ctx, changed[""])
-	if err != nil {
-		failed[""] = err
-		return failed
-	}
-	for _, v := range mgr.all {
+	for _, v := range slices.Concat(mgr.plugins, mgr.others) {
 		if !changed[""] && !changed[v.name] {
 			continue
 		}
 		d, err := all[v.name], error(nil)
-		if !changed[""] || v.resident != nil {
+		if !changed[""] || v.onDemand != nil {
 			d, err = mgr.store.Deployment(ctx, v.name)
 		}
 		if err == nil {
 			err = mgr.followOne(ctx, v, d)
 		}
-		if errors.Is(err, errLoading) {
-			err = nil
-		}
-		if v.pinned != nil { // a reconnect counts as a change of all plugins
-			err = cmp.Or(err, v.pinned.restoreHolds(ctx))
-		}
 		if err != nil {
-			failed[v.name] = err
+			mgr.followLater(ctx, v.name, err)
 		}
 	}
-	return failed
 }
 
-// deployed returns all deployments by plugin name, or nothing unless wanted.
-func (mgr *Manager) deployed(ctx context.Context, wanted bool) (map[string]broker.Deployment, error) {
-	if !wanted {
-		return nil, nil
+func (mgr *Manager) followLater(ctx context.Context, plugin string, err error) {
+	if ctx.Err() == nil {
+		mgr.Log.Warn("failed to fetch deployments; retrying", slog.String("plugin", plugin), slog.Any("error", err))
+		time.AfterFunc(followBackoff, func() { mgr.changes.add(plugin) })
 	}
+}
+
+// deployments returns those of the plugins that are no template's, by name.
+func (mgr *Manager) deployments(ctx context.Context) (map[string]broker.Deployment, error) {
 	list, err := mgr.store.Deployments(ctx)
 	all := make(map[string]broker.Deployment, len(list))
 	for _, d := range list {
@@ -142,96 +176,62 @@ func (mgr *Manager) deployed(ctx context.Context, wanted bool) (map[string]broke
 	return all, err
 }
 
-// followOne makes one plugin run what is deployed. An error is temporary: Redis or the module is unavailable.
+// followOne makes one plugin run what is deployed. An error is temporary: Redis is unavailable or full.
 func (mgr *Manager) followOne(ctx context.Context, v *pluginState, d broker.Deployment) error {
 	if v.pinned == nil {
 		mgr.rejectUnmanaged(ctx, v, &d)
 		return nil
 	}
-	if v.resident != nil && mgr.leaveIfOutdated(v, &d) {
+	if v.onDemand != nil && (!isLoadable(&d) || v.host != nil && d.Own.Stamp != v.onDemand.stamp) {
+		mgr.step(ctx, v, life.Dismissed{})
 		return nil
 	}
-	if !v.registered && v.runner == nil && v.fault.cause == "" { // other hosts get a new source only when this one has tried it
-		met, _ := v.meetSource(d)
-		if err := mgr.bringUp(ctx, v, &met, nil); err != nil {
-			return err
+	isUntried := func() bool { return v.isStarting() && v.runner == nil }
+	if !v.registered && isUntried() { // other hosts get a new source only when this one has tried it
+		met, _ := mgr.meetSource(v, d)
+		mgr.deliver(ctx, v, met)
+		mgr.finishLoad(ctx, v)
+		if isUntried() {
+			return nil
 		}
 	}
-	d, unregistered := mgr.registerSource(ctx, v, d)
-	if unregistered != nil { // Redis may have no room for the source, which must not keep the plugin from running
-		d, _ = v.meetSource(d)
-	}
-	defer mgr.activate(ctx, v, &d)
-	v.pinned.deployment.Store(&d)
+	d, err := mgr.registerSource(ctx, v, d)
 	if t := v.trial; t != nil && d.Revision < t.number { // a trial's number is the revision that began it
 		mgr.Log.Warn("Redis has no record of the trial of a plugin version; the trial ends", slog.String("plugin", v.name), slog.String("sha256", t.next.Digest()))
 	}
-	mgr.endTrial(v, &d) // before the stable version changes
-	mgr.clearRejection(v, &d)
-	v.cancelOutdatedLoad(&d)
-	return cmp.Or(unregistered, mgr.followVersions(ctx, v, &d))
-}
-
-func (mgr *Manager) followVersions(ctx context.Context, v *pluginState, d *broker.Deployment) error {
-	if v.runner == nil {
-		if err := mgr.bringUp(ctx, v, d, nil); err != nil || v.runner == nil {
-			return err
-		}
+	mgr.deliver(ctx, v, d)
+	if v.trial != nil {
+		notify(v.trial.updated)
 	}
-	if d.Digest == "" {
-		v.skippedTrial = 0 // trial numbers start again
-		return nil
+	if v.runner != nil && v.runner.Digest() == d.Digest { // it may have run as the source before it was deployed
+		err = cmp.Or(err, mgr.recordStart(ctx, v, d.Digest))
 	}
-	if err := mgr.followStable(ctx, v, d); err != nil {
-		return err
-	}
-	return mgr.startTrial(ctx, v, d)
-}
-
-func (mgr *Manager) followStable(ctx context.Context, v *pluginState, d *broker.Deployment) error {
-	if mgr.resolved(v, d.Digest) {
-		return mgr.recordStart(ctx, d, v.runner.Digest()) // it may have run as the source before it was deployed
-	}
-	next, err := mgr.load(ctx, v, d.Digest, false)
-	if err == nil {
-		return mgr.switchTo(ctx, v, d, next)
-	}
-	if mgr.resolved(v, d.Digest) {
-		return nil // it was rejected and reported
-	}
-	return err
+	mgr.finishLoad(ctx, v)
+	return cmp.Or(err, v.pinned.restoreHolds(ctx)) // a reconnect counts as a change of all plugins
 }
 
 // registerSource records the config file's module in the deployment of v if it is new there, and returns the deployment.
 func (mgr *Manager) registerSource(ctx context.Context, v *pluginState, d broker.Deployment) (broker.Deployment, error) {
-	for {
-		to, changed := v.meetSource(d)
-		if !changed {
-			v.registered = true
-			return d, nil
-		}
-		code, err := mgr.cache.get(ctx, mgr.store, v.source.Digest)
-		if errors.Is(err, broker.ErrUnknownModule) { // the cache folder was emptied
-			v.registered = true
-			return d, nil
-		}
+	if met, isNew := mgr.meetSource(v, d); isNew {
+		registered, err := update(ctx, mgr.store, v.name, func(d broker.Deployment) (broker.Deployment, bool, error) {
+			to, isNew := mgr.meetSource(v, d)
+			return to, isNew, mgr.storeModule(ctx, v.source.Digest)
+		})
 		if err == nil {
-			_, err = mgr.store.StoreModule(ctx, code)
+			d = registered
+		} else if !errors.Is(err, broker.ErrUnknownModule) { // otherwise the cache folder was emptied
+			return met, err // Redis may have no room for the source, which must not keep the plugin from running
 		}
-		if err == nil {
-			to, err = mgr.store.ChangeDeployment(ctx, d, to)
-		}
-		if err == nil {
-			v.registered = true
-			return to, nil
-		}
-		if !errors.Is(err, broker.ErrDeployedMeanwhile) {
-			return d, err
-		}
-		latest, err := mgr.store.Deployment(ctx, v.name)
-		if err != nil {
-			return d, err
-		}
-		d = latest
 	}
+	v.registered = true
+	return d, nil
+}
+
+// storeModule uploads a module from the cache.
+func (mgr *Manager) storeModule(ctx context.Context, digest string) error {
+	code, err := mgr.cache.get(ctx, mgr.store, digest)
+	if err == nil {
+		_, err = mgr.store.StoreModule(ctx, code)
+	}
+	return err
 }

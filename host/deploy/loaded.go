@@ -10,13 +10,11 @@ import (
 	"sync"
 	"time"
 
+	"parley/host/deploy/internal/life"
 	"parley/host/guest"
 )
 
-const (
-	unloadAfter = 2 * time.Minute  // without an attempt
-	reloadAfter = 10 * time.Second // delay before retrying a failed load
-)
+const reloadAfter = 10 * time.Second // delay before retrying a failed load
 
 // loadedVersions has the earlier versions of all plugins of a host, which share one allowance of memory.
 type loadedVersions struct {
@@ -48,7 +46,7 @@ func (p *pinnedVersions) use(digest string) *loadedVersion {
 	}
 	all.uses++
 	if version.used = all.uses; version.runner != nil {
-		version.expiry.Reset(unloadAfter)
+		version.expiry.Reset(life.UnloadAfter)
 	}
 	return version
 }
@@ -56,7 +54,7 @@ func (p *pinnedVersions) use(digest string) *loadedVersion {
 // load loads a version in the background. It outlives the attempt that asked, because others may wait for the same version.
 func (p *pinnedVersions) load(version *loadedVersion) {
 	runner, err := p.compile(context.Background(), version.digest)
-	lasts := unloadAfter
+	lasts := life.UnloadAfter
 	if log := p.mgr.Log.With(slog.String("plugin", p.plugin.name), slog.String("sha256", version.digest)); err != nil {
 		lasts, err = reloadAfter, errors.New(p.mgr.Redact(errorText(err)))
 		log.Warn("cannot load an earlier version, so the workflows that are pinned to it wait", slog.Any("error", err))

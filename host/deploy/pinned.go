@@ -18,16 +18,13 @@ import (
 const (
 	holdEvery  = time.Minute // far below the broker's one-hour hold expiry
 	holdMemory = time.Hour   // a host repeats holds up to this age when it reconnects
-
-	pinnedCountTimeout = 2 * time.Second // a shutdown waits for the count
 )
 
 // pinnedVersions loads the earlier versions of one plugin for its workflows, and unloads them when idle. It implements host.PinnedVersions.
 type pinnedVersions struct {
-	mgr        *Manager // use only what a reload leaves unchanged: its stores, caches, verifier and log
-	plugin     *pluginState
-	deployment atomic.Pointer[broker.Deployment]
-	warnedFor  atomic.Value // the versions of the last warnOfOtherVersions
+	mgr       *Manager
+	plugin    *pluginState
+	warnedFor atomic.Value // the versions of the last warnOfOtherVersions
 
 	largeLoads       context.Context
 	cancelLargeLoads context.CancelFunc
@@ -54,7 +51,7 @@ type ownHold struct {
 
 // Withdrawn implements host.PinnedVersions. A version is withdrawn if no series of rollbacks leads to it.
 func (p *pinnedVersions) Withdrawn(digest string) bool {
-	d := p.deployment.Load()
+	d := p.plugin.deployment.Load()
 	if d == nil || d.OnTrial() == digest {
 		return false
 	}
@@ -100,11 +97,7 @@ func (p *pinnedVersions) storeHold(ctx context.Context, version broker.DeployedV
 	if err := p.mgr.workflows.HoldVersion(ctx, hold); !errors.Is(err, broker.ErrUnknownModule) {
 		return err
 	}
-	code, err := p.mgr.cache.get(ctx, p.mgr.store, version.Digest)
-	if err == nil {
-		_, err = p.mgr.store.StoreModule(ctx, code)
-	}
-	if err != nil {
+	if err := p.mgr.storeModule(ctx, version.Digest); err != nil {
 		return err
 	}
 	return p.mgr.workflows.HoldVersion(ctx, hold)
@@ -124,19 +117,11 @@ func (p *pinnedVersions) restoreHolds(ctx context.Context) error {
 	return nil
 }
 
-// offer holds the running version if the queue has workflows, so that `job upgrade` can find it even if it comes from a config file and has
-// started no workflow.
-func (p *pinnedVersions) offer(ctx context.Context, held []broker.HeldVersion, digest string) {
-	if slices.ContainsFunc(held, func(v broker.HeldVersion) bool { return v.Queue == p.plugin.queue && v.Jobs > 0 }) {
-		_ = p.Hold(ctx, digest) // a failure affects only `job upgrade`, which reports it
-	}
-}
-
 // warnOfOtherVersions logs how many workflows do not run this host's version, once for each set of versions. Only those on a withdrawn
 // version need an operator.
 func (p *pinnedVersions) warnOfOtherVersions(held []broker.HeldVersion, running string) {
 	var trial string
-	if d := p.deployment.Load(); d != nil {
+	if d := p.plugin.deployment.Load(); d != nil {
 		trial = d.OnTrial()
 	}
 	var jobs, stranded int64
@@ -152,26 +137,13 @@ func (p *pinnedVersions) warnOfOtherVersions(held []broker.HeldVersion, running 
 	if jobs == 0 || p.warnedFor.Swap(versions) == versions {
 		return
 	}
-	log := p.plugin.log.With(slog.String("plugin", p.plugin.name), slog.String("version", broker.ShortDigest(running)))
+	log := p.mgr.Log.With(slog.String("plugin", p.plugin.name), slog.String("version", broker.ShortDigest(running)))
 	remedy := "parley job upgrade " + english.ShellWord(p.plugin.queue)
 	if stranded > 0 {
 		log.Warn("unfinished jobs are left on a withdrawn version of the plugin, instead of this one", slog.Int64("jobs", stranded), slog.String("remedy", remedy+" --recover"))
 		return
 	}
 	log.Info("unfinished jobs are pinned to other versions of the plugin, and go on with that code", slog.Int64("jobs", jobs), slog.String("remedy", remedy))
-}
-
-// warnOfPinnedJobs follows a start, a reload or a switch of versions.
-func (mgr *Manager) warnOfPinnedJobs(ctx context.Context) {
-	if mgr.workflows == nil {
-		return
-	}
-	ctx, cancel := context.WithTimeout(ctx, pinnedCountTimeout)
-	defer cancel()
-	held, _ := mgr.workflows.HeldVersions(ctx) // collectModules tries again
-	for pinned, digest := range mgr.runningVersions() {
-		pinned.warnOfOtherVersions(held, digest)
-	}
 }
 
 func (mgr *Manager) runningVersions() map[*pinnedVersions]string {
@@ -186,19 +158,24 @@ func (mgr *Manager) runningVersions() map[*pinnedVersions]string {
 	return running
 }
 
-// tendHolds renews the holds of the running versions, and releases those that no workflow needs.
+// tendHolds follows a start, a reload or a switch of versions. It renews the holds of the running versions, releases those that no workflow needs,
+// and warns of workflows on other versions. After a failure, collectModules calls it again.
 func (mgr *Manager) tendHolds(ctx context.Context) {
 	if mgr.workflows == nil {
 		return
 	}
-	held, _ := mgr.workflows.HeldVersions(ctx) // retried next time
+	held, _ := mgr.workflows.HeldVersions(ctx)
 	if len(held) == 0 {
 		return
 	}
 	for pinned, digest := range mgr.runningVersions() {
-		pinned.offer(ctx, held, digest)
+		pinned.warnOfOtherVersions(held, digest)
+		// `job upgrade` must find the running version, even if that comes from a config file and has started no workflow. It reports a failure.
+		if slices.ContainsFunc(held, func(v broker.HeldVersion) bool { return v.Queue == pinned.plugin.queue && v.Jobs > 0 }) {
+			_ = pinned.Hold(ctx, digest)
+		}
 	}
-	_ = mgr.workflows.ReleaseVersions(ctx) // also retried next time
+	_ = mgr.workflows.ReleaseVersions(ctx)
 }
 
 // Load implements host.PinnedVersions.
@@ -230,12 +207,12 @@ func (p *pinnedVersions) compile(ctx context.Context, digest string) (*guest.Plu
 	if err != nil {
 		return nil, err
 	}
-	if len(code) <= largeModule {
-		return p.plugin.compile(ctx, code, false)
+	if len(code) > largeModule {
+		ctx = p.largeLoads
 	}
-	runner, err := p.plugin.compile(p.largeLoads, code, false)
-	if err != nil && p.largeLoads.Err() != nil {
+	result := p.mgr.compile(ctx, p.plugin, &backgroundLoad{}, digest, code)
+	if result.err != nil && ctx.Err() != nil {
 		return nil, errors.New("the host shut down while compiling it")
 	}
-	return runner, err
+	return result.runner, result.err
 }

@@ -12,19 +12,20 @@ import (
 	"github.com/moby/sys/atomicwriter"
 
 	"parley/broker"
+	"parley/host/config"
 	"parley/host/pluginbuild"
 	"parley/host/registry"
 )
 
 // source returns the module of plugin i of the file. If its registry is unavailable, that is the module this host pulled last. Without
 // one, the error has exit code 1, so that a service manager starts the host again.
-func (mgr *Manager) source(ctx context.Context, i int) (Module, error) {
-	source := mgr.File.Path(mgr.File.Plugins[i].Source)
+func (mgr *Manager) source(ctx context.Context, f *config.File, i int) (Module, error) {
+	source := f.Path(f.Plugins[i].Source)
 	got, err := Load(pluginbuild.WithWarnings(ctx, mgr.Log.Warn), mgr.Registries, source)
 	if ctx.Err() != nil {
 		return got, ctx.Err()
 	}
-	if err != nil && got.Code != nil && !mgr.File.Host.RequireSignature {
+	if err != nil && got.Code != nil && !f.Host.RequireSignature {
 		mgr.Log.Warn("the signatures of a module cannot be read; this host does not require them", slog.String("module", got.From), slog.String("error", mgr.Redact(err.Error())))
 		err = nil
 	}
@@ -43,9 +44,9 @@ func (mgr *Manager) source(ctx context.Context, i int) (Module, error) {
 		}
 	}
 	if unavailable {
-		return got, fmt.Errorf("plugin %s: %s; this host has no cached copy", mgr.File.Plugins[i].Name, errorText(err))
+		return got, fmt.Errorf("plugin %s: %s; this host has no cached copy", f.Plugins[i].Name, errorText(err))
 	}
-	return got, mgr.File.Refuse(err, "plugins", i, "source")
+	return got, f.Refuse(err, "plugins", i, "source")
 }
 
 // pinnedName returns a reference that has a digest without its tag, and "" for any other source.

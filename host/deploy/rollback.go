@@ -8,22 +8,23 @@ import (
 
 	"parley/broker"
 	"parley/host/config"
+	"parley/host/deploy/internal/life"
 	"parley/host/registry"
 )
 
 // meetSource reconciles d with the config file's module, and reports whether d changed.
-func (v *pluginState) meetSource(d broker.Deployment) (broker.Deployment, bool) {
+func (mgr *Manager) meetSource(v *pluginState, d broker.Deployment) (broker.Deployment, bool) {
 	if v.source.Digest == "" {
 		return d, false
 	}
 	if known, _ := d.Version(v.source.Digest); known.Aborted && v.sourceChanged && !v.registered {
-		v.log.Warn("the config file's module is not deployed, because it was aborted as a canary; parley plugin deploy ships it regardless",
+		mgr.Log.Warn("the config file's module is not deployed, because it was aborted as a canary; parley plugin deploy ships it regardless",
 			slog.String("plugin", v.name), slog.String("version", broker.ShortDigest(known.Digest)))
 	} else if v.sourceChanged && !v.registered && isEarlierSource(&d, v.source.Digest) {
 		return restoreSource(d, v.source), true
 	}
 	source := v.source
-	source.Unstarted = v.fault.cause != "" && v.wants == source.Digest
+	source.Unstarted = v.status.State == life.Failed && v.status.Wants == source.Digest
 	return d.Meet(source, !v.registered)
 }
 
@@ -81,13 +82,25 @@ func storeRestored(ctx context.Context, store broker.Deployments, plugin string,
 	if _, err := store.StoreModule(ctx, code); err != nil {
 		return err
 	}
+	_, err := update(ctx, store, plugin, func(d broker.Deployment) (broker.Deployment, bool, error) {
+		return restoreSource(d, source), isEarlierSource(&d, source.Digest), nil
+	})
+	return err
+}
+
+// update reads a deployment, and stores the result of change if that reports one. It starts again if another change was quicker.
+func update(ctx context.Context, store broker.Deployments, plugin string, change func(broker.Deployment) (broker.Deployment, bool, error)) (broker.Deployment, error) {
 	for {
-		d, err := store.Deployment(ctx, plugin)
-		if err == nil && isEarlierSource(&d, source.Digest) {
-			_, err = store.ChangeDeployment(ctx, d, restoreSource(d, source))
+		was, err := store.Deployment(ctx, plugin)
+		if err != nil {
+			return was, err
 		}
-		if !errors.Is(err, broker.ErrDeployedMeanwhile) {
-			return err
+		to, isChanged, err := change(was)
+		if err != nil || !isChanged {
+			return was, err
+		}
+		if to, err = store.ChangeDeployment(ctx, was, to); !errors.Is(err, broker.ErrDeployedMeanwhile) {
+			return to, err
 		}
 	}
 }

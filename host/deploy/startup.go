@@ -1,117 +1,122 @@
 package deploy
 
 import (
-	"cmp"
 	"context"
-	"errors"
+	"log/slog"
 	"slices"
 	"time"
 
 	"parley/broker"
-	"parley/host/guest"
+	"parley/host/deploy/internal/life"
 )
 
-const (
-	// startupWait is how long a host waits for its plugins before it starts without the rest. Most come from the cache.
-	startupWait = 2 * time.Second
-	// startTurn is how long the start of a compiled plugin keeps the next plugin waiting. One that hangs must not, but a thousand at once would time out.
-	startTurn = 200 * time.Millisecond
-)
+// startupWait is how long a host waits for its plugins before it starts without the rest. Most come from the cache.
+const startupWait = 2 * time.Second
 
-// firstStart is a plugin of a host that starts or reloads, until follow takes over.
-type firstStart struct {
-	*pluginState
-	deployment broker.Deployment
-	turn       chan struct{} // closed when it may load
+// Start compiles the deployed version of each plugin, or else the config file's. It waits two seconds at most; slower plugins go on compiling until
+// ctx ends, and Run activates them.
+func (mgr *Manager) Start(ctx context.Context, store broker.Deployments) error {
+	mgr.useStore(store)
+	began := time.Now()
+	return mgr.startAll(ctx, mgr.plugins, func(*pluginState) bool { return time.Since(began) < startupWait })
 }
 
-// size is that of the module that it expects to compile.
-func (s *firstStart) size() int {
-	version, _ := s.deployment.Version(s.deployment.Digest)
-	return cmp.Or(version.Bytes, s.source.Bytes)
-}
-
-// beginStartup begins to load all plugins, and returns at once.
-func (mgr *Manager) beginStartup(ctx context.Context) ([]*firstStart, error) {
-	deployed, err := mgr.deployed(ctx, true)
+// startAll takes the place of follow for the plugins of a host that starts or reloads, while one of them is not up and isAwaited. It returns an
+// error if the config file is at fault: its source does not start, or it leaves a running plugin without a version.
+func (mgr *Manager) startAll(ctx context.Context, plugins []*pluginState, isAwaited func(*pluginState) bool) error {
+	deployed, err := mgr.deployments(ctx)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	var starts []*firstStart
-	loads := map[*firstStart]*backgroundLoad{}
+	for _, v := range plugins {
+		d, _ := mgr.meetSource(v, deployed[v.name])
+		mgr.logOverride(ctx, v, &d)
+		d.Shadow = "" // it can come later
+		mgr.step(ctx, v, life.Wanted{HasWork: true})
+		mgr.deliver(ctx, v, d)
+	}
+	for ctx.Err() == nil {
+		for _, v := range plugins {
+			if v.status.State != life.Loading || !v.load.hasEnded() {
+				continue
+			}
+			result := &v.load.result
+			isSource := v.load.digest == v.source.Digest && result.cause != life.CompileLimit
+			if v.runner == nil && result.runner == nil && (isSource || v.replaces != "") && ctx.Err() == nil {
+				return v.startError(v.load.digest, result.err)
+			}
+			mgr.finishLoad(ctx, v)
+		}
+		mgr.serveQueue(ctx, &life.Queue{}, plugins)
+		if !slices.ContainsFunc(plugins, func(v *pluginState) bool { return v.isStarting() && isAwaited(v) }) {
+			break
+		}
+		select {
+		case <-mgr.loadEnded:
+		case <-time.After(busyTendInterval):
+		}
+	}
+	return nil
+}
+
+func (v *pluginState) isStarting() bool {
+	return v.status.State == life.Queued || v.status.State == life.Loading
+}
+
+// TryStart takes the place of Start in a check of the config file. It starts and closes the plugins one at a time, and changes nothing. Without
+// Options.Connect, those are the file's sources.
+func (mgr *Manager) TryStart(ctx context.Context) error {
 	for _, v := range mgr.plugins {
-		s := &firstStart{pluginState: v, turn: make(chan struct{})}
-		s.deployment, _ = v.meetSource(deployed[v.name])
-		mgr.logOverride(ctx, v, &s.deployment)
-		if _ = mgr.bringUp(ctx, v, &s.deployment, s.turn); v.loading != nil { // it can only begin a load
-			starts, loads[s] = append(starts, s), v.loading
+		d, err := mgr.deploymentOf(ctx, v.name)
+		if err != nil {
+			return err
 		}
-	}
-	slices.SortStableFunc(starts, func(a, b *firstStart) int { return a.size() - b.size() })
-	go func() {
-		defer close(mgr.firstLoadsEnded)
-		// One compiles at a time, because each uses all processors. Large ones take turns in package guest instead, so that one from the
-		// cache does not wait for one that compiles.
-		for _, s := range starts {
-			if close(s.turn); s.size() <= largeModule {
-				s.awaitStart(ctx, loads[s], startTurn)
-			}
+		if d, _ = mgr.meetSource(v, d); v.wantedIn(&d) == "" {
+			continue
 		}
-		for _, load := range loads {
-			<-load.ended
+		result := mgr.loadFirstOf(ctx, v, &backgroundLoad{}, v.candidates(&d), v.checked)
+		v.checked = nil
+		switch {
+		case result.runner != nil:
+			mgr.closeVersion(ctx, v, result.runner)
+		case result.cause == life.Unavailable:
+			return result.err
+		default:
+			return v.startError(v.wantedIn(&d), result.err)
 		}
-	}()
-	return starts, nil
-}
-
-// awaitStart waits for a load of v to end, but only for timeout once its module is compiled.
-func (v *pluginState) awaitStart(ctx context.Context, load *backgroundLoad, timeout time.Duration) {
-	poll := time.NewTicker(timeout / 10)
-	defer poll.Stop()
-	for since := time.Now(); time.Since(since) < timeout; {
-		select {
-		case <-load.ended:
-			return
-		case <-ctx.Done():
-			return
-		case <-poll.C:
-		}
-		if version := v.starting.Load(); version == nil || version.Compilation() == nil {
-			since = time.Now()
-		}
-	}
-}
-
-// finishStart takes the results of a plugin's loads until none is left, or until one is under way and giveUp is closed. It returns an error if
-// the config file is at fault: its source does not start, or it leaves a running plugin without a version.
-func (mgr *Manager) finishStart(ctx context.Context, s *firstStart, giveUp <-chan struct{}) error {
-	for s.loading != nil {
-		select {
-		case <-s.loading.ended:
-		case <-giveUp:
-		}
-		if !s.loading.hasEnded() {
-			return nil
-		}
-		if s.runner == nil {
-			err := s.loading.result.err
-			if err != nil && (s.runsNow != "" || s.loading.digest == s.source.Digest && !errors.Is(err, guest.ErrCompileLimit)) {
-				return mgr.startError(s.pluginState, s.loading.digest, err)
-			}
-			_ = mgr.bringUp(ctx, s.pluginState, &s.deployment, nil) // follow retries and reports
-		}
-		if s.runner != nil && s.deployment.Canary.Digest != "" { // a shadow can come later
-			_ = mgr.startTrial(ctx, s.pluginState, &s.deployment)
-		}
-		mgr.activate(ctx, s.pluginState, &s.deployment)
 	}
 	return nil
 }
 
 // startError blames the config file for a version that does not start.
-func (mgr *Manager) startError(v *pluginState, digest string, err error) error {
+func (v *pluginState) startError(digest string, err error) error {
 	if digest == v.source.Digest {
-		return mgr.File.Refuse(err, "plugins", v.index, "source")
+		return v.file.Refuse(err, "plugins", v.index, "source")
 	}
 	return broker.ErrInvalid.With("the deployed version %s of plugin %s cannot run with this config file: %s", broker.ShortDigest(digest), v.name, errorText(err))
+}
+
+// logOverride explains how to run the config file's source when another version is deployed. If config files have named several sources, somebody
+// may have restored this one on purpose, so that is a warning.
+func (mgr *Manager) logOverride(ctx context.Context, v *pluginState, d *broker.Deployment) {
+	if d.Digest == "" || v.source.Digest == "" || d.Digest == v.source.Digest {
+		return
+	}
+	level := slog.LevelInfo
+	if len(d.OtherSources) > 0 {
+		level = slog.LevelWarn
+	}
+	remedy := "parley plugin deploy " + v.name + ", with the source as --file, --dir or --from"
+	if _, kept := d.Version(v.source.Digest); kept {
+		remedy = "parley plugin rollback " + v.name + " --to " + broker.ShortDigest(v.source.Digest)
+	}
+	text := "the deployed version overrides the config file's unchanged source"
+	if known, _ := d.Version(v.source.Digest); known.Aborted {
+		text = "the config file's source did not pass its trial as a canary, so the deployed version runs"
+	} else if isEarlierSource(d, v.source.Digest) {
+		text = "the config file's source is an earlier version, which a starting host does not roll back to"
+		remedy = "parley apply --allow-rollback with this file, or " + remedy
+	}
+	mgr.Log.Log(ctx, level, text, slog.String("plugin", v.name), slog.String("sha256", d.Digest),
+		slog.String("source", v.source.From), slog.String("to_run_the_source", remedy))
 }

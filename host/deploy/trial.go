@@ -27,7 +27,6 @@ var _ rollout.Hider = (*guest.Plugin)(nil)
 type trial struct {
 	plugin  string
 	store   broker.Deployments
-	tracer  any // store without its wrappers, which may also read queues and jobs
 	log     *slog.Logger
 	number  int64
 	share   float64
@@ -35,7 +34,7 @@ type trial struct {
 	canary  *rollout.Canary // nil for a shadow
 	shadow  *rollout.Shadow // nil for a canary
 	updated chan struct{}   // signals that another host has reported
-	stale   chan<- struct{} // makes the host read its deployments again
+	changes *changeSet      // makes the host read a deployment again
 	end     context.CancelFunc
 	loops   sync.WaitGroup
 
@@ -48,7 +47,7 @@ type trial struct {
 
 func newTrial(mgr *Manager, d *broker.Deployment, current, next *guest.Plugin) *trial {
 	t := &trial{
-		plugin: d.Plugin, store: mgr.store, tracer: mgr.bareStore, log: mgr.Log, number: d.Trial, share: d.Canary.Share, next: next, updated: make(chan struct{}, 1), stale: mgr.recheck,
+		plugin: d.Plugin, store: mgr.store, log: mgr.Log, number: d.Trial, share: d.Canary.Share, next: next, updated: make(chan struct{}, 1), changes: mgr.changes,
 	}
 	if d.Canary.Digest != "" {
 		t.canary = rollout.NewCanary(current, next, d.Canary.Share)
@@ -67,11 +66,6 @@ func (t *trial) runner() host.Runner {
 	return t.shadow
 }
 
-// continues reports whether d still describes t.
-func (t *trial) continues(d *broker.Deployment, current string) bool {
-	return t.recordedIn(d) && t.share == d.Canary.Share && current == d.Digest
-}
-
 // recordedIn reports whether d records this trial. It compares the digest too, because trial numbers repeat after Redis has lost data.
 func (t *trial) recordedIn(d *broker.Deployment) bool {
 	return t.number == d.Trial && t.next.Digest() == d.OnTrial()
@@ -81,10 +75,7 @@ func (t *trial) recordedIn(d *broker.Deployment) bool {
 // see, promote or abort the trial.
 func (t *trial) checkRecord(ctx context.Context) {
 	if d, err := t.store.Deployment(ctx, t.plugin); err == nil && !t.recordedIn(&d) {
-		select {
-		case t.stale <- struct{}{}:
-		default:
-		}
+		t.changes.add("")
 	}
 }
 
@@ -94,11 +85,6 @@ func (t *trial) start(ctx context.Context) {
 	if t.shadow != nil {
 		t.loops.Go(func() { t.shadow.Rehearse(ctx) })
 	}
-}
-
-func (t *trial) stop() {
-	t.end()
-	t.loops.Wait()
 }
 
 // run reports counters and evaluates the canary until ctx ends.
@@ -162,7 +148,7 @@ func (t *trial) exchange(ctx context.Context) error {
 	t.reported.Add(&own.Trial)
 	t.reported.WentBack = append(t.reported.WentBack, own.WentBack...)
 	t.canary.SendBack(back)
-	workflow.ForgetRepairedService(ctx, t.tracer, &sum, t.next.Digest())
+	workflow.ForgetRepairedService(ctx, t.store, &sum, t.next.Digest())
 	t.canary.SetPaused(sum.StoppedService != "")
 	if rollout.Judge(&sum, 0) == rollout.Abort {
 		t.condemning = &sum
@@ -203,72 +189,4 @@ func (t *trial) report(m *broker.MonitorReport) {
 			own.Failed = min(max(own.Failed, 0), own.Units)
 		}
 	}
-}
-
-// endTrial stops the trial of v unless d still describes it. A nil d means that the host has stopped.
-func (mgr *Manager) endTrial(v *pluginState, d *broker.Deployment) {
-	t := v.trial
-	if t == nil {
-		return
-	}
-	if d != nil && t.continues(d, v.runner.Digest()) {
-		select {
-		case t.updated <- struct{}{}:
-		default:
-		}
-		return
-	}
-	t.stop()
-	mgr.mu.Lock()
-	v.trial = nil
-	if d != nil {
-		_, _ = mgr.host.Load().SetRunner(v.queue, v.runner) // cannot fail: the host has the queue
-	}
-	mgr.mu.Unlock()
-	mgr.reportChange()
-	mgr.closeLater(v, t.next)
-}
-
-// startTrial starts the trial that d describes. If its version cannot run here, that is reported once and the stable version keeps all messages.
-func (mgr *Manager) startTrial(ctx context.Context, v *pluginState, d *broker.Deployment) error {
-	digest := d.OnTrial()
-	if digest == "" || v.trial != nil || v.skippedTrial == d.Trial || v.runner.Digest() != d.Digest {
-		return nil
-	}
-	if v.restart.digest == digest && mgr.resolved(v, digest) {
-		return nil
-	}
-	next, err := mgr.load(ctx, v, digest, d.Shadow != "") // a shadow's log lines would pass for the stable version's
-	if err != nil {
-		if v.restart.digest == digest && errors.As(err, &startError{}) {
-			return nil
-		}
-		if mgr.resolved(v, digest) {
-			v.skippedTrial = d.Trial
-			return nil
-		}
-		return err
-	}
-	t := newTrial(mgr, d, v.runner, next)
-	if err = t.exchange(ctx); err == nil && t.canary != nil { // first learn which groups fell back, since the canary must not get them
-		err = mgr.recordStart(ctx, d, digest)
-	}
-	if err != nil {
-		mgr.closeLater(v, next)
-		if errors.Is(err, broker.ErrDeployedMeanwhile) {
-			return nil // the deployment has changed, and a notification of that follows
-		}
-		return err
-	}
-	mgr.mu.Lock()
-	v.trial, v.rejected, v.rejection, v.restart = t, "", "", restart{}
-	if mgr.host.Load() != nil {
-		_, _ = mgr.host.Load().SetRunner(v.queue, t.runner()) // cannot fail: the host has the queue
-	}
-	mgr.mu.Unlock()
-	t.start(ctx)
-	mgr.reportChange()
-	mgr.Log.Info("started a canary or shadow", slog.String("plugin", v.name), slog.String("queue", v.queue), slog.String("sha256", digest),
-		slog.String("beside", d.Digest), slog.Float64("share", d.Canary.Share))
-	return nil
 }

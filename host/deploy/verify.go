@@ -4,7 +4,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
-	"maps"
+	"reflect"
 	"slices"
 	"sync"
 
@@ -15,44 +15,37 @@ import (
 
 // verifier enforces require_signature. It collects signatures from files, registries and deployments, and checks every module itself.
 type verifier struct {
-	file           *config.File        // as at the start, since a reload does not change its host section
-	onNewSignature func(digest string) // may be nil
+	file *config.File // as at the start, since a reload does not change its host section
 
-	mu    sync.Mutex                                   // guards what follows
-	keys  [][]signature.Key                            // for each file of trusted_keys; nil until open has read them
-	known map[string]map[string]broker.ModuleSignature // by module digest, then by signature
+	mu      sync.Mutex                          // guards what follows
+	keys    [][]signature.Key                   // for each file of trusted_keys; nil until open has read them
+	known   map[string][]broker.ModuleSignature // by module digest
+	reloads int
 }
 
 // open reads the trusted keys, unless it already has. Only a caller that wants the error before the first check needs to call it.
 func (t *verifier) open() error {
-	f := t.file
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if !f.Host.RequireSignature || t.keys != nil {
+	if !t.file.Host.RequireSignature || t.keys != nil {
 		return nil
 	}
-	keys := make([][]signature.Key, len(f.Host.TrustedKeys))
-	for i := range keys {
-		var err error
-		if keys[i], err = trustedKeys(f, i); err != nil {
-			return err
-		}
+	keys := make([][]signature.Key, len(t.file.Host.TrustedKeys))
+	if failed := t.read(keys); len(failed) > 0 {
+		return failed[0]
 	}
 	t.keys = keys
 	return nil
 }
 
-// reload reads the keys again. A file that cannot be read keeps its previous keys and gets an error.
-func (t *verifier) reload(f *config.File) (failed []error) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	for i := range t.keys {
-		keys, err := trustedKeys(f, i)
-		if err != nil {
-			failed = append(failed, err)
-			continue
+// read fills keys. A file that cannot be read keeps its previous ones, and gets an error.
+func (t *verifier) read(keys [][]signature.Key) (failed []error) {
+	for i := range keys {
+		if read, err := trustedKeys(t.file, i); err != nil {
+			failed = append(failed, t.file.Refuse(err, "host", "trusted_keys", i))
+		} else {
+			keys[i] = read
 		}
-		t.keys[i] = keys
 	}
 	return failed
 }
@@ -62,38 +55,36 @@ func trustedKeys(f *config.File, i int) ([]signature.Key, error) {
 	file := f.Host.TrustedKeys[i]
 	text, err := config.ReadText(f.Path(file), signature.MaxKeyBytes)
 	if err != nil {
-		return nil, f.Refuse(broker.ErrInvalid.With("the key %s cannot be read: %v", file, err), "host", "trusted_keys", i)
+		return nil, broker.ErrInvalid.With("the key %s cannot be read: %v", file, err)
 	}
-	keys, err := signature.ParseKeys(file, text)
-	if err != nil {
-		return nil, f.Refuse(err, "host", "trusted_keys", i)
-	}
-	return keys, nil
+	return signature.ParseKeys(file, text)
 }
 
 // add records unverified signatures of a module.
 func (t *verifier) add(digest string, signatures []broker.ModuleSignature) {
-	if len(signatures) == 0 {
-		return
-	}
 	t.mu.Lock()
-	if t.known == nil {
-		t.known = map[string]map[string]broker.ModuleSignature{}
-	}
-	of := t.known[digest]
-	if of == nil {
-		of = map[string]broker.ModuleSignature{}
-		t.known[digest] = of
-	}
-	before := len(of)
+	defer t.mu.Unlock()
 	for _, s := range signatures {
-		of[string(s.Signature)] = s
+		if t.known == nil {
+			t.known = map[string][]broker.ModuleSignature{}
+		}
+		if !slices.ContainsFunc(t.known[digest], func(other broker.ModuleSignature) bool { return reflect.DeepEqual(other, s) }) {
+			t.known[digest] = append(t.known[digest], s)
+		}
 	}
-	more := len(of) > before
-	t.mu.Unlock()
-	if more && t.onNewSignature != nil {
-		t.onNewSignature(digest)
+}
+
+func (t *verifier) learn(d *broker.Deployment) {
+	for i := range d.History {
+		t.add(d.History[i].Digest, d.History[i].Signatures)
 	}
+}
+
+// trust returns a number that changes whenever check might come to another result for a module.
+func (t *verifier) trust(digest string) int {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.reloads + len(t.known[digest])
 }
 
 // check rejects a module without a trusted signature, if one is required (DP-8).
@@ -107,7 +98,7 @@ func (t *verifier) check(plugin string, module []byte) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	digest := Digest(module)
-	_, err := signature.Check(signature.Module{SHA256: digest, Code: module}, slices.Collect(maps.Values(t.known[digest])), slices.Concat(t.keys...))
+	_, err := signature.Check(signature.Module{SHA256: digest, Code: module}, t.known[digest], slices.Concat(t.keys...))
 	if err != nil {
 		return broker.ErrUntrusted.With("plugin %s: %s; sign it with parley plugin sign (build a folder first with parley plugin build)", plugin, errorText(err))
 	}
@@ -127,52 +118,23 @@ func Verify(f *config.File, plugin string, m *Module) error {
 	return nil
 }
 
-// readDeployments renames broker.Deployments, so that embedding it does not clash with its method Deployments.
-type readDeployments = broker.Deployments
-
-// signedDeployments passes the signatures of every deployment that is read to a verifier.
-type signedDeployments struct {
-	readDeployments
-	verifier *verifier
-}
-
-// Deployments implements broker.Deployments.
-func (s signedDeployments) Deployments(ctx context.Context) ([]broker.Deployment, error) {
-	all, err := s.readDeployments.Deployments(ctx)
-	for i := range all {
-		s.learn(&all[i])
-	}
-	return all, err
-}
-
-// Deployment implements broker.Deployments.
-func (s signedDeployments) Deployment(ctx context.Context, plugin string) (broker.Deployment, error) {
-	d, err := s.readDeployments.Deployment(ctx, plugin)
-	s.learn(&d)
-	return d, err
-}
-
-func (s signedDeployments) learn(d *broker.Deployment) {
-	for i := range d.History {
-		s.verifier.add(d.History[i].Digest, d.History[i].Signatures)
-	}
-}
-
 // ReloadKeys reads trusted_keys again and retries rejected versions. A running version that is no longer trusted gets a warning but keeps running,
 // because stopping it would stop its queue.
 func (mgr *Manager) ReloadKeys(ctx context.Context) {
 	if !mgr.File.Host.RequireSignature {
 		return
 	}
-	failed := mgr.verifier.reload(mgr.File)
+	mgr.verifier.mu.Lock()
+	failed := mgr.verifier.read(mgr.verifier.keys)
+	mgr.verifier.reloads++
+	mgr.verifier.mu.Unlock()
 	for _, err := range failed {
 		mgr.Log.Warn("failed to reload a trusted_keys file; its previous keys stay trusted", slog.String("error", err.Error()))
 	}
 	if len(failed) == 0 {
 		mgr.Log.Info("trusted keys were reloaded")
 	}
-	mgr.reconsider("")
-	mgr.requestRecheck()
+	mgr.changes.add("")
 	for plugin, digest := range mgr.running() {
 		code, err := mgr.cache.get(ctx, mgr.store, digest)
 		if err == nil {

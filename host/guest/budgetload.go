@@ -1,5 +1,7 @@
 package guest
 
+import "math"
+
 const (
 	// Code may take loadPercent of a budget. The rest is for the instances that run it.
 	loadPercent = 60
@@ -8,17 +10,18 @@ const (
 )
 
 // HasRoomToLoad reports whether modules of that total size can be loaded, and leave room for instances. b may be nil.
-func (b *Budget) HasRoomToLoad(moduleBytes int) bool {
+func (b *Budget) HasRoomToLoad(moduleBytes int) bool { return b.RoomToLoad(moduleBytes) >= moduleBytes }
+
+// RoomToLoad returns the greatest size for which HasRoomToLoad holds, which may be negative. If that is less than wanted, it first collects garbage.
+func (b *Budget) RoomToLoad(wanted int) int {
 	if b == nil {
-		return true
+		return math.MaxInt
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	fits := func() bool {
-		return b.overhead()-b.recycled.Load()+loadFactor*int64(moduleBytes) <= b.percent(loadPercent)
-	}
-	if !fits() && b.changedAt > b.collectedAt { // loading and closing a plugin both leave garbage
+	room := func() int { return int((b.percent(loadPercent) - b.overhead() + b.recycled.Load()) / loadFactor) }
+	if room() < wanted && b.changedAt > b.collectedAt { // loading and closing a plugin both leave garbage
 		b.collectGarbage()
 	}
-	return fits()
+	return room()
 }

@@ -99,8 +99,23 @@ func (r *Recorder) newPlugin(name, queue string) *plugin {
 	return &plugin{recorder: r, name: name, queue: queue, written: written{storage: storage, writer: rand.Text()[:12]}}
 }
 
-// Flush writes what is pending now.
-func (r *Recorder) Flush(ctx context.Context) { r.writeAll(ctx, true) }
+// Flush writes what is pending of a plugin that has stopped, and drops what cannot be written. A later one of its name would get that.
+func (r *Recorder) Flush(ctx context.Context, name string) {
+	r.writing.Lock()
+	defer r.writing.Unlock()
+	var own []*plugin
+	r.mu.Lock()
+	r.queued = slices.DeleteFunc(r.queued, func(p *plugin) bool {
+		if p.name == name {
+			own = append(own, p)
+		}
+		return p.name == name
+	})
+	r.mu.Unlock()
+	for _, p := range own {
+		_ = r.write(ctx, p, true) // as in writeAll
+	}
+}
 
 // Close writes what is pending, until ctx ends. Call it after the host has stopped.
 func (r *Recorder) Close(ctx context.Context) {

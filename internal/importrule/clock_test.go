@@ -74,11 +74,11 @@ var timeOfDay = map[string]string{
 	"cmd/internal/cli/hostcmd/devidle.go":              "how long work has waited for a consumer",
 	"cmd/internal/cli/hostcmd/devfixture.go":           "how long a test has waited for an attempt",
 	"cmd/internal/cli/monitorcmd/events.go":            "which day a time of day is of, that somebody asks for",
-	"host/deploy/residents.go":                         "how long this host has had a plugin loaded or unused",
+	"host/deploy/step.go":                              "how long this host has had a plugin in its state, and the backoff between its starts",
 	"broker/redisbroker/internal/maintain/plugins.go":  "how long ago this host saw a plugin's queue in use",
-	"host/deploy/waiting.go":                           "backoff between starts of a plugin",
-	"host/deploy/startretry.go":                        "backoff between starts of a plugin",
-	"host/deploy/background.go":                        "how long a version takes to compile and start",
+	"host/deploy/follow.go":                            "how long a plugin has waited to be loaded",
+	"host/deploy/change.go":                            "how long the start of a plugin has taken",
+	"host/deploy/load.go":                              "how long a version takes to compile and start",
 	"host/deploy/startup.go":                           "how long the start of a plugin has taken",
 	"host/jobs.go":                                     "how often progress is written",
 	"host/outage.go":                                   "how long a backoff is watched; the broker checks its end",
@@ -112,7 +112,7 @@ var timeOfDay = map[string]string{
 }
 
 // clocked are the folders that the rule is about, and those inside of redisbroker.
-var clocked = append([]string{"broker/redisbroker", "broker/cronspec", "broker/filter", "host", "host/deploy", "server", "cmd/internal/cli", "api", "admin", "client"}, redisPackages()...)
+var clocked = append([]string{"broker/redisbroker", "broker/cronspec", "broker/filter", "host", "host/deploy", "host/deploy/internal/life", "server", "cmd/internal/cli", "api", "admin", "client"}, redisPackages()...)
 
 // looksAtTheClock are the places where a file reads this host's clock.
 func looksAtTheClock(f source) (places []string) {

@@ -91,8 +91,8 @@ type Host struct {
 	Budget  *guest.Budget
 	// Open returns the resources of one plugin.
 	Open func(entry *config.Plugin, secrets map[string]string) Resources
-	// FlushLogs returns when the logs and statistics of ended attempts are stored.
-	FlushLogs func(context.Context)
+	// FlushLogs returns when the logs and statistics of a plugin's ended attempts are stored.
+	FlushLogs func(ctx context.Context, plugin string)
 }
 
 // Resources is what one loaded plugin has of its host.

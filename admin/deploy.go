@@ -243,8 +243,8 @@ func (d *rollout) nameWarnings(ctx context.Context) []string {
 	if name == want {
 		return nil
 	}
-	return []string{fmt.Sprintf("the manifest of version %s is named %q, not %q; if this is the wrong module, run parley plugin rollback %s",
-		broker.ShortDigest(d.version.Digest), name, want, english.ShellWord(d.req.Plugin))}
+	return []string{fmt.Sprintf("the manifest of version %s is named %q, not %q; if this is the wrong module, run %s",
+		broker.ShortDigest(d.version.Digest), name, want, english.Command("plugin rollback %s", d.req.Plugin))}
 }
 
 // manifestName returns "" for a module without a readable manifest.

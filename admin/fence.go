@@ -18,7 +18,7 @@ func fenceFindings(info *redisbroker.NamespaceInfo) (findings []api.Finding) {
 		}
 		switch {
 		case !hold.HasHost:
-			f.Advice = "no host has this database: start one, or if it is no longer in use, run parley database lift-fence " + english.ShellWord(hold.Database)
+			f.Advice = "no host has this database: start one, or if it is no longer in use, run " + english.Command("database lift-fence %s", hold.Database)
 		case hold.IsLate:
 			f.Advice = "its hosts' scripts cannot call INFO, so the fence rises whenever a host reconnects or starts, and only then: see parley docs failover"
 		case hold.IsRaised:

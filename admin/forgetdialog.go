@@ -9,6 +9,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/english"
 )
 
 // ForgetDialog erases both sides of an ended conversation from the archives in Redis and PostgreSQL. handle is that of either side, or the
@@ -35,7 +36,7 @@ func (a *Admin) ForgetDialog(ctx context.Context, handle string) (api.ForgottenD
 
 func describeObstacles(handle string, obstacles []error) (left []string) {
 	for _, obstacle := range obstacles {
-		left = append(left, fmt.Sprintf("%s; then run parley dialog forget %s", sharedText(obstacle), handle))
+		left = append(left, fmt.Sprintf("%s; then run %s", sharedText(obstacle), english.Command("dialog forget %s", handle)))
 	}
 	return slices.Compact(left)
 }

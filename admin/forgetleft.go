@@ -33,7 +33,7 @@ func (a *Admin) copiesInDatabases(ctx context.Context, ref api.JobRef) (left []s
 // unreadSignals names the dead letters of signals that a job with ref's id never awaited. They do not say which job had the id.
 func (a *Admin) unreadSignals(ctx context.Context, ref api.JobRef) (left []string) {
 	path := broker.FormatTransferDeadLetterPath(ref.Queue)
-	unchecked := []string{"signals that the job never awaited may be dead letters: parley peek " + english.ShellWord(path)}
+	unchecked := []string{"signals that the job never awaited may be dead letters: " + english.Command("peek %s", path)}
 	for from, read := int64(0), 0; read < maxDeadSignalsRead; read += deadSignalsPage {
 		page, err := a.broker.List(ctx, path, from, deadSignalsPage)
 		if err != nil {

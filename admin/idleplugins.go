@@ -7,6 +7,7 @@ import (
 
 	"parley/broker"
 	"parley/host"
+	"parley/internal/english"
 	"parley/internal/hostsettings"
 )
 
@@ -61,7 +62,7 @@ func (hosts pluginHosts) withIdle(d *broker.Deployment, reports []hostsettings.R
 		}
 		switch {
 		case d.Own.Deleting:
-			m.Paused, m.Recess = true, "its deletion is unfinished; run parley plugin delete "+d.Plugin
+			m.Paused, m.Recess = true, "its deletion is unfinished; run "+english.Command("plugin delete %s", d.Plugin)
 		case d.Digest == "":
 			m.Paused, m.Recess = true, "it waits for its first deploy"
 		}

@@ -67,22 +67,22 @@ func (l *incidentList) add(health, runbook, title, cause, remedy string) {
 
 // stoppages returns what keeps a queue, or a part of its work, from moving at all.
 func stoppages(q *api.Queue, found *evidence) (list incidentList) {
-	word, d, inbound := english.ShellWord(q.Name), q.Info.Disabled, ""
+	d, inbound := q.Info.Disabled, ""
 	if q.Inbound > 0 {
 		inbound = "; " + english.Plural(q.Inbound, "message") + " for it in transmission"
 	}
 	switch {
 	case bottleneck.IsPoisoned(q.Info) && d != nil:
 		cause := fmt.Sprintf("Message %d failed %s in a row: %s", d.SequenceNumber, english.Plural(d.Failures, "time"), english.Truncate(d.LastError, maxErrorText))
-		list.add(api.HealthOff, runbookOff, q.Name+" is OFF", cause+inbound, asManager+poisonRepair(q.Info, found.poison)+", then run parley queue enable "+word)
+		list.add(api.HealthOff, runbookOff, q.Name+" is OFF", cause+inbound, asManager+poisonRepair(q.Info, found.poison)+", then run "+english.Command("queue enable %s", q.Name))
 	case bottleneck.IsPoisoned(q.Info):
-		list.add(api.HealthOff, runbookOff, q.Name+" is OFF", "A poison message stopped it"+inbound, asManager+"run parley queue enable "+word)
+		list.add(api.HealthOff, runbookOff, q.Name+" is OFF", "A poison message stopped it"+inbound, asManager+"run "+english.Command("queue enable %s", q.Name))
 	case q.Info.Status != broker.QueueActive:
 		by := "an operator"
 		if d != nil {
 			by = cmp.Or(d.Client, by)
 		}
-		list.add(api.HealthDisabled, runbookPaused, q.Name+" is "+q.Status, "Disabled by "+by+inbound, asManager+"run parley queue enable "+word)
+		list.add(api.HealthDisabled, runbookPaused, q.Name+" is "+q.Status, "Disabled by "+by+inbound, asManager+"run "+english.Command("queue enable %s", q.Name))
 	}
 	rejected := slices.IndexFunc(q.Transmission, func(t api.TransmissionTarget) bool {
 		awaitsRoom := broker.Hold{Reason: bottleneck.FullTarget, Target: strings.TrimPrefix(t.Target, queueTarget)}
@@ -103,13 +103,13 @@ func stoppages(q *api.Queue, found *evidence) (list incidentList) {
 	}
 	if at := slices.IndexFunc(found.monitors, cannotRun); at >= 0 {
 		m := &found.monitors[at]
-		remedy := "fix its config, or " + asDeployer + "run parley plugin rollback "
+		remedy := "fix its config, or " + asDeployer + "run " + english.Command("plugin rollback %s", m.Plugin)
 		if awaitsFirstDeploy(m) {
-			remedy = asDeployer + "run parley plugin deploy "
+			remedy = asDeployer + "run " + english.Command("plugin deploy %s", m.Plugin)
 		} else if m.Stamp != "" {
-			remedy = asDeployer + "deploy another version, or give it what it lacks with parley plugin set "
+			remedy = asDeployer + "deploy another version, or give it what it lacks with " + english.Command("plugin set %s", m.Plugin)
 		}
-		list.add(api.HealthBlocked, runbookNotConsumed, q.Name+" is not consumed", "Plugin "+m.Plugin+" cannot run: "+m.Recess, remedy+english.ShellWord(m.Plugin))
+		list.add(api.HealthBlocked, runbookNotConsumed, q.Name+" is not consumed", "Plugin "+m.Plugin+" cannot run: "+m.Recess, remedy)
 	}
 	if canFetch := func(m broker.MonitorReport) bool { return m.FetchError == "" }; len(found.monitors) > 0 && q.Counts.Ready > 0 && !slices.ContainsFunc(found.monitors, canFetch) {
 		list.add(api.HealthBlocked, runbookNotConsumed, q.Name+" is not consumed", "Its hosts cannot fetch messages: "+english.Truncate(found.monitors[0].FetchError, maxErrorText),
@@ -118,7 +118,7 @@ func stoppages(q *api.Queue, found *evidence) (list incidentList) {
 	list = append(list, fullness(q.Info)...)
 	if q.ParkedGroups > 0 {
 		list.add(api.HealthBlocked, runbookDeadLetters, q.Name+" is blocked", english.Plural(q.ParkedGroups, "group")+" parked behind dead letters",
-			"resubmit those of parley deadletter list "+word+", or "+asManager+"purge them")
+			"resubmit those of "+english.Command("deadletter list %s", q.Name)+", or "+asManager+"purge them")
 	}
 	if rejected >= 0 {
 		t := &q.Transmission[rejected]
@@ -138,14 +138,14 @@ func fullness(q *broker.QueueInfo) (list incidentList) {
 	if topic, name, isSubscription := broker.SplitSubscription(q.Name); isSubscription {
 		title = "Subscription " + name + " blocks topic " + topic
 	}
-	remedy := "have it consumed, or " + asManager + "raise max_size or run parley queue purge " + english.ShellWord(q.Name)
+	remedy := "have it consumed, or " + asManager + "raise max_size or run " + english.Command("queue purge %s", q.Name)
 	if q.Bytes < q.QuotaBytes/2 && 2*(q.Counts.DeadLetter+q.Counts.TransferDeadLetter) > q.Counts.Total {
 		path := api.DeadLetterPath(q.Name)
 		if q.Counts.TransferDeadLetter > q.Counts.DeadLetter {
 			path = broker.FormatTransferDeadLetterPath(q.Name)
 		}
 		cause += ". Most of that is dead letters, which no consumer frees"
-		remedy = asManager + "raise max_size, and then resubmit or purge those of parley deadletter list " + english.ShellWord(path)
+		remedy = asManager + "raise max_size, and then resubmit or purge those of " + english.Command("deadletter list %s", path)
 	}
 	list.add(api.HealthBlocked, runbookFull, title, cause, remedy)
 	return list
@@ -229,14 +229,14 @@ func splitAdvice(detail string) (cause, remedy string) {
 
 // failures returns the work of a queue that has failed, or that will not end well by itself.
 func failures(q *api.Queue, found *evidence) (list incidentList) {
-	word, lastError := english.ShellWord(q.Name), ""
+	lastError := ""
 	if found.lastError != "" {
 		lastError = "; latest error: " + english.Truncate(found.lastError, maxErrorText)
 	}
 	if bottleneck.IsLosing(q.Info, found.monitors, len(q.Workers) > 0) {
 		remedy := "start a host or a worker for it"
 		if !q.Info.Status.CanReceive() {
-			remedy = asManager + "run parley queue enable " + word
+			remedy = asManager + "run " + english.Command("queue enable %s", q.Name)
 		}
 		list.add(api.HealthFailing, runbookExpiring, "Messages of "+q.Name+" expire", fmt.Sprintf("Nothing receives from it, and its time to live has dropped %s in all, the latest %s ago",
 			english.Plural(q.Info.Expired, "message"), english.Duration(q.Info.At.Sub(q.Info.ExpiredAt))), remedy+"; the senders must send them again")
@@ -244,11 +244,11 @@ func failures(q *api.Queue, found *evidence) (list incidentList) {
 	for _, v := range found.withdrawn {
 		list.add(api.HealthFailing, runbookCanary, q.Name+" has jobs on a withdrawn version",
 			fmt.Sprintf("Version %s of plugin %s was aborted or rolled back, and still has %s", broker.ShortDigest(v.Digest), v.Plugin, english.Plural(v.Jobs, "unfinished job")),
-			asManager+"run parley job upgrade "+word+" --recover")
+			asManager+"run "+english.Command("job upgrade %s --recover", q.Name))
 	}
 	if n := q.Counts.TransferDeadLetter; n > 0 {
 		list.add(api.HealthFailing, runbookUndelivered, "Sends of "+q.Name+" did not arrive", english.Plural(n, "transfer dead letter")+": the target was disabled, full or deleted",
-			asManager+"fix the target; then resubmit those of parley deadletter list "+english.ShellWord(broker.FormatTransferDeadLetterPath(q.Name)))
+			asManager+"fix the target; then resubmit those of "+english.Command("deadletter list %s", broker.FormatTransferDeadLetterPath(q.Name)))
 	}
 	mayBeForwarded := q.ForwardDeadTo != "" || len(q.DeadBy) > 0
 	onlyTransfers := q.Counts.DeadLetter == 0 && q.Counts.TransferDeadLetter > 0 && (!mayBeForwarded || q.Counts.TransferDeadLetter >= q.RecentDead)
@@ -270,9 +270,9 @@ func failures(q *api.Queue, found *evidence) (list incidentList) {
 			if found.hasDeadWorkflow {
 				section = runbookParked
 			}
-			list.add(api.HealthFailing, section, "Jobs of "+q.Name+" are dead-lettered", cause, "fix the cause, and retry or cancel those of parley job list "+word+" --status failed")
+			list.add(api.HealthFailing, section, "Jobs of "+q.Name+" are dead-lettered", cause, "fix the cause, and retry or cancel those of "+english.Command("job list %s --status failed", q.Name))
 		} else {
-			remedy := "fix the cause, and resubmit those of parley deadletter groups " + word
+			remedy := "fix the cause, and resubmit those of " + english.Command("deadletter groups %s", q.Name)
 			if len(q.Services) > 0 {
 				remedy += "; one whose conversation has ended cannot be resubmitted, so repeat its request or rerun its workflow"
 			}
@@ -285,7 +285,7 @@ func failures(q *api.Queue, found *evidence) (list incidentList) {
 			cause += ", the latest on version " + broker.ShortDigest(s.latest.Version)
 		}
 		list.add(api.HealthFailing, runbookJobsFail, "Workflows of "+q.Name+" fail", cause+": "+english.Truncate(s.latest.Error, maxErrorText),
-			"fix the cause, or "+asDeployer+"roll the plugin back; then rerun those of parley job list "+word+" --status failed")
+			"fix the cause, or "+asDeployer+"roll the plugin back; then rerun those of "+english.Command("job list %s --status failed", q.Name))
 	}
 	if found.jobs.isUnknown {
 		list.add(api.HealthFailing, runbookJobsFail, "Workflows of "+q.Name+" fail", "A workflow failed in the last "+english.Duration(inflowSpan), "read its error in the console's traces")
@@ -306,16 +306,15 @@ func failures(q *api.Queue, found *evidence) (list incidentList) {
 			told, handle = "the workflow and the service", oldest.Handle
 		}
 		list.add(api.HealthFailing, runbookUnanswered, "Conversations of "+q.Name+" have had no reply", cause,
-			"if one is due, fix the service, and "+asManager+"tell "+told+" with parley dialog end "+handle+" --error 127 --description TEXT")
+			"if one is due, fix the service, and "+asManager+"tell "+told+" with "+english.Command("dialog end %s --error 127 --description TEXT", handle))
 	}
 	if at := slices.IndexFunc(found.monitors, func(m broker.MonitorReport) bool { return m.Refused != "" }); at >= 0 {
 		m := &found.monitors[at]
-		remedy := "remove that cause, or " + asDeployer + "run parley plugin rollback "
+		remedy := "remove that cause, or " + asDeployer + "run " + english.Command("plugin rollback %s", m.Plugin)
 		if m.Digest == "" && m.Stamp != "" { // it may have no earlier version
-			remedy = "remove that cause, or " + asDeployer + "run parley plugin deploy "
+			remedy = "remove that cause, or " + asDeployer + "run " + english.Command("plugin deploy %s", m.Plugin)
 		}
-		list.add(api.HealthFailing, runbookNotConsumed, "A host rejects version "+broker.ShortDigest(m.Refused)+" of "+m.Plugin, english.Truncate(m.Refusal, maxErrorText),
-			remedy+english.ShellWord(m.Plugin))
+		list.add(api.HealthFailing, runbookNotConsumed, "A host rejects version "+broker.ShortDigest(m.Refused)+" of "+m.Plugin, english.Truncate(m.Refusal, maxErrorText), remedy)
 	}
 	if at := slices.IndexFunc(found.monitors, func(m broker.MonitorReport) bool { return m.Waste != "" }); at >= 0 {
 		cause, remedy := splitAdvice(found.monitors[at].Waste)
@@ -351,11 +350,11 @@ func failingAttempts(q *api.Queue, found *evidence, lastError string) (list inci
 	if q.Info.Jobs.On() {
 		section = runbookJobsFail
 	}
-	errorsAreIn := "parley peek " + english.ShellWord(q.Name) + " -o json"
+	errorsAreIn := english.Command("peek %s -o json", q.Name)
 	if len(found.monitors) > 0 {
-		errorsAreIn = "parley plugin show " + english.ShellWord(found.monitors[0].Plugin)
+		errorsAreIn = english.Command("plugin show %s", found.monitors[0].Plugin)
 	} else if q.Info.Jobs.On() {
-		errorsAreIn = "parley job list " + english.ShellWord(q.Name) + " --status retrying"
+		errorsAreIn = english.Command("job list %s --status retrying", q.Name)
 	}
 	list.add(api.HealthFailing, section, "Attempts of "+q.Name+" fail", fmt.Sprintf("%d of %s failed in %s%s", failed, english.Plural(total.Attempts, "attempt"),
 		english.Duration(inflowSpan), lastError), "fix the cause; "+errorsAreIn+" has the errors")
@@ -367,10 +366,10 @@ func stalls(q *api.Queue, found *evidence) (list incidentList) {
 	const ifNormal = "; if so long is normal, " + asManager + "set or raise the queue's expected_duration"
 	isExplained := q.HeldBack != nil && (q.HeldBack.Limit == bottleneck.Circuit || q.HeldBack.Limit == bottleneck.PinnedVersion)
 	if p := found.postponed; p != nil && !isExplained {
-		m, word := &p.Message, english.ShellWord(q.Name)
-		kind, name, details := "Message", fmt.Sprint(m.SequenceNumber), fmt.Sprint("parley message show ", word, " ", m.SequenceNumber)
+		m := &p.Message
+		kind, name, details := "Message", fmt.Sprint(m.SequenceNumber), english.Command("message show %s %s", q.Name, m.SequenceNumber)
 		if q.Info.Jobs.On() {
-			kind, name, details = "Job", m.MessageID, "parley job show "+word+" "+english.ShellWord(m.MessageID)
+			kind, name, details = "Job", m.MessageID, english.Command("job show %s %s", q.Name, m.MessageID)
 		}
 		remedy := "remove that cause, such as by rolling its workers back"
 		if strings.HasPrefix(m.LastError, "UnknownMessageType:") {

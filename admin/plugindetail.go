@@ -10,6 +10,7 @@ import (
 	"parley/broker"
 	"parley/broker/near"
 	"parley/internal/activity"
+	"parley/internal/english"
 )
 
 // Plugin returns the statistics, hosts, limits, grants, HTTP destinations and recent failures of a plugin. It never contains a secret's value.
@@ -61,7 +62,7 @@ func (a *Admin) Plugin(ctx context.Context, req api.PluginRequest) (api.PluginDe
 	d.Capabilities = sortedSet(d.Capabilities)
 	if deployed.Own != nil {
 		if q, err := a.broker.Queue(ctx, req.Plugin); err == nil && !q.Status.CanReceive() {
-			d.Warnings = append(d.Warnings, "it is paused, since its queue is "+string(q.Status)+"; parley queue enable "+req.Plugin+" resumes it")
+			d.Warnings = append(d.Warnings, "it is paused, since its queue is "+string(q.Status)+"; "+english.Command("queue enable %s", req.Plugin)+" resumes it")
 		}
 	}
 	differences, err := a.pluginDifferences(ctx, req.Plugin, hosts)

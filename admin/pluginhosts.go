@@ -10,6 +10,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/english"
 )
 
 // hostPollInterval is how often a rollout checks whether hosts have switched.
@@ -225,7 +226,7 @@ func (a *Admin) awaitDeployed(ctx context.Context, d api.Deployed, timeout time.
 	}
 	refusals := hosts.refusals(d.SHA256)
 	if incomplete != "" && len(refusals) > 0 && (d.Before != "" || len(hosts.running()) > 0) {
-		incomplete += "; run parley plugin rollback " + d.Plugin + " to revert all hosts"
+		incomplete += "; run " + english.Command("plugin rollback %s", d.Plugin) + " to revert all hosts"
 	}
 	if err != nil {
 		err = fmt.Errorf("plugin %s: %w", d.Plugin, err)

@@ -21,19 +21,19 @@ func (a *Admin) poisonMessage(ctx context.Context, q *broker.QueueInfo) (*broker
 
 // poisonRepair says what to do before the queue is enabled. m is its poison message, or nil if that is not known.
 func poisonRepair(q *broker.QueueInfo, m *broker.Message) string {
-	switch word := english.ShellWord(q.Name); {
+	switch {
 	case m == nil || m.Conversation == "":
 		return "fix the handler or remove the message"
 	case !jobview.IsWorkflowService(m.FarService):
-		return "fix the handler or end its conversation with parley dialog end " + m.Conversation + " --error 127 --description TEXT"
+		return "fix the handler or end its conversation with " + english.Command("dialog end %s --error 127 --description TEXT", m.Conversation)
 	case m.Kind == broker.KindError:
 		return "fix the handler, since the service does not compensate without this Error"
-	case q.OnDeadLetter == "park":
-		return fmt.Sprintf("fix the handler, or have the service compensate and the workflow undone with parley message dead-letter %s %d and parley message delete %s %[2]d",
-			word, m.SequenceNumber, english.ShellWord(api.DeadLetterPath(q.Name)))
-	default:
-		return fmt.Sprintf("fix the handler, or have the service compensate and the workflow undone with parley message dead-letter %s %d", word, m.SequenceNumber)
 	}
+	repair := "fix the handler, or have the service compensate and the workflow undone with " + english.Command("message dead-letter %s %s", q.Name, m.SequenceNumber)
+	if q.OnDeadLetter == "park" {
+		repair += " and " + english.Command("message delete %s %s", api.DeadLetterPath(q.Name), m.SequenceNumber)
+	}
+	return repair
 }
 
 // poisonForecast says what further failures of the message that turned a queue OFF would do. It is "" once that message is gone.

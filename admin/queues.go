@@ -116,7 +116,7 @@ func (a *Admin) PlanDeleteQueue(ctx context.Context, req api.DeleteQueueRequest)
 		return plan, nil
 	}
 	if err == nil && a.broker.TemplatePlugins().Has(q.Name) {
-		err = broker.ErrQueueInUse.With("queue %q belongs to a template's plugin; run parley plugin delete %[1]s", q.Name)
+		err = broker.ErrQueueInUse.With("queue %q belongs to a template's plugin; run %s", q.Name, english.Command("plugin delete %s", q.Name))
 	}
 	if err == nil && !req.Force {
 		err = a.checkUnused(ctx, &q, "pass --force")

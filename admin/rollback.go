@@ -70,7 +70,7 @@ func abortedCanaryText(d *broker.Deployment) string {
 	}
 	text := fmt.Sprintf("canary %s was already aborted %s; version %s keeps running", broker.ShortDigest(digest), why, broker.ShortDigest(d.Digest))
 	if v, _ := d.Version(d.Digest); v.Before != "" {
-		text += fmt.Sprintf("; to go further back, run parley plugin rollback %s --to %s", english.ShellWord(d.Plugin), broker.ShortDigest(v.Before))
+		text += "; to go further back, run " + english.Command("plugin rollback %s --to %s", d.Plugin, broker.ShortDigest(v.Before))
 	}
 	return text
 }
@@ -94,8 +94,8 @@ func (a *Admin) PromotePlugin(ctx context.Context, req api.PromoteRequest, progr
 		for i := range hosts {
 			reasons = append(reasons, "host "+hosts[i].name+": "+hosts[i].Refusal)
 		}
-		return api.Rollout{}, conflict{fmt.Errorf("version %s is not promoted, since no host can run it: %s; parley plugin rollback %s ends its trial",
-			broker.ShortDigest(was.OnTrial()), strings.Join(reasons, "; "), was.Plugin)}
+		return api.Rollout{}, conflict{fmt.Errorf("version %s is not promoted, since no host can run it: %s; %s ends its trial",
+			broker.ShortDigest(was.OnTrial()), strings.Join(reasons, "; "), english.Command("plugin rollback %s", was.Plugin))}
 	}
 	if err := a.checkCanary(ctx, &was); err != nil {
 		return api.Rollout{}, err
@@ -118,9 +118,9 @@ func (a *Admin) checkCanary(ctx context.Context, d *broker.Deployment) error {
 	}
 	failures := fmt.Sprintf("it failed %s, versus %s on the stable version",
 		api.Failures(counts.Canary.Units, counts.Canary.Failed), api.Failures(counts.Current.Units, counts.Current.Failed))
-	return conflict{fmt.Errorf("canary %s is not promoted, since %s; parley plugin rollback %s ends its trial, "+
+	return conflict{fmt.Errorf("canary %s is not promoted, since %s; %s ends its trial, "+
 		"and parley plugin deploy without --canary ships it regardless", broker.ShortDigest(d.Canary.Digest),
-		cmp.Or(canary.Objection(&counts), failures), english.ShellWord(d.Plugin))}
+		cmp.Or(canary.Objection(&counts), failures), english.Command("plugin rollback %s", d.Plugin))}
 }
 
 // promoteFrom returns the change that promotes the version on trial in seen, and no other that has replaced it since.

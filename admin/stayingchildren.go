@@ -52,8 +52,8 @@ func (a *Admin) stayingChildWarnings(ctx context.Context, d *broker.Deployment, 
 				count.staying, english.Plural(count.started, "started child job"), broker.ShortDigest(v.Digest), broker.ShortDigest(d.Digest)))
 		}
 		if err != nil {
-			warnings = append(warnings, fmt.Sprintf("not all jobs of version %s were checked for children that stay on it (%s); run parley job upgrade %s --dry-run",
-				broker.ShortDigest(v.Digest), sharedText(err), english.ShellWord(v.Queue)))
+			warnings = append(warnings, fmt.Sprintf("not all jobs of version %s were checked for children that stay on it (%s); run %s",
+				broker.ShortDigest(v.Digest), sharedText(err), english.Command("job upgrade %s --dry-run", v.Queue)))
 		}
 	}
 	return warnings

@@ -45,7 +45,7 @@ func (a *Admin) templateOf(ctx context.Context, plugin string) (t broker.PluginT
 }
 
 func errDeleting(plugin string) error {
-	return broker.ErrInUse.With("plugin %s is being deleted; finish that with parley plugin delete %[1]s", plugin)
+	return broker.ErrInUse.With("plugin %s is being deleted; finish that with %s", plugin, english.Command("plugin delete %s", plugin))
 }
 
 // changeOrCreate is changeDeployment for a template's plugin, which may not exist yet. It reports whether this call has created it.

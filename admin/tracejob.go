@@ -33,7 +33,7 @@ func (t *trace) jobRows(ctx context.Context) (rows []api.TraceStep, err error) {
 		job := found.Stored
 		rows = append(rows, api.TraceStep{
 			Step: "message", Time: api.Time(job.CreatedAt), Queue: q.Name, ID: job.ID, Status: string(job.Status), Text: job.Error, TraceID: job.TraceID,
-			Summary: fmt.Sprintf("job %s on %s", job.ID, q.Name), Command: "parley job show " + english.ShellWord(q.Name) + " " + english.ShellWord(job.ID),
+			Summary: fmt.Sprintf("job %s on %s", job.ID, q.Name), Command: english.Command("job show %s %s", q.Name, job.ID),
 		})
 	}
 	return rows, nil

@@ -86,10 +86,10 @@ func (t *traceTree) message(depth int, key messageKey) {
 	line.Summary = messageSummary(&line)
 	if there {
 		line.Number, line.Status, line.Time = m.SequenceNumber, string(m.Status), api.Time(m.EnqueuedAt)
-		line.Text, line.Command = m.LastError, "parley message show "+english.ShellWord(key.queue)+fmt.Sprint(" ", m.SequenceNumber)
+		line.Text, line.Command = m.LastError, english.Command("message show %s %s", key.queue, m.SequenceNumber)
 		if m.Dead != nil {
 			line.Time, line.Text = api.Time(m.Dead.At), m.Dead.Reason+": "+m.Dead.Description
-			line.Command = "parley deadletter resubmit " + english.ShellWord(key.queue) + fmt.Sprint(" ", m.SequenceNumber)
+			line.Command = english.Command("deadletter resubmit %s %s", key.queue, m.SequenceNumber)
 		}
 	}
 	t.all = append(t.all, line)

@@ -41,8 +41,8 @@ func (a *Admin) notePinnedJobs(ctx context.Context, d *api.Deployed) (warnings [
 func strandedJobWarnings(d *broker.Deployment, held []broker.HeldVersion) (warnings []string) {
 	for _, v := range held {
 		if v.Plugin == d.Plugin && v.Jobs > 0 && stranded.IsWithdrawn(d, v.Digest) {
-			warnings = append(warnings, fmt.Sprintf("the withdrawn version %s still has %s; to bring such jobs back to version %s, run parley job upgrade %s --recover",
-				broker.ShortDigest(v.Digest), english.Plural(v.Jobs, "unfinished job"), broker.ShortDigest(d.Digest), english.ShellWord(v.Queue)))
+			warnings = append(warnings, fmt.Sprintf("the withdrawn version %s still has %s; to bring such jobs back to version %s, run %s",
+				broker.ShortDigest(v.Digest), english.Plural(v.Jobs, "unfinished job"), broker.ShortDigest(d.Digest), english.Command("job upgrade %s --recover", v.Queue)))
 		}
 	}
 	return warnings
@@ -123,8 +123,8 @@ func (a *Admin) retryWarnings(ctx context.Context, queue string, child *broker.J
 	byPlugin, _ := a.hostsByPluginWith(ctx, queue)
 	for _, hosts := range byPlugin {
 		if h := &hosts[0]; h.Queue == queue && h.Digest != parent.Version {
-			return []string{fmt.Sprintf("the retry moves this job to version %s if it can, with the input that it has, but its parent stays on version %s; parley job upgrade %s %s moves the whole tree",
-				broker.ShortDigest(h.Digest), broker.ShortDigest(parent.Version), english.ShellWord(queue), english.ShellWord(parent.ID))}
+			return []string{fmt.Sprintf("the retry moves this job to version %s if it can, with the input that it has, but its parent stays on version %s; %s moves the whole tree",
+				broker.ShortDigest(h.Digest), broker.ShortDigest(parent.Version), english.Command("job upgrade %s %s", queue, parent.ID))}
 		}
 	}
 	return nil

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"parley/internal/english"
 )
 
 // KeptVersions is how many versions of a plugin are kept, in addition to those that run and the one that a rollback returns to.
@@ -226,7 +228,7 @@ func (d Deployment) RollBack(to string) (Deployment, error) {
 	if to == "" {
 		now, _ := d.Version(d.Digest)
 		if now.Before == "" {
-			return d, ErrUnknownModule.With("plugin %s had no version before %s", d.Plugin, ShortDigest(d.Digest)).WithHint(": name one of parley plugin history %s with --to", d.Plugin)
+			return d, ErrUnknownModule.With("plugin %s had no version before %s", d.Plugin, ShortDigest(d.Digest)).WithHint(": name one of %s with --to", english.Command("plugin history %s", d.Plugin))
 		}
 		to = now.Before
 	}
@@ -238,7 +240,7 @@ func (d Deployment) RollBack(to string) (Deployment, error) {
 	}
 	switch len(found) {
 	case 0:
-		return d, ErrUnknownModule.With("of plugin %s no version %s is kept", d.Plugin, ShortDigest(to)).WithHint(": parley plugin history %s lists those that are", d.Plugin)
+		return d, ErrUnknownModule.With("of plugin %s no version %s is kept", d.Plugin, ShortDigest(to)).WithHint(": %s lists those that are", english.Command("plugin history %s", d.Plugin))
 	case 1:
 		target := found[0]
 		if wasOnlyTried := target.Before == "" && !slices.Contains(d.WayBack(), target.Digest); wasOnlyTried {

@@ -8,6 +8,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/broker/sbxml"
+	"parley/internal/english"
 )
 
 // callLifetime bounds how long the target's side of a call stays if its caller has gone.
@@ -31,7 +32,7 @@ func (c *Client) Call(ctx context.Context, req api.CallRequest) (*api.Message, e
 		return nil, err
 	}
 	if queue != "" && !status.CanSend() {
-		return nil, broker.ErrQueueDisabled.With("the queue of %s is %s, so nothing was sent", req.To, status).WithHint("; parley queue show %s says why", queue)
+		return nil, broker.ErrQueueDisabled.With("the queue of %s is %s, so nothing was sent", req.To, status).WithHint("; %s says why", english.Command("queue show %s", queue))
 	}
 	e, err := c.dialogs.Begin(ctx, broker.Dialog{From: req.From, To: req.To, Contract: req.Contract, Lifetime: callLifetime})
 	if err != nil {
@@ -111,7 +112,7 @@ func (w *callWatch) check(ctx context.Context) {
 		w.left = err == nil
 	case !status.CanSend() && !(arrived && status.CanReceive()):
 		w.failure = broker.ErrCallFailed.With("the queue of %s is now %s; the request may still be handled once it is enabled", w.service, status).
-			WithHint("; parley queue show %s says why", queue)
+			WithHint("; %s says why", english.Command("queue show %s", queue))
 	}
 }
 

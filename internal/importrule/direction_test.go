@@ -20,7 +20,7 @@ type layer struct {
 // The packages inside of redisbroker have an order of their own: redisLayers.
 // Tests may import anything of the module.
 var layers = append([]layer{
-	{"broker", nil, "the vocabulary and the pure rules stand alone, so that everything can share them"},
+	{"broker", []string{"internal/english"}, "the vocabulary and the pure rules stand alone, so that everything can share them"},
 	{"broker/cronspec", []string{"broker"}, "a pure rule of the broker in a package of its own"},
 	{"broker/filter", []string{"broker", "internal/timestamp"}, "a pure rule of the broker in a package of its own"},
 	{"broker/invariant", []string{"broker"}, "a pure rule of the broker in a package of its own"},
@@ -66,7 +66,7 @@ var layers = append([]layer{
 	{"host/deploy/internal/life", nil, "a plugin's lifecycle is a pure rule: events in, actions out"},
 	{"api", uses(), "every front end shares these types, so they link no runtime and no Redis"},
 	{"client", uses([]string{"broker/redisbroker", "internal/caller", "internal/consume", "internal/optionnames", "internal/workernote"}), "a producer links neither wazero nor cobra"},
-	{"admin", uses(hostParts(), []string{"broker/redisbroker", "client", "internal/activity", "internal/bottleneck", "internal/caller", "internal/hostsettings", "internal/jobcase", "internal/numbering", "internal/optionnames", "internal/stranded", "internal/templates"}), "use cases know no front end"},
+	{"admin", uses(hostParts(), []string{"broker/redisbroker", "client", "internal/activity", "internal/bottleneck", "internal/caller", "internal/hostsettings", "internal/jobcase", "internal/ineffective", "internal/numbering", "internal/optionnames", "internal/origin", "internal/stranded", "internal/templates"}), "use cases know no front end"},
 	{"host/redact", []string{"host/internal"}, "it only edits text"},
 	{"server", uses(hostParts(), []string{"admin", "broker/redisbroker", "client", "internal/activity", "internal/cgroup", "internal/hostsettings", "internal/stranded", "internal/templates", "server/console", "server/health", "server/httpapi", "tracing"}), "one start-up wires the parts of a host"},
 	{".", []string{"broker", "client", "host/config", "host/native", "host/postgres", "internal/optionnames", "sdk", "server", "tracing"}, "the library's entry point only simplifies client and server"},
@@ -88,6 +88,8 @@ var layers = append([]layer{
 	{"internal/templates", uses([]string{"host", "host/config", "host/guest"}), "the server, its deploys and the use cases share a template's values and keys"},
 	{"internal/jobcase", uses([]string{"host/cases", "host/config", "sdk"}), "it converts a journal, and reads nothing"},
 	{"internal/pending", nil, "it is only a type"},
+	{"internal/origin", []string{"broker"}, "it is only a list of properties and a context value"},
+	{"internal/ineffective", uses([]string{"host/config"}), "the command line and the HTTP API warn alike"},
 	{"internal/numbering", nil, "it is only a context value"},
 	{"internal/workernote", nil, "it is only a type and a context value"},
 	{"internal/cgroup", nil, "it only reads the kernel's files"},
@@ -95,7 +97,7 @@ var layers = append([]layer{
 	{"internal/english", nil, "it only formats text"},
 	{"internal/optionnames", []string{"api"}, "it only rewords errors"},
 	{"internal/buildinfo", []string{"api"}, "it only identifies the build"},
-	{"cmd/internal/cli", uses(hostParts(), []string{"admin", "client", "cmd/runtime", "docs", "host/guest/meter", "cmd/internal/livedemo", "internal/authorized", "internal/caller", "internal/consume", "internal/hostsettings", "internal/pending", "internal/remote", "internal/templates", "sdk", "server", "server/console", "tracing"}), "commands call use cases"},
+	{"cmd/internal/cli", uses(hostParts(), []string{"admin", "client", "cmd/runtime", "docs", "host/guest/meter", "cmd/internal/livedemo", "internal/authorized", "internal/caller", "internal/consume", "internal/hostsettings", "internal/ineffective", "internal/pending", "internal/remote", "internal/templates", "sdk", "server", "server/console", "tracing"}), "commands call use cases"},
 	{"cmd/parley", []string{"cmd/internal/cli"}, "main only starts the command line"},
 	{"cmd/runtime", uses(hostParts(), []string{"admin", "broker/redisbroker", "client", "cmd/internal/cli", "cmd/internal/clientpackage", "plugins", "sdk", "server", "server/health", "tracing"}), "the binary wires everything that is no test helper"},
 	{"test", []string{"internal/dialogarchive", "internal/workernote", "internal/workflow", "internal/workflow/journal", ".", "admin", "api", "broker", "broker/redisbroker", "client", "host/config", "host/postgres", "sdk"}, "the fault tests are users of the library"},

@@ -11,5 +11,5 @@ const NotErased = "not searched: plugin logs and failures, which are kept until 
 
 // RelativeRemains advises on a parent or child of a forgotten job.
 func RelativeRemains(other api.JobRef) string {
-	return "a parent or child may hold the same data: parley job forget " + english.ShellWord(other.Queue) + " " + english.ShellWord(other.ID)
+	return "a parent or child may hold the same data: " + english.Command("job forget %s %s", other.Queue, other.ID)
 }

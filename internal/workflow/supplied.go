@@ -80,7 +80,7 @@ func discardedIn(cause string) (names []string, isReported bool) {
 
 // supplyNote follows ranNote if the job is parked.
 func (d *delivery) supplyNote() string {
-	return journal.SupplyNote + english.ShellWord(d.Queue) + " " + english.ShellWord(d.Unit.Messages[0].MessageID) + " --result JSON"
+	return journal.SupplyNote + english.Command("job retry %s %s --result JSON", d.Queue, d.Unit.Messages[0].MessageID)
 }
 
 // StepWithoutResult returns the number of the step whose invalid result has parked the job, or 0.

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/english"
 	"parley/internal/workflow/journal"
 )
 
@@ -87,7 +88,7 @@ func (d *delivery) requestStanding(ctx context.Context, dialog *journal.Dialog) 
 		}
 	}
 	if d.digest == d.Trial.Canary {
-		d.report.BlockedRequest = fmt.Sprintf("service %s has not handled a request: %s (see parley dialog show %s)", dialog.Service, obstacle, dialog.ID)
+		d.report.BlockedRequest = fmt.Sprintf("service %s has not handled a request: %s (see %s)", dialog.Service, obstacle, english.Command("dialog show %s", dialog.ID))
 	}
 	return Retrying
 }

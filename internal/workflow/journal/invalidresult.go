@@ -12,7 +12,7 @@ import (
 // nothing to its journal, so that error is the only record that the step has done its work.
 const (
 	RanNote    = ". The step's body ran"
-	SupplyNote = "; to go on without repeating it, run parley job retry "
+	SupplyNote = "; to go on without repeating it, run "
 )
 
 // These say what became of the step's effects. A list in parentheses may come between the first two.

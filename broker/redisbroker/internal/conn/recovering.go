@@ -10,6 +10,7 @@ import (
 	"parley/broker"
 	"parley/broker/redisbroker/internal/record"
 	"parley/broker/redisbroker/internal/server"
+	"parley/internal/english"
 )
 
 const (
@@ -51,5 +52,6 @@ func (cl *Client) fenceError(key string, reply error) error {
 	database := record.Unescape(name)
 	queue := cl.Keys().QueueOf(strings.TrimSuffix(key, "meta"))
 	e := broker.ErrUnreachable.With("nothing was done: %s, and queue %q waits for the recovery of database %s", cause, queue, database)
-	return fmt.Errorf("%w; %w", e.WithHint(" (if this lasts, check that the database and one of its hosts are up; the last resort is parley database lift-fence %s)", database), ErrFenced)
+	return fmt.Errorf("%w; %w", e.WithHint(" (if this lasts, check that the database and one of its hosts are up; the last resort is %s)",
+		english.Command("database lift-fence %s", database)), ErrFenced)
 }

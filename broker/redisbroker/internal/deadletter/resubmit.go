@@ -12,6 +12,7 @@ import (
 	"parley/broker/redisbroker/internal/inspect"
 	"parley/broker/redisbroker/internal/publish"
 	"parley/broker/redisbroker/internal/record"
+	"parley/internal/english"
 )
 
 // DeadLetters sends dead letters back to their queue, and purges queues.
@@ -179,7 +180,7 @@ func stays(where string, seq int64, a []string) error {
 
 // off returns the error for a queue whose status rejects all messages.
 func off(queue, status, so string) error {
-	return broker.ErrQueueDisabled.With("%s, since queue %q is %s", so, queue, status).WithHint(": turn it on with parley queue enable %s", queue)
+	return broker.ErrQueueDisabled.With("%s, since queue %q is %s", so, queue, status).WithHint(": turn it on with %s", english.Command("queue enable %s", queue))
 }
 
 // noSession returns the error for resubmitting a message without a session to a queue with requires_session.

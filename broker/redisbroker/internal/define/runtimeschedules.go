@@ -10,6 +10,7 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker/internal/schedule"
+	"parley/internal/english"
 )
 
 // SetSchedule creates or replaces a run-time schedule. The first one raises the namespace's format.
@@ -66,7 +67,7 @@ func (df *Definer) checkRuntimeSchedules(ctx context.Context, p *plan) error {
 		}
 		if len(names) > 0 {
 			errs = append(errs, broker.ErrInUse.With("%s is needed by schedules that were set at run time, such as %s; move or delete them first", r, strings.Join(names, ", ")).
-				WithHint(": parley schedule list --queue %s shows all", r.Name))
+				WithHint(": %s shows all", english.Command("schedule list --queue %s", r.Name)))
 		}
 	}
 	return errors.Join(errs...)

@@ -6,6 +6,7 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker/internal/record"
+	"parley/internal/english"
 )
 
 // Run sends one run of s now, and returns its planned time.
@@ -26,7 +27,7 @@ func (r *Registry) Run(ctx context.Context, s *broker.ScheduleInfo) (time.Time, 
 			s.Name, s.Name, answer[1], s.Queue).WithHint(": wait for that run, or cancel or delete it")
 	case answer[0] == "OFF":
 		return time.Time{}, broker.ErrQueueDisabled.With("schedule %q did not run, since queue %q is %s", s.Name, s.Queue, answer[1]).
-			WithHint(": turn it on with parley queue enable %s", s.Queue)
+			WithHint(": turn it on with %s", english.Command("queue enable %s", s.Queue))
 	}
 	return time.Time{}, broker.ErrUnknownEntity.With("schedule %q did not run, since it is being changed or removed: try again", s.Name)
 }

@@ -9,6 +9,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/internal/numbering"
+	"parley/internal/origin"
 	"parley/internal/workflow/journal"
 )
 
@@ -30,11 +31,8 @@ func (a *Admin) resubmitElsewhere(ctx context.Context, req api.ResubmitRequest) 
 	if err != nil {
 		return nil, err
 	}
-	switch target, err := a.broker.QueueSettings(ctx, req.To); {
-	case err != nil:
+	if err := a.checkKeepsAll(ctx, req.To); err != nil {
 		return nil, err
-	case target.Topic != nil:
-		return nil, broker.ErrInvalid.With("%q is a topic, which would drop the dead letters that no subscription takes: resubmit to a queue", req.To)
 	}
 	before, err := a.broker.PlanPurge(ctx, path)
 	if err != nil {
@@ -53,6 +51,27 @@ func (a *Admin) resubmitElsewhere(ctx context.Context, req api.ResubmitRequest) 
 	return results, nil
 }
 
+// checkKeepsAll rejects a target from which a message can vanish after its send has succeeded, since its dead letter is deleted by then.
+func (a *Admin) checkKeepsAll(ctx context.Context, target string) error {
+	for hop, queue := 0, target; hop <= broker.MaxHops && queue != ""; hop++ {
+		q, err := a.broker.QueueSettings(ctx, queue)
+		switch {
+		case err != nil && hop > 0 && errors.Is(err, broker.ErrUnknownEntity): // the send is rejected, or becomes a dead letter
+			return nil
+		case err != nil:
+			return err
+		case q.Topic != nil && hop == 0:
+			return broker.ErrInvalid.With("%q is a topic, which would drop the dead letters that no subscription takes: resubmit to a queue", target)
+		case q.Topic != nil:
+			return broker.ErrInvalid.With("%q forwards to the topic %q, which would drop the dead letters that no subscription takes: resubmit to another queue", target, queue)
+		case hop > 0 && (q.DetectDuplicates || q.Jobs.On()):
+			return broker.ErrInvalid.With("%q forwards to %q, which would drop the dead letters whose ids it takes for duplicates: resubmit to that queue directly", target, queue)
+		}
+		queue = q.ForwardTo
+	}
+	return nil
+}
+
 func (a *Admin) moveDeadLetter(ctx context.Context, path string, queueCreated, seq int64, to string) (broker.Receipt, error) {
 	found, err := a.client.Message(ctx, path, seq)
 	if err != nil {
@@ -64,7 +83,8 @@ func (a *Admin) moveDeadLetter(ctx context.Context, path string, queueCreated, s
 		return broker.Receipt{}, err
 	}
 	key := fmt.Sprintf("resubmit/%s\n%d\n%d\n%s\n%s", path, queueCreated, seq, letter.MessageID, letter.StoredUID)
-	sent, err := a.broker.SendWith(ctx, to, broker.SendOptions{IdempotencyKey: key, IdempotencyWindow: broker.MaxIdempotencyWindow, AnyContent: true, JobOwner: owner}, m)
+	opt := broker.SendOptions{IdempotencyKey: key, IdempotencyWindow: broker.MaxIdempotencyWindow, AnyContent: true, JobOwner: owner}
+	sent, err := a.broker.SendWith(origin.With(ctx, origin.Of(letter)), to, opt, m)
 	if err != nil {
 		return broker.Receipt{}, err
 	}

@@ -16,6 +16,7 @@ import (
 const (
 	wrongQueue = "misdirected"
 	rightQueue = "redirected"
+	voidQueue  = "void" // it forwards to a topic without subscriptions, so a move to it must be rejected
 
 	misdirect verb = "misdirect"
 	redirect  verb = "redirect"
@@ -31,6 +32,8 @@ func (p *plan) addMisdirectedQueues(sections map[string][]any) {
 		}
 		sections["queues"] = append(sections["queues"], queue)
 	}
+	sections["queues"] = append(sections["queues"], map[string]any{"name": voidQueue, "forward_to": voidQueue + "-topic"})
+	sections["topics"] = append(sections["topics"], map[string]any{"name": voidQueue + "-topic"})
 }
 
 func (w *world) startRedirecting(actors *sync.WaitGroup, senders broker.Sender) {
@@ -63,6 +66,9 @@ func (w *world) redirectAll(interruptAfter time.Duration) error {
 	}
 	letters, listErr := w.broker.List(w.ctx, api.DeadLetterPath(wrongQueue), 0, 100)
 	for _, m := range letters {
+		if m.SequenceNumber%3 == 0 { // if this slip were accepted, the message would be missing in the end
+			_, _ = w.admin().Resubmit(w.ctx, api.ResubmitRequest{Path: wrongQueue, To: voidQueue, SequenceNumbers: []int64{m.SequenceNumber}})
+		}
 		errs = append(errs, w.record(redirect, func() error {
 			ctx, cancel := context.WithTimeout(broker.WithMessageIDs(w.ctx, map[int64]string{m.SequenceNumber: m.MessageID}), interruptAfter)
 			defer cancel()

@@ -8,6 +8,7 @@ import (
 	"parley/broker"
 	"parley/broker/redisbroker/internal/publish"
 	"parley/broker/redisbroker/internal/record"
+	"parley/internal/origin"
 )
 
 // idLength is the length of an edited message's id, the same as that of any generated id.
@@ -55,7 +56,7 @@ func (d *DeadLetters) EditMessage(ctx context.Context, path string, seq int64, m
 			return broker.Receipt{}, err
 		}
 	}
-	return d.replace(ctx, queue, seq, &m, action)
+	return d.replace(ctx, queue, seq, origin.Of(&list[0]).AddTo(&m), action)
 }
 
 // unlocked rejects an edit of old to m that changes a header that cannot be edited.

@@ -14,6 +14,7 @@ import (
 	"parley/broker/redisbroker/internal/effect"
 	"parley/broker/redisbroker/internal/publish"
 	"parley/broker/redisbroker/internal/record"
+	"parley/internal/origin"
 )
 
 // Senders keeps one sender per queue, which batches concurrent sends.
@@ -64,11 +65,11 @@ func (ss *Senders) sendWith(ctx context.Context, queue string, opt broker.SendOp
 	if key != nil && signal != nil && !opt.AnyContent {
 		key.fingerprint = broker.DeriveUID(key.fingerprint, signal.Name)
 	}
-	job := &sendJob{key: key, whileOff: opt.StoreWhileOff, owner: opt.JobOwner, signal: signal}
+	job := &sendJob{key: key, whileOff: opt.StoreWhileOff, owner: opt.JobOwner, signal: signal, origin: origin.From(ctx)}
 	receipts, err := ss.send(ctx, queue, job, msgs)
 	if key != nil && (errors.Is(err, broker.ErrQueueDisabled) || errors.Is(err, broker.ErrQuota)) && job.joined {
 		// The call was rejected as a whole. This job may be a repeat, which needs neither room nor an active queue.
-		job = &sendJob{key: key, whileOff: opt.StoreWhileOff, owner: opt.JobOwner, alone: true}
+		job = &sendJob{key: key, whileOff: opt.StoreWhileOff, owner: opt.JobOwner, alone: true, origin: job.origin}
 		receipts, err = ss.send(ctx, queue, job, msgs)
 	}
 	switch {
@@ -148,7 +149,7 @@ func (ss *Senders) encodeOutgoing(job *sendJob, m *broker.Outgoing, q *broker.Qu
 	default:
 		r.MessageID = ss.effects.NewMessageID()
 	}
-	rest := record.RestOf(m, r.MessageID)
+	rest := record.RestOf(job.origin.AddTo(m), r.MessageID)
 	if q.Jobs.On() {
 		rest = record.WithJobOptions(rest, m, job.owner)
 	} else if isScheduled := m.Delay > 0 || !m.At.IsZero(); isScheduled && job.owner != "" {

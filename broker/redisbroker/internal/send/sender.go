@@ -13,6 +13,7 @@ import (
 	"parley/broker/redisbroker/internal/publish"
 	"parley/broker/redisbroker/internal/record"
 	"parley/broker/redisbroker/internal/server"
+	"parley/internal/origin"
 )
 
 // sender batches one client's sends to one queue: while a call is in flight, later sends accumulate and go out together (group
@@ -46,6 +47,7 @@ type sendJob struct {
 	replay   string            // the record of the key, if the server knew it
 	whileOff bool              // store it even if the queue is off
 	owner    string            // of the jobs that it starts on a job queue
+	origin   origin.Properties // of the message that it copies
 	signal   *broker.JobSignal // its last message is a signal with this name and key
 	alone    bool              // no other job may join its call
 	joined   bool              // it shared its call with other jobs

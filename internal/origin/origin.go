@@ -1,0 +1,48 @@
+// Package origin lets an operator's copy of a message keep the system properties that say where it came from, which no sender may write.
+package origin
+
+import (
+	"context"
+	"maps"
+
+	"parley/broker"
+)
+
+// Properties are those of one message. nil has none.
+type Properties map[string]string
+
+// names has the plugin that sent a message, the schedule's run that it is, and the queue whose dead letter was forwarded as it.
+var names = []string{broker.PropertyPlugin, broker.PropertyPlanned, "parley.schedule", broker.PropertyDeadLetterSource}
+
+// Of returns what a copy of m keeps.
+func Of(m *broker.Message) Properties {
+	kept := Properties{}
+	for _, name := range names {
+		if value, has := m.Properties[name]; has {
+			kept[name] = value
+		}
+	}
+	return kept
+}
+
+// AddTo returns m with these properties. m must have been validated, since the result would be rejected.
+func (p Properties) AddTo(m *broker.Outgoing) *broker.Outgoing {
+	if len(p) == 0 {
+		return m
+	}
+	marked := *m
+	marked.Properties = maps.Clone(p)
+	maps.Copy(marked.Properties, m.Properties)
+	return &marked
+}
+
+type key struct{}
+
+// With gives p to the message that a SendWith under ctx stores.
+func With(ctx context.Context, p Properties) context.Context { return context.WithValue(ctx, key{}, p) }
+
+// From returns what With was given.
+func From(ctx context.Context) Properties {
+	p, _ := ctx.Value(key{}).(Properties)
+	return p
+}

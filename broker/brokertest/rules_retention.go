@@ -21,6 +21,7 @@ var retentionRules = []test{
 			e.equal("rows of the ended side", []any{e.retention.rows(h), err == nil}, "[[] true]")
 		}
 	}},
+	{"what is kept stays in order when a parked dead letter returns", keptInOrderAfterParking},
 	{"a rollback keeps nothing (RT-5)", keptRolledBack},
 	{"a commit beside a rollback keeps its own (RT-5)", keptBesideRefused},
 	{"both sides on one queue keep their own (RT-8)", keptOnOneQueue},
@@ -184,4 +185,28 @@ func keptBesideSingles(e *env) {
 	w.commit(w.one("m0", "m1", "m2"), bury(1, "Bad"))
 	e.equal("kept", e.retention.rows(h), "[m0=0 m2=0]")
 	e.audit()
+}
+
+func keptInOrderAfterParking(e *env) {
+	e.alter(workQueue, func(q *broker.QueueSettings) { q.Retention, q.OnDeadLetter = true, "park" })
+	e.dialog.say(e.dialog.begin(), "m1", "m2", "m3")
+	w := e.open(workQueue, 1)
+	u := w.one("m1")
+	for range 2 {
+		w.want(broker.DeadLettered, deadLetter(u))
+		w.close()
+		e.advance(time.Hour)
+		e.parking.resubmit(e.dead(workQueue)[0].SequenceNumber)
+		w = e.open(workQueue, 1)
+		u = w.one("m1")
+		waited, _ := u.Messages[0].WaitUntil(time.Now())
+		e.equal("its wait began at the resubmit", waited < time.Hour, true)
+	}
+	w.commit(u)
+	e.equal("handled", w.drain(), "[m2 m3]")
+	var kept []string
+	for _, m := range e.retention.kept(u.Messages[0].Conversation) {
+		kept = append(kept, name(m.Message))
+	}
+	e.equal("kept", kept, "[m1 m2 m3]")
 }

@@ -86,7 +86,13 @@ function bring_back(c, now, number, change, leaving, action)
     append_system(c, now, owner, conv, f[6], rest, b, cseq)
     new = int(at)
   elseif place then
-    local head = header_of(owner, #b, cseq, ttl ~= '' and int(now + ttl) or '', int(now), f[6], rest)
+    local enqueued = int(now)
+    if dialog then -- retained rows are ordered by that time, so it keeps its own with its place; its wait in the queue begins now
+      enqueued = f[5]
+      rest = string.gsub(rest, '([|&])parley%.due,%-=[^&]*&?', '%1')
+      rest = rest .. (find(rest, '[|&]$') and '' or '&') .. 'parley.due,-=' .. int(now) .. '@' .. enqueued
+    end
+    local head = header_of(owner, #b, cseq, ttl ~= '' and int(now + ttl) or '', enqueued, f[6], rest)
     new = park().put_back(c, g, owner, place, head, b)
     if dialog then conv.w = conv.w + 1 end
     local at = expiry_of(head, c.ttl)

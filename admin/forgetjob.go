@@ -6,10 +6,12 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"parley/api"
 	"parley/broker"
 	"parley/internal/jobhistory"
+	"parley/internal/workflow/journal"
 )
 
 // ForgetJob erases finished jobs from Redis and from the history: the one with ref's uid, or else all that had the id. It also erases a workflow's
@@ -46,6 +48,7 @@ func (a *Admin) forgetJob(ctx context.Context, ref api.JobRef, needsDialogs bool
 	if err != nil {
 		return api.ForgottenJobs{}, err
 	}
+	ofDialogs = append(ofDialogs, links.unknown...)
 	if links.unread != nil {
 		ofDialogs = append(ofDialogs, "any children and archived dialogs remain, because the job could not be read: "+sharedText(links.unread))
 	}
@@ -156,7 +159,8 @@ func (a *Admin) finishedInRedis(ctx context.Context, ref api.JobRef) (uids []str
 type jobLinks struct {
 	related       []api.JobRef // parents and children
 	conversations []api.JobConversation
-	unread        error // why a journal could not be read. Its job must still be erased
+	unknown       []string // about conversations that no journal has any more
+	unread        error    // why a journal could not be read. Its job must still be erased
 }
 
 // linksOf reads the jobs with these uids, and without a uid in ref all others that had its id.
@@ -183,6 +187,11 @@ func (a *Admin) linksOf(ctx context.Context, ref api.JobRef, uids []string, stor
 		}
 		list(job.Parent)
 		for _, step := range job.Steps {
+			if journal.IsEarlierDialogs(&step) {
+				links.unknown = append(links.unknown, fmt.Sprintf("job %q held dialogs before it restarted, between %s and %s, which stay archived: "+
+					"find them with parley dialog archive on the queue of each side, and erase them with parley dialog forget",
+					ref.ID, job.CreatedTime.Time().UTC().Format(time.RFC3339), step.FinishedTime.Time().UTC().Add(time.Second).Format(time.RFC3339)))
+			}
 			if list(step.Child); step.Conversation != nil && isNew(step.Conversation.ConversationID) {
 				links.conversations = append(links.conversations, *step.Conversation)
 			}

@@ -266,3 +266,34 @@ func TestNoCopyBringsBackAnErasedConversation(t *testing.T) {
 	must(postgres.MigrateWithHistory(d.ctx, d.pg.OwnerURL, d.client.Namespace(), d.pg.Name, false))
 	d.equal("after the migration", must(d.admin.ForgetDialog(d.ctx, handle)).Handles, []string{handle})
 }
+
+func TestForgettingAWorkflowNamesTheDialogsFromBeforeItsRestart(t *testing.T) {
+	t.Parallel()
+	d := stockDesk{deskOn(t, openOwnRedis(t), fmt.Sprintf(stockEntities, "", ""))}
+	s := parley.NewServer(d.client, parley.ServerOptions{Logger: quiet, Config: d.config})
+	s.Handle("in", parley.Workflow(func(w *flow.Workflow, rounds int) (string, error) {
+		if rounds == 2 {
+			if _, err := w.Dialog("stock", "Stock", flow.DialogOptions{Contract: "Reservation"}).Request("reserve", "lovelace", flow.Forever); err != nil {
+				return "", err
+			}
+		}
+		if rounds > 0 {
+			return "", w.Restart(rounds - 1)
+		}
+		return "done", nil
+	}))
+	s.Handle("stock", parley.HandlerFunc(func(_ context.Context, m *parley.Message) error {
+		if m.Type != "reserve" {
+			return nil
+		}
+		return m.Reply(parley.Outgoing{Type: "answer"})
+	}))
+	check(s.Start(d.ctx))
+	defer func() { _ = s.Shutdown(context.Background()) }()
+	for rounds, heldDialog := range map[string]bool{"1": false, "2": true} {
+		ref := d.start(orderOf("o-"+rounds, "lovelace", rounds))
+		redistest.Eventually(t, ref.ID+" completes", func() bool { return must(d.client.Job(d.ctx, ref)).Status == broker.JobCompleted })
+		left := fmt.Sprint(must(d.admin.ForgetJob(d.ctx, ref)).Left)
+		d.equal(left, strings.Contains(left, "held dialogs before it restarted"), heldDialog)
+	}
+}

@@ -213,7 +213,7 @@ const keptSignalKeys = 100
 // Restarted returns the journal that follows j after its restart. Signals that were not awaited move to it.
 func (j *Journal) Restarted(now int64) *Journal {
 	messageType, signalKeys := j.splitStart()
-	keys := slices.DeleteFunc(strings.Fields(signalKeys), func(key string) bool { return isKeysMark(key) || isDrainedMark(key) })
+	keys := slices.DeleteFunc(strings.Fields(signalKeys), func(key string) bool { return isKeysMark(key) || isDrainedMark(key) || key == heldDialogsMark })
 	for i := range j.Entries {
 		if j.Entries[i].Kind == KindSignal && j.Entries[i].Name != "" && !j.Entries[i].IsDialog() {
 			keys = append(keys, j.Entries[i].SignalKey())
@@ -225,6 +225,9 @@ func (j *Journal) Restarted(now int64) *Journal {
 	}
 	if j.keys.hasDialogKeys {
 		keys = append(keys, DialogKeysMark)
+	}
+	if j.heldDialogsBefore() || slices.ContainsFunc(j.Entries, func(e Entry) bool { return e.IsDialog() }) {
+		keys = append(keys, heldDialogsMark)
 	}
 	next := New(j.JobID)
 	next.Add(Entry{

@@ -11,6 +11,10 @@ import (
 // Timeline describes the journal for people. job, as read at about the same time, says how the current step fares.
 func (j *Journal) Timeline(job *broker.Job) []api.JobStep {
 	var steps []api.JobStep
+	if j.heldDialogsBefore() {
+		restart := timeOf(j.Entries[0].At)
+		steps = append(steps, api.JobStep{Kind: "end", Name: earlierDialogs, Status: "completed", StartedTime: restart, FinishedTime: restart})
+	}
 	commands := 0
 	for i := range j.Entries {
 		switch e := &j.Entries[i]; {
@@ -29,6 +33,19 @@ func (j *Journal) Timeline(job *broker.Job) []api.JobStep {
 	}
 	startRepliesAtTheirRequests(steps)
 	return append(steps, j.unreadSignals()...)
+}
+
+// heldDialogsMark is among the signal keys of a start entry if the job has held a dialog before a restart. Nothing else of that is kept.
+// An older host takes it for the key of a signal that never comes.
+const heldDialogsMark = "\x00held-dialogs"
+
+const earlierDialogs = "dialogs before the restart"
+
+func (j *Journal) heldDialogsBefore() bool { return j.signalKeys[heldDialogsMark] }
+
+// IsEarlierDialogs reports whether a step stands for the dialogs that its workflow has held before a restart.
+func IsEarlierDialogs(step *api.JobStep) bool {
+	return step.Kind == "end" && step.Name == earlierDialogs && step.Conversation == nil
 }
 
 // startRepliesAtTheirRequests corrects the start of a dialog's calls. A request and the wait for its reply are recorded together, but the request leaves

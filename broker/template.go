@@ -9,6 +9,9 @@ import (
 // PropertyPlugin names the template's plugin that sent a message. No other sender can set it.
 const PropertyPlugin = "parley.plugin"
 
+// MaxPluginTemplates is how many templates a namespace or a config file can have.
+const MaxPluginTemplates = 1000
+
 // PluginTemplate lets a deploy create a plugin, and a queue of the same name. What such a plugin may do is in the config file of each host.
 type PluginTemplate struct {
 	Name        string        // a prefix followed by *

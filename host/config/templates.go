@@ -99,6 +99,10 @@ func templateReachedBy(templates []PluginTemplate, pattern string) string {
 // templates checks the list plugin_templates, and keeps the file's own plugins out of them.
 func (c *checker) templates() {
 	all := c.f.PluginTemplates
+	if len(all) > broker.MaxPluginTemplates {
+		c.bad(fmt.Sprintf("a file can have %d plugin templates, and this has %d; give several plugins one prefix", broker.MaxPluginTemplates, len(all)), templatesKey)
+		return
+	}
 	for i := range all {
 		c.templateKeys(i)
 		if other := templateReachedBy(all[:i], all[i].Name); other != "" {

@@ -4,6 +4,8 @@ import (
 	"context"
 	"reflect"
 	"slices"
+	"strings"
+	"sync"
 
 	"parley/broker"
 	"parley/broker/redisbroker/internal/catalog"
@@ -29,21 +31,25 @@ func queueOf(t broker.PluginTemplate, name string) broker.QueueSettings {
 
 // checkTemplates keeps templates apart, keeps other sources away from their queues, and says how many plugins a change reaches.
 func (p *plan) checkTemplates() (errs []error) {
+	names := sync.OnceValue(p.templateNames)
 	for i := range p.changes {
 		c := &p.changes[i]
 		r := broker.Ref{Kind: broker.EntityKind(c.Kind), Name: c.Name}
 		switch {
 		case r.Kind == broker.KindQueue && p.was.IsPlugin(r.Name) && !p.isForPlugins:
-			errs = append(errs, broker.ErrInUse.With("queue %q belongs to a template's plugin; change the template, or run parley plugin delete %[1]s", r.Name))
+			errs = append(errs, broker.ErrInUse.With("queue %q belongs to a template's plugin; change the template, or run %s", r.Name, english.Command("plugin delete %s", r.Name)))
 		case r.Kind != broker.KindPluginTemplate:
 		case c.Action == broker.ActionRemove:
 			if plugins := p.was.PluginsOf(broker.PluginTemplate{Name: r.Name}); len(plugins) > 0 {
 				c.Detail = "keeps " + english.Plural(len(plugins), "plugin") + ", which no host runs without this template in its config file"
 			}
 		case c.Action == broker.ActionCreate || c.Action == broker.ActionAlter:
+			if c.Action == broker.ActionCreate && len(names()) > broker.MaxPluginTemplates {
+				return []error{broker.ErrInvalid.With("a namespace can have %d plugin templates, and this would have %d; give several plugins one prefix", broker.MaxPluginTemplates, len(names()))}
+			}
 			t := p.named[r].(broker.PluginTemplate)
 			plugins := p.was.PluginsOf(t)
-			errs = append(errs, p.checkOverlap(t), p.checkFixedSettings(t, plugins))
+			errs = append(errs, checkOverlap(t, names()), p.checkFixedSettings(t, plugins))
 			if len(plugins) > 0 {
 				c.Detail += "; applies to " + english.Plural(len(plugins), "plugin")
 			}
@@ -52,16 +58,29 @@ func (p *plan) checkTemplates() (errs []error) {
 	return errs
 }
 
-func (p *plan) checkOverlap(t broker.PluginTemplate) error {
-	others := p.was.Templates()
-	for _, d := range p.named {
-		if other, ok := d.(broker.PluginTemplate); ok {
-			others = append(others, other)
+// templateNames returns those that the plan leaves, sorted.
+func (p *plan) templateNames() (names []string) {
+	for _, t := range p.was.Templates() {
+		if !slices.Contains(p.gone, t.Ref()) {
+			names = append(names, t.Name)
 		}
 	}
-	for _, other := range others {
-		if other.Name != t.Name && !slices.Contains(p.gone, other.Ref()) && (t.Matches(other.Name) || other.Matches(t.Name)) {
-			return broker.ErrInvalid.With("%s overlaps %s, so a name could match both; change its prefix, or remove the other with --prune", t.Ref(), other.Ref())
+	for r := range p.named {
+		if r.Kind == broker.KindPluginTemplate {
+			names = append(names, r.Name)
+		}
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
+// checkOverlap compares t only with its neighbours. * sorts before every character of a prefix, so the templates that one overlaps follow it.
+func checkOverlap(t broker.PluginTemplate, names []string) error {
+	at, _ := slices.BinarySearch(names, t.Name)
+	for _, name := range names[max(at-1, 0):min(at+2, len(names))] {
+		if name != t.Name && (t.Matches(name) || strings.HasPrefix(t.Name, strings.TrimSuffix(name, "*"))) {
+			other := broker.Ref{Kind: broker.KindPluginTemplate, Name: name}
+			return broker.ErrInvalid.With("%s overlaps %s, so a name could match both; change its prefix, or remove the other with --prune", t.Ref(), other)
 		}
 	}
 	return nil

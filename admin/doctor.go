@@ -3,6 +3,7 @@ package admin
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -31,10 +32,13 @@ func Doctor(ctx context.Context, opt client.Options) (api.Diagnosis, error) {
 func namespaceFindings(ctx context.Context, opt client.Options) []api.Finding {
 	info, err := redisbroker.InspectNamespace(ctx, opt.Broker())
 	if err != nil {
-		advice := "it could not be checked: " + err.Error()
+		advice, level := "it could not be checked: "+err.Error(), api.LevelError
+		if errors.Is(err, broker.ErrFormat) { // the server is fit, and the finding about the format says the rest
+			level = api.LevelWarning
+		}
 		return []api.Finding{
-			{Check: "fence", Level: api.LevelWarning, Value: "unknown", Advice: advice},
-			{Check: "hosts", Level: api.LevelWarning, Value: "unknown", Advice: advice},
+			{Check: "fence", Level: level, Value: "unknown", Advice: advice},
+			{Check: "hosts", Level: level, Value: "unknown", Advice: advice},
 		}
 	}
 	return slices.Concat(fenceFindings(&info), hostMemoryFindings(info.Hosts), differenceFindings(info.Settings), secretFindings(&info))

@@ -25,7 +25,7 @@ var remedies = []struct {
 }{
 	{regexp.MustCompile(`READONLY|read only replica`), broker.ErrUnreachable, replicaText},
 	{undeclaredKey, broker.ErrRights, "the server at %s lets scripts use only declared keys: start Dragonfly with --default_lua_flags=allow-undeclared-keys"},
-	{regexp.MustCompile(`not allowed from script`), broker.ErrRights, "the server at %s does not let scripts call a command that Parley needs: parley doctor names it"},
+	{regexp.MustCompile(`not allowed from script`), broker.ErrRights, "the server at %s does not let scripts call a command that Parley needs: see parley docs redis-servers for servers that fit"},
 	{regexp.MustCompile(`MASTERDOWN`), broker.ErrUnreachable, "%s is a replica that has lost its master, and does not answer: connect to the new master, or through Sentinel (redis-sentinel://)"},
 	{regexp.MustCompile(`LOADING `), broker.ErrUnreachable, "Redis at %s is loading its data: try again when it has finished"},
 	{regexp.MustCompile(`DENIED .*protected mode`), broker.ErrUnreachable, "Redis at %s is in protected mode and accepts only local connections: set a password for its user, or bind it to an address that only this machine can reach"},
@@ -62,6 +62,9 @@ func (s *Server) remedied(op, msg string) error {
 	}
 	for _, r := range remedies {
 		if r.says.MatchString(msg) && !(s.cluster && strings.HasPrefix(r.says.String(), "^(MOVED")) {
+			if r.err == broker.ErrRights { // only the server's words say which command or key
+				return r.err.With("%s"+r.text+" (it says: %.200s)", during(op), at, msg)
+			}
 			return r.err.With("%s"+r.text, during(op), at)
 		}
 	}

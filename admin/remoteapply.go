@@ -7,6 +7,7 @@ import (
 	"parley/broker"
 	"parley/host/config"
 	"parley/internal/hostsettings"
+	"parley/internal/ineffective"
 )
 
 // ParseDefinitions returns the entities of a YAML or JSON document that a remote caller sent, and warnings about it. The document is a
@@ -31,9 +32,17 @@ func (a *Admin) ParseDefinitions(ctx context.Context, document []byte, prune boo
 	case prune && f.Name == "":
 		return defs, nil, broker.ErrInvalid.With("pruning needs the key name, which says whose earlier definitions may be removed")
 	}
+	if prune {
+		if warnings, err = f.CheckPrune(); err != nil {
+			return defs, nil, err
+		}
+	}
 	defs, err = a.ResolveDefinitions(ctx, f)
 	defs.Origin.Prune = prune
-	warnings = f.Warnings()
+	warnings = append(warnings, f.Warnings()...)
+	if known, err := a.broker.Defined(ctx); err == nil {
+		warnings = append(warnings, ineffective.Settings(ctx, f, &known, a.Hosts, a.Workers)...)
+	}
 	if environment == "" && len(f.Environments) > 0 {
 		warnings = append(warnings, "the key environments is not applied, because no host of this namespace runs with --env")
 	}

@@ -14,8 +14,8 @@ import (
 
 // API configures the HTTP API. A nil limit has the default of package httpapi.
 type API struct {
-	Listen            string    `yaml:"listen"`   // "": the API is off
-	TLSCert           string    `yaml:"tls_cert"` // PEM files, relative to the YAML file
+	Listen            string    `yaml:"listen"`                                     // "": the API is off
+	TLSCert           string    `yaml:"tls_cert" ifblank:"the API uses plain HTTP"` // PEM files, relative to the YAML file
 	TLSKey            string    `yaml:"tls_key"`
 	MaxBody           *Size     `yaml:"max_body"`
 	MaxRequests       *int      `yaml:"max_requests"`
@@ -35,8 +35,8 @@ type Webhook struct {
 	KeepHeaders    *[]string `yaml:"keep_headers"` // a pointer keeps Webhook comparable
 	Status         *int      `yaml:"status"`
 
-	Events *[]string      `yaml:"events"`
-	Signal *WebhookSignal `yaml:"signal"`
+	Events *[]string      `yaml:"events" ifblank:"every event is accepted"`
+	Signal *WebhookSignal `yaml:"signal" ifblank:"deliveries become messages"`
 
 	Type          string `yaml:"type"`
 	TypeFromEvent Switch `yaml:"type_from_event"`

@@ -11,8 +11,8 @@ import (
 
 // Console configures the web console, which is served on the API's listener.
 type Console struct {
-	Enabled      *Switch  `yaml:"enabled"` // nil: on
-	Path         string   `yaml:"path"`    // "": /
+	Enabled      *Switch  `yaml:"enabled" ifblank:"the console is on"` // nil: on
+	Path         string   `yaml:"path"`                                // "": /
 	TraceURL     string   `yaml:"trace_url"`
 	AllowedHosts []string `yaml:"allowed_hosts"`
 	OIDC         *OIDC    `yaml:"oidc"` // nil: only tokens log in
@@ -36,7 +36,7 @@ type OIDCRule struct {
 	Groups   []string `yaml:"groups"`
 	Emails   []string `yaml:"emails"`
 	Role     string   `yaml:"role"`
-	Entities []string `yaml:"entities"`
+	Entities []string `yaml:"entities" ifblank:"the rule covers every queue"`
 }
 
 // Options returns the console's options, without the secret and the CAs, which are in other files.

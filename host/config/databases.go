@@ -17,7 +17,7 @@ type Database struct {
 	Name           string    `yaml:"name"`
 	URL            Secret    `yaml:"url"`
 	Outbox         Switch    `yaml:"outbox"`
-	OutboxQueues   []string  `yaml:"outbox_queues"` // nil: all
+	OutboxQueues   []string  `yaml:"outbox_queues" ifblank:"the outbox reaches every queue"` // nil: all
 	MaxConnections *int      `yaml:"max_connections"`
 	Horizon        *Duration `yaml:"horizon"`
 	InboxRetention *Duration `yaml:"inbox_retention"`

@@ -20,6 +20,9 @@ type decoder struct {
 	merging string   // the name of an environment
 	slips   []string // see warnOfSlip
 
+	blanks  []string // see noteBlank
+	isNoted map[*yaml.Node]bool
+
 	name string // of the file
 }
 
@@ -167,6 +170,7 @@ func (d *decoder) fields(n *yaml.Node, to reflect.Value, key string) error {
 		if !ok {
 			return d.wrong(p.key, "unknown key %q; %s", p.name, keyHint(to.Type(), p.name))
 		}
+		d.noteBlank(p, to.Type().FieldByIndex(i))
 		if err := d.value(p.value, to.FieldByIndex(i), p.name); err != nil {
 			return err
 		}

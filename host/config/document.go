@@ -24,7 +24,7 @@ func Decode(name string, data []byte, to any) (Document, error) {
 	if err != nil {
 		return d, err
 	}
-	return d, d.into(to)
+	return d, (&decoder{name: name}).document(d.root, to)
 }
 
 // read parses data. Nothing is decoded yet.
@@ -46,13 +46,12 @@ func read(name string, data []byte, maxMarks int) (d Document, err error) {
 	return d, err
 }
 
-// into decodes the document into to. An empty document changes nothing.
-func (d Document) into(to any) error {
-	if d.root == nil {
+// document decodes root into to. An empty document changes nothing.
+func (d *decoder) document(root *yaml.Node, to any) error {
+	if root == nil {
 		return nil
 	}
-	read := decoder{name: d.name}
-	return read.value(d.root, reflect.ValueOf(to).Elem(), "the file")
+	return d.value(root, reflect.ValueOf(to).Elem(), "the file")
 }
 
 // Refuse adds to err the file name and the line of the value at path (keys and indexes). A broker error about an

@@ -5,9 +5,9 @@ import "go.yaml.in/yaml/v3"
 // File is one configuration file, checked. A nil pointer stands for a key that
 // is not stated.
 type File struct {
-	Namespace    string         `yaml:"namespace"` // "": not stated
-	Name         string         `yaml:"name"`      // "": the file is known by its path
-	Revision     *int           `yaml:"revision"`  // none when nil
+	Namespace    string         `yaml:"namespace" ifempty:"the flag or the default selects one"` // "": not stated
+	Name         string         `yaml:"name" ifempty:"the file is known by its path"`            // "": the file is known by its path
+	Revision     *int           `yaml:"revision" ifblank:"older revisions are not told apart"`   // none when nil
 	Host         Host           `yaml:"host"`
 	MessageTypes []MessageType  `yaml:"message_types"`
 	Contracts    []Contract     `yaml:"contracts"`
@@ -35,13 +35,13 @@ type File struct {
 	remote bool       // it came from another machine; see ParseEntities
 
 	remoteWarnings []string // see dropHostKeys
-	slips          []string // see warnOfSlip
+	slips          []string // see warnOfSlip and noteBlank
 }
 
 // Host holds the settings of the process, as opposed to the namespace.
 type Host struct {
-	Redis     string    `yaml:"redis"` // "": not stated
-	HTTP      string    `yaml:"http"`  // address of the probes; "": none
+	Redis     string    `yaml:"redis" ifempty:"the flag or the default selects one"` // "": not stated
+	HTTP      string    `yaml:"http"`                                                // address of the probes; "": none
 	Telemetry Telemetry `yaml:"telemetry"`
 	Drain     *Duration `yaml:"drain"` // the host's default when nil
 	Lease     *Duration `yaml:"lease"` // the broker's default when nil
@@ -57,11 +57,11 @@ type Host struct {
 	CompileMemory *Size     `yaml:"compile_memory"` // 4 GiB when nil
 	CompileTime   *Duration `yaml:"compile_time"`   // CPU time; 10 minutes when nil
 
-	RequireSignature Switch   `yaml:"require_signature"` // run only modules that a trusted key has signed
-	TrustedKeys      []string `yaml:"trusted_keys"`      // files with public keys, relative to the YAML file
+	RequireSignature Switch   `yaml:"require_signature" ifblank:"unsigned plugins run"` // run only modules that a trusted key has signed
+	TrustedKeys      []string `yaml:"trusted_keys"`                                     // files with public keys, relative to the YAML file
 
 	// Redis connection settings besides the address; "": not set. File names are relative to the YAML file.
-	RedisCA                   string `yaml:"redis_ca"`
+	RedisCA                   string `yaml:"redis_ca" ifblank:"the system's CAs are trusted"`
 	RedisCert                 string `yaml:"redis_cert"`
 	RedisKey                  string `yaml:"redis_key"`
 	RedisServerName           string `yaml:"redis_server_name"`
@@ -81,8 +81,8 @@ type Telemetry struct {
 // MessageType is one entry of message_types.
 type MessageType struct {
 	Name       string   `yaml:"name"`
-	Validation string   `yaml:"validation"` // "": none
-	Schemas    []string `yaml:"schemas"`    // files, relative to the YAML file
+	Validation string   `yaml:"validation" ifblank:"bodies are not validated"` // "": none
+	Schemas    []string `yaml:"schemas"`                                       // files, relative to the YAML file
 }
 
 // Contract is one entry of contracts.
@@ -94,45 +94,45 @@ type Contract struct {
 // Queue is one entry of queues.
 type Queue struct {
 	Name           string    `yaml:"name"`
-	Retention      *Switch   `yaml:"retention"`
-	Archive        *Switch   `yaml:"archive"`
+	Retention      *Switch   `yaml:"retention" ifblank:"nothing is retained"`
+	Archive        *Switch   `yaml:"archive" ifblank:"nothing is archived"`
 	Poison         Poison    `yaml:"poison_message_handling"`
 	MaxDelivery    *int      `yaml:"max_delivery_count"`
 	Retry          Retry     `yaml:"retry"`
 	LockDuration   *Duration `yaml:"lock_duration"`
 	MaxMessageSize *Size     `yaml:"max_message_size"`
-	DefaultTTL     *Duration `yaml:"default_message_time_to_live"`
-	DeadLetterTTL  *Switch   `yaml:"dead_lettering_on_message_expiration"`
+	DefaultTTL     *Duration `yaml:"default_message_time_to_live" ifblank:"messages never expire"`
+	DeadLetterTTL  *Switch   `yaml:"dead_lettering_on_message_expiration" ifblank:"expired messages are dropped"`
 	ExpireSessions *Switch   `yaml:"expire_whole_sessions"`
-	OnDeadLetter   string    `yaml:"on_dead_letter"`
+	OnDeadLetter   string    `yaml:"on_dead_letter" ifblank:"dialogs continue past a dead letter"`
 	AutoEnd        *Switch   `yaml:"auto_end"`
-	Durable        *int      `yaml:"durable"`
+	Durable        *int      `yaml:"durable" ifblank:"no replica is awaited"`
 	PriorityAging  *Duration `yaml:"priority_aging"`
-	MaxSize        *Size     `yaml:"max_size"`
-	OnFullTarget   string    `yaml:"on_full_target"`
-	MaxStateSize   *Size     `yaml:"max_state_size"`
-	Status         string    `yaml:"status"`
+	MaxSize        *Size     `yaml:"max_size" ifblank:"it sets no limit"`
+	OnFullTarget   string    `yaml:"on_full_target" ifblank:"the default applies to a full target"`
+	MaxStateSize   *Size     `yaml:"max_state_size" ifblank:"it sets no limit"`
+	Status         string    `yaml:"status" ifblank:"the queue is not disabled"`
 
-	KeepDead         *Duration `yaml:"dead_letter_retention"`
+	KeepDead         *Duration `yaml:"dead_letter_retention" ifblank:"dead letters are kept forever"`
 	ExpectedDuration *Duration `yaml:"expected_duration"`
 	ArchiveRetention *Duration `yaml:"archive_retention"`
-	ArchiveDatabase  string    `yaml:"archive_database"`
-	ValidateMessages *Switch   `yaml:"validate_messages"`
-	RequiresSession  *Switch   `yaml:"requires_session"`
-	DetectDuplicates *Switch   `yaml:"requires_duplicate_detection"`
+	ArchiveDatabase  string    `yaml:"archive_database" ifblank:"the archive is not copied"`
+	ValidateMessages *Switch   `yaml:"validate_messages" ifblank:"messages are not validated"`
+	RequiresSession  *Switch   `yaml:"requires_session" ifblank:"messages need no session"`
+	DetectDuplicates *Switch   `yaml:"requires_duplicate_detection" ifblank:"duplicates are accepted"`
 	DuplicateWindow  *Duration `yaml:"duplicate_detection_history_time_window"`
-	ForwardDeadTo    string    `yaml:"forward_dead_letters_to"`
-	ForwardTo        string    `yaml:"forward_to"`
+	ForwardDeadTo    string    `yaml:"forward_dead_letters_to" ifblank:"dead letters stay here"`
+	ForwardTo        string    `yaml:"forward_to" ifblank:"messages stay here"`
 
-	RateLimit   RateLimit `yaml:"rate_limit"`
-	Fairness    Fairness  `yaml:"fairness"`
+	RateLimit   RateLimit `yaml:"rate_limit" ifblank:"there is no limit"`
+	Fairness    Fairness  `yaml:"fairness" ifblank:"tenants do not take turns"`
 	Compression string    `yaml:"compression"` // none (the default) or zstd
 	Jobs        *Jobs     `yaml:"jobs"`        // nil: the queue has none
 }
 
 // Poison is the poison_message_handling of a queue.
 type Poison struct {
-	Status    *Switch `yaml:"status"`
+	Status    *Switch `yaml:"status" ifblank:"the default applies"`
 	Rollbacks *int    `yaml:"rollbacks"`
 	Scope     string  `yaml:"scope"`
 }
@@ -156,9 +156,9 @@ type Service struct {
 // anything.
 type Priority struct {
 	Name     string `yaml:"name"`
-	Contract string `yaml:"contract"`
-	Local    string `yaml:"local_service"`
-	Remote   string `yaml:"remote_service"`
+	Contract string `yaml:"contract" ifblank:"the rule matches any"`
+	Local    string `yaml:"local_service" ifblank:"the rule matches any"`
+	Remote   string `yaml:"remote_service" ifblank:"the rule matches any"`
 	Level    int    `yaml:"level"`
 }
 
@@ -166,14 +166,14 @@ type Priority struct {
 type Topic struct {
 	Name             string         `yaml:"name"`
 	MaxMessageSize   *Size          `yaml:"max_message_size"`
-	DefaultTTL       *Duration      `yaml:"default_message_time_to_live"`
-	Durable          *int           `yaml:"durable"`
-	DetectDuplicates *Switch        `yaml:"requires_duplicate_detection"`
+	DefaultTTL       *Duration      `yaml:"default_message_time_to_live" ifblank:"messages never expire"`
+	Durable          *int           `yaml:"durable" ifblank:"no replica is awaited"`
+	DetectDuplicates *Switch        `yaml:"requires_duplicate_detection" ifblank:"duplicates are accepted"`
 	DuplicateWindow  *Duration      `yaml:"duplicate_detection_history_time_window"`
-	ValidateMessages *Switch        `yaml:"validate_messages"`
-	Compression      string         `yaml:"compression"`    // none (the default) or zstd
-	FilterDialect    string         `yaml:"filter_dialect"` // parley (the default) or azure
-	Unrouted         string         `yaml:"unrouted"`       // the catch-all subscription; "": none
+	ValidateMessages *Switch        `yaml:"validate_messages" ifblank:"messages are not validated"`
+	Compression      string         `yaml:"compression"`                                      // none (the default) or zstd
+	FilterDialect    string         `yaml:"filter_dialect"`                                   // parley (the default) or azure
+	Unrouted         string         `yaml:"unrouted" ifblank:"unrouted messages are dropped"` // the catch-all subscription; "": none
 	Subscriptions    []Subscription `yaml:"subscriptions"`
 }
 
@@ -181,7 +181,7 @@ type Topic struct {
 // too.
 type Subscription struct {
 	Queue
-	Rules        []Rule  `yaml:"rules"` // nil: every message; empty: none
+	Rules        []Rule  `yaml:"rules" ifblank:"it gets every message"` // nil: every message; empty: none
 	FilterErrors *Switch `yaml:"dead_lettering_on_filter_errors"`
 }
 
@@ -197,16 +197,16 @@ type Rule struct {
 // Plugin is one entry of plugins.
 type Plugin struct {
 	Name           string            `yaml:"name"`
-	Source         string            `yaml:"source"` // a folder, a .wasm file, or an artifact in a registry; "": only what is deployed
+	Source         string            `yaml:"source" ifblank:"only a deployed version runs"` // a folder, a .wasm file, or an artifact in a registry; "": only what is deployed
 	Queue          string            `yaml:"queue"`
-	MaxReaders     *int              `yaml:"max_queue_readers"` // the host's default when nil
-	Top            *int              `yaml:"top"`               // the host's default when nil
-	Instances      string            `yaml:"instances"`         // pooled (the default), warm or per_attempt
-	MaxInvocations *int              `yaml:"max_invocations"`   // no limit when nil
-	Limits         Limits            `yaml:"limits"`
-	Config         map[string]string `yaml:"config"`       // what the plugin reads as its configuration
-	Capabilities   []string          `yaml:"capabilities"` // what it may do; see guest.Capability
-	Secrets        map[string]Secret `yaml:"secrets"`      // where to find each secret that it reads
+	MaxReaders     *int              `yaml:"max_queue_readers" ifblank:"the default number of workers runs"` // the host's default when nil
+	Top            *int              `yaml:"top"`                                                            // the host's default when nil
+	Instances      string            `yaml:"instances"`                                                      // pooled (the default), warm or per_attempt
+	MaxInvocations *int              `yaml:"max_invocations"`                                                // no limit when nil
+	Limits         Limits            `yaml:"limits" ifblank:"the defaults apply"`
+	Config         map[string]string `yaml:"config"`                                                      // what the plugin reads as its configuration
+	Capabilities   []string          `yaml:"capabilities" ifblank:"the plugin is not confined to a list"` // what it may do; see guest.Capability
+	Secrets        map[string]Secret `yaml:"secrets"`                                                     // where to find each secret that it reads
 	Confined       bool              // limited to Capabilities; false if that key is absent, and then its manifest decides
 
 	Push                *Push     `yaml:"push"`                 // in place of Source; nil: it runs a module
@@ -226,7 +226,7 @@ type Plugin struct {
 type Limits struct {
 	Memory      *Size     `yaml:"memory,omitempty" json:"memory,omitempty"`
 	Time        *Duration `yaml:"time,omitempty" json:"time,omitempty"`
-	Fuel        *int      `yaml:"fuel,omitempty" json:"fuel,omitempty"`
+	Fuel        *int      `yaml:"fuel,omitempty" json:"fuel,omitempty" ifblank:"there is no limit"`
 	Output      *Size     `yaml:"output,omitempty" json:"output,omitempty"`
 	Reply       *Size     `yaml:"reply,omitempty" json:"reply,omitempty"`
 	Effects     *int      `yaml:"effects,omitempty" json:"effects,omitempty"`
@@ -254,12 +254,12 @@ type Notification struct {
 type Schedule struct {
 	Name string `yaml:"name"`
 	Cron string `yaml:"cron"`
-	Zone string `yaml:"time_zone"`
+	Zone string `yaml:"time_zone" ifempty:"it runs by UTC"`
 	To   string `yaml:"to"`
 	Type string `yaml:"type"`
 
 	Queue string `yaml:"queue"` // in place of To
 	Body  string `yaml:"body"`
 
-	Overlap string `yaml:"overlap"`
+	Overlap string `yaml:"overlap" ifblank:"runs may overlap"`
 }

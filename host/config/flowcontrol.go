@@ -10,15 +10,15 @@ import (
 
 // RateLimit is the rate_limit of a queue.
 type RateLimit struct {
-	Rate  Rate `yaml:"rate"`
+	Rate  Rate `yaml:"rate" ifblank:"there is no limit"`
 	Burst *int `yaml:"burst"` // broker.Rate.DefaultBurst when nil
 }
 
 // Fairness is the fairness of a queue.
 type Fairness struct {
-	Key            string `yaml:"key"`
-	MaxConcurrency int    `yaml:"max_concurrency"`
-	Rate           Rate   `yaml:"rate"`
+	Key            string `yaml:"key" ifblank:"tenants do not take turns"`
+	MaxConcurrency int    `yaml:"max_concurrency" ifblank:"there is no limit"`
+	Rate           Rate   `yaml:"rate" ifblank:"there is no limit"`
 	Burst          *int   `yaml:"burst"` // broker.Rate.DefaultBurst when nil
 }
 

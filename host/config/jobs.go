@@ -12,8 +12,8 @@ type Jobs struct {
 	Retention   *Duration   `yaml:"retention"`
 	MaxFinished *int        `yaml:"max_finished"`
 	MaxWait     *Duration   `yaml:"max_wait"`
-	KeepInput   *Switch     `yaml:"keep_input"`
-	History     *JobHistory `yaml:"history"`
+	KeepInput   *Switch     `yaml:"keep_input" ifblank:"inputs are kept"`
+	History     *JobHistory `yaml:"history" ifblank:"no history is kept"`
 
 	MaxFinishedBytes *Size `yaml:"max_finished_bytes"`
 }

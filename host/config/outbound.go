@@ -20,10 +20,10 @@ import (
 
 // Outbound is how the plugins of a host reach other services.
 type Outbound struct {
-	CA            string   `yaml:"ca"`    // PEM file, relative to the YAML file, trusted besides the system's CAs
-	Proxy         string   `yaml:"proxy"` // "": none
+	CA            string   `yaml:"ca"`                                 // PEM file, relative to the YAML file, trusted besides the system's CAs
+	Proxy         string   `yaml:"proxy" ifblank:"calls use no proxy"` // "": none
 	AllowNetworks []string `yaml:"allow_networks"`
-	DenyNetworks  []string `yaml:"deny_networks"`
+	DenyNetworks  []string `yaml:"deny_networks" ifblank:"it denies none"`
 
 	ProxyFiltersAddresses Switch `yaml:"proxy_filters_addresses"` // the operator vouches that Proxy rejects private addresses
 }
@@ -32,7 +32,7 @@ type Outbound struct {
 type Push struct {
 	URL            string            `yaml:"url"`
 	Headers        map[string]string `yaml:"headers"`
-	SigningSecrets []string          `yaml:"signing_secrets"`
+	SigningSecrets []string          `yaml:"signing_secrets" ifblank:"requests are not signed"`
 	URLProperty    string            `yaml:"url_property"` // in place of URL
 }
 

@@ -63,7 +63,10 @@ func (f *File) decode() error {
 			return err
 		}
 	}
-	return f.into(f)
+	d := &decoder{name: f.name}
+	err := d.document(f.root, f)
+	f.slips = append(f.slips, d.blanks...)
+	return err
 }
 
 // RegistryScheme begins the source of a plugin that is in a registry.

@@ -34,12 +34,6 @@ func (f *File) Warnings() (warnings []string) {
 				f.name, f.line("plugins", i, "env", "TZ")))
 		}
 	}
-	for i := range orZero(f.Host.Console.OIDC).Allow {
-		at := []any{"host", "console", "oidc", "allow", i, "entities"}
-		if n := f.node(at); n != nil && n.Tag == "!!null" {
-			warnings = append(warnings, fmt.Sprintf("%s:%d: entities is blank, so the rule covers every queue; list some, or remove the key if that is intended", f.name, f.line(at...)))
-		}
-	}
 	for i, s := range f.Schedules {
 		if text := cronspec.Warning(s.Cron); text != "" {
 			warnings = append(warnings, fmt.Sprintf("%s:%d: %s", f.name, f.line("schedules", i, "cron"), text))

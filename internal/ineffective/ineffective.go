@@ -1,0 +1,61 @@
+// Package ineffective finds queue settings that are valid, but do nothing in the namespace as it is.
+package ineffective
+
+import (
+	"context"
+	"fmt"
+	"sync"
+
+	"parley/api"
+	"parley/broker"
+	"parley/host/config"
+)
+
+// Lister is a use case that lists what is running.
+type Lister[T any] func(context.Context) ([]T, error)
+
+// Settings returns a warning for each such setting of f. Another file or a program can still give it an effect, so it is no mistake yet.
+func Settings(ctx context.Context, f *config.File, known *broker.Definitions, hosts Lister[api.Host], workers Lister[api.Worker]) (warnings []string) {
+	hasService, hasPlugin := map[string]bool{}, map[string]bool{}
+	for _, s := range f.Services {
+		hasService[s.Queue] = true
+	}
+	for _, s := range known.Services {
+		hasService[s.Queue] = true
+	}
+	for i := range f.Plugins {
+		hasPlugin[f.Plugins[i].Queue] = true
+	}
+	consumed := sync.OnceValue(func() map[string]bool { return consumedQueues(ctx, hosts, workers) })
+	for i := range f.Queues {
+		q := &f.Queues[i]
+		if q.Jobs != nil || hasService[q.Name] { // workflows and services hold dialogs, and send
+			continue
+		}
+		if q.Retention != nil && *q.Retention {
+			warnings = append(warnings, fmt.Sprintf("retention on queue %q keeps nothing, since it applies only to dialogs; give the queue a service, or remove the key", q.Name))
+		}
+		if q.OnFullTarget == "wait" && !hasPlugin[q.Name] && !consumed()[q.Name] {
+			warnings = append(warnings, fmt.Sprintf("on_full_target on queue %q does nothing until a handler consumes that queue; it belongs on the queue that sends, not on the full one", q.Name))
+		}
+	}
+	return warnings
+}
+
+// consumedQueues leaves out what it cannot read, since the warning is only advice.
+func consumedQueues(ctx context.Context, hosts Lister[api.Host], workers Lister[api.Worker]) map[string]bool {
+	queues := map[string]bool{}
+	running, _ := hosts(ctx)
+	for _, host := range running {
+		for i := range host.Monitors {
+			queues[host.Monitors[i].Name] = true
+		}
+	}
+	polling, _ := workers(ctx)
+	for _, worker := range polling {
+		for _, queue := range worker.Queues {
+			queues[queue] = true
+		}
+	}
+	return queues
+}

@@ -47,7 +47,9 @@ func (a *Admin) SetPluginValues(ctx context.Context, req api.PluginValuesRequest
 	if err != nil {
 		return api.PluginValues{}, err
 	}
+	var warnings []string
 	d, _, err = a.changeOrCreate(ctx, d, func(d broker.Deployment) (broker.Deployment, error) {
+		warnings = valueWarnings(&req, d.Own)
 		d.Own = &broker.OwnValues{Stamp: rand.Text(), Config: patched(d.Own.Config, req.Config), Secrets: patched(d.Own.Secrets, secrets)}
 		return d, checkValueSizes(d.Own)
 	})
@@ -55,8 +57,28 @@ func (a *Admin) SetPluginValues(ctx context.Context, req api.PluginValuesRequest
 		return api.PluginValues{}, err
 	}
 	result := valuesOf(&d)
+	result.Warnings = warnings
 	result.Incomplete, err = a.awaitValues(ctx, &req)
 	return *result, err
+}
+
+// valueWarnings are no errors, so that a repeated removal succeeds, and since a secret may really end with a space.
+// They do not quote the name of a secret that is not stored, which may be the secret by mistake.
+func valueWarnings(req *api.PluginValuesRequest, stored *broker.OwnValues) (warnings []string) {
+	for _, key := range slices.Sorted(maps.Keys(req.Config)) {
+		if _, exists := stored.Config[key]; req.Config[key] == nil && !exists {
+			warnings = append(warnings, fmt.Sprintf("there is no config value %.80q, so it was not removed; check the key", key))
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(req.Secrets)) {
+		switch value := req.Secrets[name]; {
+		case value == nil && stored.Secrets[name] == nil:
+			warnings = append(warnings, "a secret to remove does not exist, so nothing was removed for that name; compare it with those that are listed")
+		case value != nil && *value != strings.TrimSpace(*value):
+			warnings = append(warnings, "the secret "+name+" begins or ends with a space or a line break, and is stored so; set it again if that is a mistake")
+		}
+	}
+	return warnings
 }
 
 func hasValue(changes map[string]*string) bool {
@@ -75,6 +97,9 @@ func checkValues(req *api.PluginValuesRequest) error {
 		if key == "" || len(key) > broker.MaxTypeName || !isText(&key) || !isText(value) {
 			return broker.ErrInvalid.With("the config key %.80q must have 1 to %d bytes, and it and its value must be UTF-8 without a zero byte", key, broker.MaxTypeName)
 		}
+		if value != nil && key != strings.TrimSpace(key) { // one that release 0.9 has stored can be removed
+			return broker.ErrInvalid.With("the config key %.80q begins or ends with a space, so the plugin would not find it; leave that out", key)
+		}
 	}
 	for name, value := range req.Secrets {
 		if config.CheckCapability(string(guest.SecretOf)+name) != nil {
@@ -88,7 +113,8 @@ func checkValues(req *api.PluginValuesRequest) error {
 }
 
 var errTooManyValues = caller.OwnLimit{
-	Err: broker.ErrQuota.With("a plugin can have %d config values and secrets, with %s in all; remove some", maxOwnValues, english.Bytes(maxOwnValueBytes)),
+	IsFinal: true,
+	Err:     broker.ErrQuota.With("a plugin can have %d config values and secrets, with %s in all; remove some", maxOwnValues, english.Bytes(maxOwnValueBytes)),
 }
 
 func checkValueSizes(own *broker.OwnValues) error {

@@ -2,6 +2,7 @@ package admin
 
 import (
 	"context"
+	"fmt"
 	"maps"
 	"slices"
 	"unicode/utf8"
@@ -57,16 +58,22 @@ func (a *Admin) ClearSessionState(ctx context.Context, queue, session string, ke
 	if err := mayManage(ctx, queue); err != nil {
 		return api.SessionStateChanged{}, err
 	}
+	state, err := a.broker.SessionState(ctx, queue, session)
+	if err != nil {
+		return api.SessionStateChanged{}, err
+	}
+	cleared, change := api.SessionStateChanged{Queue: queue, Session: session, Outcome: "cleared"}, broker.GroupState{}
 	if len(keys) == 0 {
-		state, err := a.broker.SessionState(ctx, queue, session)
-		if err != nil {
-			return api.SessionStateChanged{}, err
-		}
 		keys = slices.Collect(maps.Keys(state))
 	}
-	change := broker.GroupState{}
+	if len(keys) == 0 {
+		cleared.Warnings = []string{fmt.Sprintf("session %q has no state, so nothing was cleared; check its id", session)}
+	}
 	for _, key := range keys {
+		if _, exists := state[key]; !exists { // no error, so that a repeat succeeds
+			cleared.Warnings = append(cleared.Warnings, fmt.Sprintf("session %q has no state %q, so that was not cleared; check the key", session, key))
+		}
 		change[key] = nil
 	}
-	return api.SessionStateChanged{Queue: queue, Session: session, Outcome: "cleared"}, a.broker.SetSessionState(ctx, queue, session, change)
+	return cleared, a.broker.SetSessionState(ctx, queue, session, change)
 }

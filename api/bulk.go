@@ -11,7 +11,7 @@ type BulkRequest struct {
 	Filter DeadLetterFilter `json:"filter,omitzero"`
 	// Job, instead of Filter, continues the ResubmitJob of Queue with this name.
 	Job string `json:"job,omitempty"`
-	// SequenceNumbers, instead of all of these, names the dead letters of each dead-letter queue.
+	// SequenceNumbers, instead of all of these, names the dead letters of each dead-letter queue. An empty map, like nil, leaves the choice to Queue and Filter.
 	SequenceNumbers map[string][]int64 `json:"sequence_numbers,omitempty"`
 	// MessageIDs has, by dead-letter queue, the ids that those numbers must still have.
 	MessageIDs map[string]map[int64]string `json:"message_ids,omitempty"`

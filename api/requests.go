@@ -50,7 +50,7 @@ type ReceiveRequest struct {
 	NextSession     bool          // only the next session that has messages
 	Conversation    string        // only the conversation with this handle
 	Group           string        // only this conversation group
-	SequenceNumbers []int64       // exactly these deferred messages, all or none
+	SequenceNumbers []int64       // exactly these deferred messages, all or none. An empty list, like nil, takes any messages
 }
 
 // PeekRequest reads messages in sequence order, without locking them or counting a delivery.

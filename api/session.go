@@ -23,4 +23,6 @@ type SessionStateChanged struct {
 	Queue   string `json:"queue"`
 	Session string `json:"session_id"`
 	Outcome string `json:"outcome"` // set or cleared
+
+	Warnings []string `json:"warnings,omitempty"` // a key or session that had no state to clear
 }

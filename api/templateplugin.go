@@ -30,6 +30,7 @@ type PluginValues struct {
 	Config     map[string]string `json:"config"`
 	Secrets    []string          `json:"secrets"`              // only their names
 	Incomplete string            `json:"incomplete,omitempty"` // names a host that still has the old ones
+	Warnings   []string          `json:"warnings,omitempty"`   // probable mistakes in the request
 }
 
 // PluginDeletion says what deleting a plugin destroys, and what it leaves.

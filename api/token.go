@@ -61,7 +61,7 @@ func (r Role) Allows(need Permission) bool {
 type Principal struct {
 	Name string `json:"name"`
 	Role Role   `json:"role"`
-	// Scopes are names of queues, topics or subscriptions, in which * matches any characters. None means the whole namespace.
+	// Scopes are names of queues, topics or subscriptions, in which * matches any characters. An empty list, like nil, means the whole namespace.
 	Scopes []string `json:"entities"`
 	// ID tells a token from earlier ones with its name. A principal with the role send needs one to own jobs.
 	ID string `json:"-"`
@@ -174,10 +174,10 @@ func (p Principal) CheckRole(need Permission) error {
 type CreateTokenRequest struct {
 	Name   string
 	Role   Role
-	Scopes []string      // see Principal.Scopes
+	Scopes []string      // see Principal.Scopes. An empty list, like nil, grants the whole namespace
 	TTL    time.Duration // 0: it never expires
 
-	Plugins []string // see Principal.Plugins
+	Plugins []string // see Principal.Plugins. An empty list, like nil, grants every plugin
 }
 
 // RotateTokenRequest gives a token a new secret.

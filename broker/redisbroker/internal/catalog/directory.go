@@ -218,7 +218,7 @@ func (d *Directory) QueueOfHandle(ctx context.Context, handle string) (string, e
 		return "", broker.ErrHandleMissing
 	}
 	if !record.IsHandle(handle) {
-		return "", broker.ErrUnknownConversation.With("%q is no conversation handle, which is a UUID", handle).WithHint(": parley dialog list shows those there are")
+		return "", broker.ErrUnknownConversation.With("%q is no conversation handle, which is a UUID in lower case", handle).WithHint(": parley dialog list shows those there are")
 	}
 	q, ok, err := seek(ctx, d, func(k *Known) (string, bool) { return k.queueNumbered(handle[:8]) })
 	if err == nil && !ok {

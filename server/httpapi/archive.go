@@ -24,7 +24,7 @@ func (h *Handler) archiveRoutes(g group) {
 	add(g, "POST /v1/dialogs/{handle}/forget", route{
 		id: "forgetDialog", summary: "Erase both sides of an ended conversation from the archive", need: api.PermissionManage, scope: scopeHandler,
 	}, func(ctx context.Context, c *call, _ *none) (api.ForgottenDialog, error) {
-		return h.admin.ForgetDialog(ctx, c.param("handle"))
+		return h.admin.ForgetDialog(ctx, c.handle())
 	})
 }
 
@@ -40,5 +40,5 @@ func (h *Handler) listArchive(ctx context.Context, c *call, in *archiveInput) (p
 }
 
 func (h *Handler) getTranscript(ctx context.Context, c *call, in *param.Page) (api.Transcript, error) {
-	return h.admin.Transcript(ctx, api.TranscriptRequest{Queue: c.entity(), Handle: c.param("handle"), Cursor: in.Cursor, Max: in.Limit})
+	return h.admin.Transcript(ctx, api.TranscriptRequest{Queue: c.entity(), Handle: c.handle(), Cursor: in.Cursor, Max: in.Limit})
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"net/http"
 	"strconv"
+	"strings"
 	"time"
 
 	"parley/api"
@@ -70,6 +71,9 @@ func (c *call) flush() bool {
 
 // param returns a segment of the path.
 func (c *call) param(name string) string { return unmarkSegment(c.r.PathValue(name)) }
+
+// handle returns the conversation handle in the path. SQL Server prints them in capitals.
+func (c *call) handle() string { return strings.ToLower(c.param("handle")) }
 
 // entity returns the queue, topic, subscription or dead-letter queue in the path, in its canonical form.
 func (c *call) entity() string {

@@ -37,12 +37,12 @@ type timerRequest struct {
 }
 
 type setTimerInput struct {
-	LockToken string `query:"lock_token" doc:"Of a message of the conversation, if you hold one"`
+	LockToken string `query:"lock_token" blank:"ok" doc:"Of a message of the conversation, if you hold one"`
 	Body      timerRequest
 }
 
 type cancelTimerInput struct {
-	LockToken string `query:"lock_token" doc:"Of a message of the conversation, if you hold one"`
+	LockToken string `query:"lock_token" blank:"ok" doc:"Of a message of the conversation, if you hold one"`
 }
 
 type moveDialogRequest struct {
@@ -53,7 +53,7 @@ type callInput struct {
 	From     string         `query:"from" required:"true" doc:"The calling service. No plugin may serve its queue"`
 	To       string         `query:"to" required:"true" doc:"The called service"`
 	Contract string         `query:"contract" doc:"Default DEFAULT"`
-	Wait     param.Duration `query:"wait" doc:"How long to wait for the answer; default 30s, at most 5m"`
+	Wait     param.Duration `query:"wait" blank:"ok" doc:"How long to wait for the answer; default 30s, at most 5m"`
 }
 
 type dialogsInput struct {
@@ -80,7 +80,7 @@ func (h *Handler) dialogRoutes() {
 	add(g, "GET"+dialog, route{id: "getDialog", summary: "Show both sides of a conversation", need: api.PermissionRead, scope: scopeDialog}, h.getDialog)
 	add(g, "GET"+dialog+"/messages", route{id: "listRetained", summary: "List the messages that a side retains", need: api.PermissionRead, scope: scopeDialog},
 		func(ctx context.Context, c *call, _ *none) (list[api.RetainedMessage], error) {
-			return listOf(h.admin.RetainedMessages(ctx, c.param("handle")))
+			return listOf(h.admin.RetainedMessages(ctx, c.handle()))
 		})
 	add(g, "POST"+dialog+"/messages", route{
 		id: "sendOnDialog", summary: "Send a message to the far side", need: api.PermissionSend, scope: scopeDialog, status: http.StatusCreated,
@@ -94,7 +94,7 @@ func (h *Handler) dialogRoutes() {
 		})
 	add(g, "POST"+dialog+"/move", route{id: "moveDialog", summary: "Move a side to another conversation group", need: api.PermissionManage, scope: scopeDialog},
 		func(ctx context.Context, c *call, in *body[moveDialogRequest]) (api.Endpoint, error) {
-			return h.admin.MoveDialog(ctx, api.MoveDialogRequest{Handle: c.param("handle"), Group: in.Body.Group, Wait: api.DefaultGroupWait})
+			return h.admin.MoveDialog(ctx, api.MoveDialogRequest{Handle: c.handle(), Group: in.Body.Group, Wait: api.DefaultGroupWait})
 		})
 }
 
@@ -145,7 +145,7 @@ func (h *Handler) listDialogs(ctx context.Context, c *call, in *dialogsInput) (p
 }
 
 func (h *Handler) getDialog(ctx context.Context, c *call, _ *none) (api.Dialog, error) {
-	return h.admin.Dialog(ctx, c.param("handle"), dialogMessages)
+	return h.admin.Dialog(ctx, c.handle(), dialogMessages)
 }
 
 func (h *Handler) sendOnDialog(ctx context.Context, c *call, _ *none) (api.Receipt, error) {
@@ -153,13 +153,13 @@ func (h *Handler) sendOnDialog(ctx context.Context, c *call, _ *none) (api.Recei
 	if err != nil {
 		return api.Receipt{}, err
 	}
-	return h.admin.SendOnDialog(ctx, c.param("handle"), m)
+	return h.admin.SendOnDialog(ctx, c.handle(), m)
 }
 
 func (h *Handler) endDialog(ctx context.Context, c *call, in *optionalBody[endDialogRequest]) (api.DialogEnded, error) {
 	req := in.value()
 	ended, err := h.admin.EndDialog(ctx, api.EndDialogRequest{
-		Handle: c.param("handle"), ErrorCode: req.ErrorCode, Description: req.Description, Cleanup: req.Cleanup, Wait: api.DefaultGroupWait,
+		Handle: c.handle(), ErrorCode: req.ErrorCode, Description: req.Description, Cleanup: req.Cleanup, Wait: api.DefaultGroupWait,
 	})
 	if err == nil && req.Cleanup {
 		c.record()
@@ -176,7 +176,7 @@ func (h *Handler) setTimer(ctx context.Context, c *call, in *setTimerInput) (api
 }
 
 func (h *Handler) changeTimer(ctx context.Context, c *call, req api.TimerRequest) (api.Timer, error) {
-	req.Handle, req.Wait = c.param("handle"), api.DefaultGroupWait
+	req.Handle, req.Wait = c.handle(), api.DefaultGroupWait
 	timer, err := h.admin.SetTimer(ctx, req)
 	return timer, adviseLockHolder(err, "pass its lock_token in the query")
 }

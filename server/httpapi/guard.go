@@ -160,7 +160,7 @@ func (c *call) authorize() error {
 	case scopeDeadLetter:
 		return c.h.admin.AuthorizeDeadLetter(c.ctx, p, need, c.entity())
 	case scopeDialog:
-		return c.h.admin.AuthorizeDialog(c.ctx, p, need, c.param("handle"))
+		return c.h.admin.AuthorizeDialog(c.ctx, p, need, c.handle())
 	case scopePlugin:
 		if p.Role != api.RoleDeploy {
 			return p.Check(need, "")

@@ -77,6 +77,10 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		// Set for every request, because net/http reads the rest of a rejected body too.
 		_ = http.NewResponseController(w).SetReadDeadline(time.Now().Add(h.options.Limits.BodyTimeout))
 	}
+	if isChange(r) && hasLostSegment(r.URL.EscapedPath()) {
+		h.serve(&route{path: "/", scope: scopePublic}, w, r, func(c *call) { c.fail(errLostSegment) })
+		return
+	}
 	h.mux.ServeHTTP(w, r)
 }
 

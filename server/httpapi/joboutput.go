@@ -28,7 +28,7 @@ type streamOutputInput struct {
 
 type appendOutputInput struct {
 	Sequence int64  `query:"sequence" doc:"Required: 1 for the first chunk of this lock token, then 2 and so on. A repeat appends nothing"`
-	Step     string `query:"step" maxLength:"128" doc:"Of a workflow task: the step that writes"`
+	Step     string `query:"step" blank:"ok" maxLength:"128" doc:"Of a workflow task: the step that writes"`
 }
 
 type outputAppended struct {

@@ -16,13 +16,13 @@ const defaultJobWait = 20 * time.Second
 
 type runJobInput struct {
 	Rate param.Rate     `query:"rate" doc:"Such as 50/s or 100/m; default unlimited"`
-	Wait param.Duration `query:"wait" doc:"How long this request works on the job; default 20s, at most 5m"`
+	Wait param.Duration `query:"wait" blank:"ok" doc:"How long this request works on the job; default 20s, at most 5m"`
 }
 
 type startJobInput struct {
 	param.Filter
 	Rate   param.Rate     `query:"rate" doc:"Such as 50/s or 100/m; default unlimited"`
-	Wait   param.Duration `query:"wait" doc:"How long this request works on the job; default 20s, at most 5m"`
+	Wait   param.Duration `query:"wait" blank:"ok" doc:"How long this request works on the job; default 20s, at most 5m"`
 	DryRun bool           `query:"dry_run" doc:"Only count the dead letters"`
 }
 

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"strings"
 
 	"github.com/danielgtaylor/huma/v2"
 
@@ -81,7 +82,7 @@ func (h *Handler) messageRoutes() {
 
 func (h *Handler) peek(ctx context.Context, c *call, in *peekInput) (messagePage, error) {
 	return pageOfMessages(in.Page, func(from int64, n int, yield func(api.Message) bool) (api.Skipped, error) {
-		return h.admin.PeekEach(ctx, api.PeekRequest{Path: c.entity(), From: from, Max: n, Conversation: in.Conversation, Condition: api.Condition(in.Condition)}, yield)
+		return h.admin.PeekEach(ctx, api.PeekRequest{Path: c.entity(), From: from, Max: n, Conversation: strings.ToLower(in.Conversation), Condition: api.Condition(in.Condition)}, yield)
 	})
 }
 

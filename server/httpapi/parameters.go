@@ -20,9 +20,6 @@ func (rt *route) parameter(in, name string) *huma.Param {
 	return nil
 }
 
-// mayBeEmpty are the query parameters of a change whose absence cannot widen it.
-var mayBeEmpty = []string{"source", "commit", "note", "wait"}
-
 // checkParameters rejects the query parameters and Parley- headers that huma or the handler would ignore.
 func (c *call) checkParameters() error {
 	if c.route.scope == scopeSignature { // a sender may add its own
@@ -46,7 +43,7 @@ func (c *call) checkParameters() error {
 		case p == nil && strings.Contains(pair, ";"): // huma names the other unknown ones
 			return invalid("unknown query parameter %.100q; separate parameters with &", name)
 		case p == nil:
-		case hasValue && value == "" && c.isAdministrative() && !slices.Contains(mayBeEmpty, name): // it would widen the change
+		case hasValue && c.isBlankSelection(name, value):
 			return invalid("the query parameter %s is empty: give it a value, or leave it out", name)
 		case !slices.Contains(seen, p):
 			seen = append(seen, p)
@@ -54,7 +51,7 @@ func (c *call) checkParameters() error {
 			return invalid("the query parameter %s is repeated, and takes one value", name)
 		}
 	}
-	return nil
+	return c.checkSelection()
 }
 
 func (rt *route) checkHeader(name string) error {

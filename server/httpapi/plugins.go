@@ -18,9 +18,9 @@ type deployInput struct {
 	Allow     bool    `query:"allow" doc:"Permit capabilities that the running version does not have"`
 	Canary    float64 `query:"canary" minimum:"0.01" maximum:"0.99" doc:"Run it as a canary on this share of the work"`
 	Shadow    bool    `query:"shadow" doc:"Run it as a shadow"`
-	Source    string  `query:"source" maxLength:"256" doc:"A label for the history, such as a file name; never read or fetched"`
-	Commit    string  `query:"commit" doc:"The git commit that the module was built from, for the history"`
-	Note      string  `query:"note" doc:"A note for the history, of at most 1,000 bytes"`
+	Source    string  `query:"source" blank:"ok" maxLength:"256" doc:"A label for the history, such as a file name; never read or fetched"`
+	Commit    string  `query:"commit" blank:"ok" doc:"The git commit that the module was built from, for the history"`
+	Note      string  `query:"note" blank:"ok" doc:"A note for the history, of at most 1,000 bytes"`
 	Signature string  `header:"Parley-Signature" doc:"The content of the module's .sig file"`
 }
 

@@ -65,7 +65,10 @@ var statusOfKind = map[broker.ErrorKind]int{
 }
 
 func statusOf(err error) int {
+	limit, _ := errors.AsType[caller.OwnLimit](err)
 	switch {
+	case limit.IsFinal:
+		return http.StatusUnprocessableEntity
 	case errors.Is(err, broker.ErrIdempotencyKeyReused):
 		return http.StatusUnprocessableEntity // as the IETF draft on Idempotency-Key has it
 	case errors.Is(err, broker.ErrCallFailed):

@@ -65,6 +65,8 @@ func (h *Handler) queueJobRoutes() {
 		description: "The body is the job's input, and Parley-Message-Id its id. Location names the job.",
 		also:        map[int]string{http.StatusOK: "Nothing was started, because this job has the id"},
 		rawBody:     anyBody, headers: append(messageParameters("Parley-Session-Id", "Parley-Ttl"), debounceHeader, priorityHeader, keyHeader, windowHeader),
+
+		selectingHeaders: []string{"Parley-Message-Id"},
 	}, h.startQueueJob)
 	add(g, "GET"+jobs, route{id: "listJobs", summary: "List jobs without their results, newest first", need: api.PermissionRead, scope: scopeEntity},
 		func(ctx context.Context, c *call, in *listJobsInput) (api.JobPage, error) {

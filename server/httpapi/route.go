@@ -5,6 +5,7 @@ import (
 	"context"
 	"io"
 	"net/http"
+	"reflect"
 	"strings"
 
 	"github.com/danielgtaylor/huma/v2"
@@ -49,7 +50,10 @@ type route struct {
 	// also documents further successful statuses with the usual body, or with none for 204.
 	also map[int]string
 
+	selectingHeaders []string // see checkSelection
+
 	parameters []*huma.Param // all of them, as documented
+	mayBeBlank []string      // see checkSelection
 }
 
 func (rt *route) takesBody() bool { return rt.format == formatJSON || rt.rawBody != nil }
@@ -83,6 +87,7 @@ type output[T any] struct {
 
 // add registers a route. pattern is "METHOD /path".
 func add[I, O any](g group, pattern string, rt route, handle func(ctx context.Context, c *call, in *I) (O, error)) {
+	rt.mayBeBlank = blankParameters(reflect.TypeFor[I]())
 	huma.Register(g.api, g.operation(pattern, &rt), func(ctx context.Context, in *I) (*output[O], error) {
 		c := callOf(ctx)
 		result, err := handle(ctx, c, in)

@@ -122,7 +122,7 @@ func splitBatch(body []byte) (messages []json.RawMessage, err error) {
 
 // cloudEventsInput documents what the guard reads. The CloudEvents webhook specification requires it.
 type cloudEventsInput struct {
-	AccessToken string `query:"access_token" doc:"The token, for a sender that cannot set the header Authorization"`
+	AccessToken string `query:"access_token" blank:"ok" doc:"The token, for a sender that cannot set the header Authorization"`
 	Prefer      string `header:"Prefer" doc:"With reply, as Knative sends it, the answer is 204, because that sender takes a body for a reply event"`
 
 	TypeFromEvent bool `query:"type_from_event" doc:"Each event's type is also its message type"`

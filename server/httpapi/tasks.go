@@ -11,9 +11,9 @@ import (
 )
 
 type tasksInput struct {
-	Max      int            `query:"max" default:"1" minimum:"1" maximum:"100" doc:"Largest number of tasks"`
-	Wait     param.Duration `query:"wait" doc:"How long to wait for the first, such as 20s; default 0s, at most 5m"`
-	Parallel int            `query:"parallel" default:"10" minimum:"1" maximum:"100" doc:"How many steps of one job may run at once"`
+	Max      int            `query:"max" blank:"ok" default:"1" minimum:"1" maximum:"100" doc:"Largest number of tasks"`
+	Wait     param.Duration `query:"wait" blank:"ok" doc:"How long to wait for the first, such as 20s; default 0s, at most 5m"`
+	Parallel int            `query:"parallel" blank:"ok" default:"10" minimum:"1" maximum:"100" doc:"How many steps of one job may run at once"`
 }
 
 type historiesInput struct {

@@ -70,7 +70,7 @@ func TestADeployTokenLearnsWhichBoundOfATemplateItHasReached(t *testing.T) {
 	x := newTemplateRig(t, "t-a", "t-b", "t-c")
 	ci := x.as(x.newDeployToken("ci", "t-*"))
 	ci.rejects(429, "QuotaExceeded", "max_plugins of 3", "PATCH /v1/plugins/t-d/values", `{"config":{"k":"v"}}`)
-	ci.rejects(429, "QuotaExceeded", "remove some", "PATCH /v1/plugins/t-a/values", fmt.Sprintf(`{"config":{"k":"%040000d"}}`, 0))
+	ci.rejects(422, "QuotaExceeded", "remove some", "PATCH /v1/plugins/t-a/values", fmt.Sprintf(`{"config":{"k":"%040000d"}}`, 0))
 }
 
 func TestPluginsAreSearchedAndPaged(t *testing.T) {

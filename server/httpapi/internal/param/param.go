@@ -108,7 +108,7 @@ type Events struct {
 
 // Rollout is how long a change of a plugin's version waits.
 type Rollout struct {
-	Wait Duration `query:"wait" doc:"How long to wait for the hosts to switch; default 30s, at most 5m"`
+	Wait Duration `query:"wait" blank:"ok" doc:"How long to wait for the hosts to switch; default 30s, at most 5m"`
 }
 
 // Query converts e, for the events that follow the id after.

@@ -47,7 +47,10 @@ func (a *app) run(ctx context.Context, args []string) int {
 	root.SetErr(a.stderr)
 	root.SetIn(a.stdin)
 	addCompletion(d, root, args)
-	cmd, err := root.ExecuteContextC(pluginbuild.WithWarnings(ctx, d.Out.Warn))
+	cmd, err := d.Settings.ReadCommandLine(root, args)
+	if err == nil {
+		cmd, err = root.ExecuteContextC(pluginbuild.WithWarnings(ctx, d.Out.Warn))
+	}
 	if err == nil {
 		return broker.ExitDone
 	}

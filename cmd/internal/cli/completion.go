@@ -117,7 +117,7 @@ func (c completion) complete(cmd *cobra.Command, kind, choices string, given []s
 func (c completion) names(cmd *cobra.Command, kind string) []string {
 	ctx, cancel := context.WithTimeout(cmd.Context(), completionPatience)
 	defer cancel()
-	if c.Settings.Prepare(cmd) != nil {
+	if c.Settings.Prepare(cmd, nil) != nil {
 		return nil
 	}
 	opt, err := c.Settings.ConnectOptions(nil)

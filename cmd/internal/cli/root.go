@@ -39,14 +39,14 @@ Get started:
 		Version:       buildinfo.Current().String(),
 		SilenceUsage:  true,
 		SilenceErrors: true,
-		PersistentPreRunE: func(cmd *cobra.Command, _ []string) error {
+		PersistentPreRunE: func(cmd *cobra.Command, args []string) error {
 			if completing([]string{cmd.CalledAs()}) {
 				return nil // the flags are those of another command
 			}
-			if err := d.Settings.Prepare(cmd); err != nil {
+			if err := d.Settings.Prepare(cmd, args); err != nil {
 				return err
 			}
-			for _, warning := range cmdutil.DroppedFiles(cmd) {
+			for _, warning := range d.Settings.DroppedFiles() {
 				d.Out.Warn(warning)
 			}
 			return nil
@@ -79,7 +79,6 @@ Get started:
 	root.SetHelpCommandGroupID(helpSection)
 	root.SetCompletionCommandGroupID(helpSection)
 	addExamples(root)
-	cmdutil.TrackFiles(root)
 	return root
 }
 

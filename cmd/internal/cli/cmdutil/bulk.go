@@ -11,6 +11,7 @@ import (
 
 	"parley/api"
 	"parley/cmd/internal/cli/term"
+	"parley/internal/english"
 )
 
 // RunBulk starts or resumes an action, and runs it in the foreground. It fails unless the action finishes without errors.
@@ -22,7 +23,7 @@ func RunBulk[R any](out *term.Console, cmd *cobra.Command, run func(context.Cont
 	})
 	progress.End()
 	if err != nil && id != "" { // the connection to its host has ended
-		return fmt.Errorf("%w; continue with parley bulk resume %s", err, id)
+		return fmt.Errorf("%w; continue with %s", err, english.Command("bulk resume %s", id))
 	} else if err != nil {
 		return err
 	}
@@ -31,7 +32,7 @@ func RunBulk[R any](out *term.Console, cmd *cobra.Command, run func(context.Cont
 	case action.Status == api.BulkRunning:
 		return fmt.Errorf("bulk action %s is running elsewhere; if that process has died, resume it in 15 s", action.ID)
 	case action.Status != api.BulkFinished:
-		return fmt.Errorf("%w; continue with parley bulk resume %s", api.ErrInterrupted, action.ID)
+		return fmt.Errorf("%w; continue with %s", api.ErrInterrupted, english.Command("bulk resume %s", action.ID))
 	case len(action.Errors) > 0:
 		return fmt.Errorf("bulk action %s finished with errors, first: %s", action.ID, action.Errors[0])
 	}

@@ -24,11 +24,13 @@ func (s *DeadLetterFlags) Flags(cmd *cobra.Command) {
 	f.StringVar(&s.until, "until", "", "only those dead-lettered before this time; same formats as --since")
 	VersionFlag(cmd, &s.Filter.Version, "only those that this version of the plugin handled last: a prefix of its digest")
 	s.where.Flag(cmd)
+	Selects(cmd, "since", "until")
 }
 
 // GroupFlag adds --group.
 func (s *DeadLetterFlags) GroupFlag(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&s.group, "group", "", "only those in this group (see parley deadletter groups)")
+	Selects(cmd, "group")
 }
 
 // Read compiles them before anything is asked of the broker.

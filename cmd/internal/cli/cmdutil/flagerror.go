@@ -34,15 +34,16 @@ func BadFlag(cmd *cobra.Command, err error) error {
 // wanted says what a flag wants and what it has.
 func wanted(bad *pflag.InvalidValueError) string {
 	flag := bad.GetFlag()
-	if why := errors.Unwrap(bad).Error(); strings.HasPrefix(why, "must be ") {
-		return why
-	}
 	wants := "a " + flag.Value.Type()
 	switch flag.Value.Type() {
 	case "int", "int64", "uint64":
 		wants = "a whole number such as 10"
 	case "bool":
 		wants = "true or false"
+	default:
+		if why := errors.Unwrap(bad).Error(); strings.HasPrefix(why, "must be ") {
+			return why
+		}
 	}
 	return fmt.Sprintf("must be %s, got %q", wants, bad.GetValue())
 }

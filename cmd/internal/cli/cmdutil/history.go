@@ -13,6 +13,7 @@ const historyAnnotation = "history"
 func WithHistoryFlag(cmd *cobra.Command) *cobra.Command {
 	cmd.Flags().StringP("file", "f", "", "config file that defines the databases of jobs.history and archive_database (default: only Redis is read)")
 	cmd.Flags().Lookup("file").Annotations = map[string][]string{historyAnnotation: nil}
+	Selects(cmd, "file")
 	return cmd
 }
 

@@ -11,6 +11,7 @@ import (
 // MessageIDFlag adds --id to a command that names messages by sequence number, and returns the command.
 func MessageIDFlag(cmd *cobra.Command) *cobra.Command {
 	cmd.Flags().StringArray("id", nil, "fail unless the sequence number still belongs to the message with this id; give one for each number")
+	Selects(cmd, "id")
 	return cmd
 }
 

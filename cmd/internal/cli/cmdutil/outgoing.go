@@ -34,6 +34,7 @@ func (o *MessageFlags) Flags(out *term.Console, cmd *cobra.Command) {
 	f.StringVar(&o.Kind, "type", "", "message type (default "+broker.TypeDefault+")")
 	f.StringArrayVar(&o.Props, "prop", nil, "a property: key=text, key:=9 for a number, key:=true, or key:=@2026-11-30T00:00:00Z for a timestamp; repeat for each key")
 	StandardFlags(cmd, &o.Standard)
+	Selects(cmd, "body-file")
 }
 
 // Message builds the message; rest is what follows the entity or handle:

@@ -37,6 +37,8 @@ type Settings struct {
 	allowsRemote     bool      // see AllowRemote
 	namesTarget      bool      // see deploysOrDestroys
 
+	given map[string][]string // the values of each flag, in order; see ReadCommandLine
+
 	known   bool            // the flags were read
 	FromEnv map[string]bool // flags that the environment gave
 }
@@ -56,8 +58,8 @@ func (s *Settings) WantsJSON(args []string) bool {
 }
 
 // Prepare runs before every command: it fills flags from the environment and
-// checks the global ones.
-func (s *Settings) Prepare(cmd *cobra.Command) error {
+// checks the global ones, and those that select.
+func (s *Settings) Prepare(cmd *cobra.Command, args []string) error {
 	var err error
 	cmd.Flags().VisitAll(func(f *pflag.Flag) {
 		if f.Changed || err != nil || slices.Contains(WithoutTwin, f.Name) || f.Annotations[NoVariable] != nil {
@@ -86,12 +88,10 @@ func (s *Settings) Prepare(cmd *cobra.Command) error {
 	if err != nil {
 		return err
 	}
-	if cmd.Flags().Changed("remote") && s.remote == "" { // an unset shell variable must not select the local Redis
-		return Usagef("--remote is empty: give a host's URL, or leave it out")
+	if err := s.checkSelection(cmd, args); err != nil {
+		return err
 	}
-	if cmd.Flags().Changed("env") && s.Environment == "" { // nor may it turn off the check of the hosts' environment
-		return Usagef("--env is empty: name an environment, or leave it out")
-	}
+	lowerHandles(cmd, args)
 	s.namesTarget, s.notRemote = deploysOrDestroys(cmd), exceptionFor(cmd)
 	if s.Output != "table" && s.Output != "json" {
 		return Usagef("%s must be table or json, got %q", s.nameOf("output"), s.Output)

@@ -5,6 +5,8 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/cmd/internal/cli/term"
+	"parley/internal/english"
 )
 
 // SubscriptionsWithDeadLetters is for a hint, since a topic's own dead letters are not those of its subscriptions. It leaves out what it cannot read.
@@ -19,4 +21,18 @@ func (c *Link) SubscriptionsWithDeadLetters(ctx context.Context, topic *api.Topi
 		}
 	}
 	return found
+}
+
+// WarnOfSubscriptions is for a command on the dead letters of path. If that is a topic, it names those that the command leaves out.
+func (c *Link) WarnOfSubscriptions(ctx context.Context, out *term.Console, path string) {
+	if path == "" {
+		return
+	}
+	topic, err := c.Admin.Topic(ctx, broker.ParsePath(path).Entity)
+	if err != nil {
+		return
+	}
+	for _, q := range c.SubscriptionsWithDeadLetters(ctx, &topic) {
+		out.Warn("a subscription has " + english.Plural(q.Counts.DeadLetter, "dead letter") + ": " + english.Command("deadletter list %s", q.Name))
+	}
 }

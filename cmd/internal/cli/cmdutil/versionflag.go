@@ -12,6 +12,7 @@ import (
 // VersionFlag adds the filter --version, which sets prefix.
 func VersionFlag(cmd *cobra.Command, prefix *string, usage string) {
 	cmd.Flags().Var(versionValue{prefix}, "version", usage)
+	Selects(cmd, "version")
 }
 
 type versionValue struct{ prefix *string }

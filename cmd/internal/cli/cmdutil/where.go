@@ -14,6 +14,7 @@ type ConditionFlags struct{ api.Condition }
 func (c *ConditionFlags) Flag(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&c.Where, "where", "", "only messages that match this condition, such as \"color = 'red' AND sys.DeliveryCount > 3\" (see parley docs filters)")
 	cmd.Flags().StringArrayVar(&c.Params, "param", nil, "value of an @name in --where: name=text, name:=9, name:=true, name:=5m, or name:=@2030-01-01T00:00:00Z")
+	Selects(cmd, "where", "param")
 }
 
 // Check validates the flags before connecting, with errors that name them.

@@ -25,7 +25,8 @@ type commands cmdutil.Deps
 // Command returns parley database.
 func Command(d cmdutil.Deps) *cobra.Command {
 	g := commands(d)
-	return cmdutil.Group("database", "Migrate PostgreSQL databases, and show their receipts and outbox", g.migrate(), g.list(), g.stuck(), g.liftFence())
+	return cmdutil.Group("database", "Migrate PostgreSQL databases, and show their receipts and outbox",
+		cmdutil.Changes(g.migrate(), "file", "owner-url", "db-role"), g.list(), g.stuck(), cmdutil.Changes(g.liftFence()))
 }
 
 // migration has the flags of database migrate.

@@ -16,7 +16,7 @@ func BulkCommand(d cmdutil.Deps) *cobra.Command {
 	return cmdutil.Group("bulk", "Resubmit or purge dead letters across queues, and watch the progress",
 		g.startBulk("resubmit", "Resubmit the dead letters that a search finds"), g.startBulk("purge", "Delete the dead letters that a search finds"), g.listBulk(),
 		g.oneBulk("show", "Show the progress of a bulk action", false),
-		g.oneBulk("cancel", "Stop a bulk action, wherever it runs", true), cmdutil.WithHistoryFlag(g.resumeBulk()),
+		cmdutil.Changes(g.oneBulk("cancel", "Stop a bulk action, wherever it runs", true)), cmdutil.Changes(cmdutil.WithHistoryFlag(g.resumeBulk())),
 	)
 }
 
@@ -55,7 +55,7 @@ from anywhere. Messages that fail after it has started are left alone.`,
 	if sure.Flag(cmd); !purge {
 		cmd.Flags().Var(&limit, "rate", "rate limit, such as 50/s or 100/m (default: unlimited)")
 	}
-	return cmd
+	return cmdutil.Changes(cmd)
 }
 
 func (g commands) resumeBulk() *cobra.Command {

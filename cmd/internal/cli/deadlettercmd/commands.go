@@ -18,7 +18,7 @@ func (g commands) purge() *cobra.Command {
 	cmd.PreRunE = func(cmd *cobra.Command, args []string) error { return cmp.Or(s.Read(), possible(cmd, args)) }
 	s.Flags(cmd)
 	s.GroupFlag(cmd)
-	return cmd
+	return cmdutil.Changes(cmd)
 }
 
 type commands cmdutil.Deps

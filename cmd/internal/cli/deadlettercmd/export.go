@@ -37,6 +37,7 @@ FILE.`,
 			}
 			far.End()
 			g.Out.WarnSkipped(skipped)
+			c.WarnOfSubscriptions(cmd.Context(), g.Out, args[0])
 			return writeErr
 		}),
 	}

@@ -48,6 +48,9 @@ that is interrupted, repeat the same command. Dead letters of dialogs and of wor
 		Args:    cobra.ArbitraryArgs,
 		PreRunE: r.read,
 		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, args []string) error {
+			if r.many() {
+				c.WarnOfSubscriptions(cmd.Context(), g.Out, args[0])
+			}
 			if r.many() && r.to != "" {
 				return r.moveMatches(cmd, c, args[0])
 			} else if r.many() {
@@ -71,7 +74,7 @@ that is interrupted, repeat the same command. Dead letters of dialogs and of wor
 	f.StringVar(&r.resume, "resume", "", "resume an interrupted resubmit; use --resume=JOB if there are several")
 	f.Lookup("resume").NoOptDefVal = anyJob
 	r.sure.Flag(cmd)
-	return cmdutil.MessageIDFlag(cmd)
+	return cmdutil.Changes(cmdutil.MessageIDFlag(cmd), "to", "resume")
 }
 
 // many reports whether a job is wanted, not single dead letters.
@@ -87,8 +90,6 @@ func (r *resubmission) read(cmd *cobra.Command, args []string) (err error) {
 		return cmdutil.Usagef("--resume continues with the original selection: remove the other arguments, or start a new resubmit without --resume")
 	case len(args) > 1 && (chosen || r.dryRun || r.rate.PerSecond > 0):
 		return cmdutil.Usagef("sequence numbers cannot be combined with --all, --dry-run, --rate or filter flags")
-	case cmd.Flags().Changed("to") && r.to == "":
-		return cmdutil.Usagef("--to is empty: name a queue, or leave it out")
 	case r.to != "" && (r.resume != "" || r.rate.PerSecond > 0):
 		return cmdutil.Usagef("--to takes neither --resume nor --rate: repeat an interrupted command, and limit the rate of the target queue")
 	case r.all && r.choice.Given():

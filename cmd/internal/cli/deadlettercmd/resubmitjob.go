@@ -48,7 +48,7 @@ func (r *resubmission) run(cmd *cobra.Command, c *cmdutil.Link, path string) err
 	if err != nil {
 		err = t.Result(cmd.Context(), err)
 		if hasBegun := !job.Began.Time().IsZero() || t.Done+t.Refused > 0; hasBegun { // a lost connection returns no job
-			err = fmt.Errorf("%w; then resume with parley deadletter resubmit %s --resume=%s", err, path, planned.Name)
+			err = fmt.Errorf("%w; then resume with %s", err, resumeCommand(path, planned.Name))
 		}
 		return err
 	}
@@ -57,9 +57,24 @@ func (r *resubmission) run(cmd *cobra.Command, c *cmdutil.Link, path string) err
 	return cmp.Or(t.Result(cmd.Context(), nil), writeErr)
 }
 
+// resumeCommand puts the job's name into the pattern, since --resume takes it only after =. It has no odd character.
+func resumeCommand(path, job string) string {
+	return english.Command("deadletter resubmit %s --resume="+job, path)
+}
+
+// warnOfOpenJobs is for somebody who repeats a killed command, and would not know that its job is still listed as unfinished.
+func (r *resubmission) warnOfOpenJobs(cmd *cobra.Command, c *cmdutil.Link, path string) {
+	jobs, _ := c.Admin.ResubmitJobs(cmd.Context(), path) // the new one is right without this note
+	for _, job := range jobs {
+		r.out.Warn(fmt.Sprintf("a resubmit that %s began has not finished (%d of %d), and this starts another; %s continues that one",
+			job.Client, job.Moved+job.Refused, job.Letters, resumeCommand(path, job.Name)))
+	}
+}
+
 // job returns the job that --resume names, or plans a new one.
 func (r *resubmission) job(cmd *cobra.Command, c *cmdutil.Link, path string) (api.ResubmitJob, error) {
 	if r.resume == "" {
+		r.warnOfOpenJobs(cmd, c, path)
 		defer r.out.Progress("reading the dead letters of "+path, 0).End()
 		return c.Admin.PlanResubmit(cmd.Context(), path, r.choice.Filter)
 	}

@@ -1,6 +1,8 @@
 package deadlettercmd
 
 import (
+	"cmp"
+
 	"github.com/spf13/cobra"
 
 	"parley/api"
@@ -23,15 +25,12 @@ func (s *searchFlags) add(cmd *cobra.Command) {
 	f.StringVar(&s.Filter.Type, "type", "", "only those of this message type")
 	f.StringVar(&s.Filter.Text, "text", "", "only those with this text in an id, the type, the reason, an error or a property, ignoring case")
 	f.BoolVar(&s.Filter.InBodies, "bodies", false, "search for --text in bodies too")
+	cmdutil.Selects(cmd, "reason", "type", "text")
 	cmd.Args = cmdutil.Between(0, "PATH")
 }
 
 func (s *searchFlags) read(args []string) error {
-	if len(args) > 0 {
-		if s.queue = args[0]; s.queue == "" { // an unset shell variable must not select every queue
-			return cmdutil.Usagef("PATH is empty: name a queue, or leave it out for all queues")
-		}
-	}
+	s.queue = cmp.Or(args...)
 	if s.Filter.InBodies && s.Filter.Text == "" {
 		return cmdutil.Usagef("--bodies needs --text")
 	}
@@ -45,6 +44,7 @@ func (g commands) find(cmd *cobra.Command, c *cmdutil.Link, s *searchFlags) (api
 	if g.Out.WarnSkipped(found.Skipped); found.Incomplete != "" {
 		g.Out.Warn(found.Incomplete)
 	}
+	c.WarnOfSubscriptions(cmd.Context(), g.Out, s.queue)
 	return found, err
 }
 

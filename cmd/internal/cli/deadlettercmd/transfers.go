@@ -18,14 +18,10 @@ func (g commands) endList(cmd *cobra.Command, c *cmdutil.Link, list interface{ E
 	if err != nil || broker.ParsePath(path) == broker.ParsePath(transfers) {
 		return err
 	}
-	if topic, err := c.Admin.Topic(cmd.Context(), queue); err == nil {
-		for _, q := range c.SubscriptionsWithDeadLetters(cmd.Context(), &topic) {
-			g.Out.Warn(fmt.Sprintf("a subscription has %s: parley deadletter list %s", english.Plural(q.Counts.DeadLetter, "dead letter"), english.ShellWord(q.Name)))
-		}
-	}
+	c.WarnOfSubscriptions(cmd.Context(), g.Out, queue)
 	if q, err := c.Admin.Queue(cmd.Context(), queue); err == nil && q.Counts.TransferDeadLetter > 0 { // the list is right without this note
-		g.Out.Warn(fmt.Sprintf("%s has %s, from sends that did not arrive: parley deadletter list %s",
-			queue, english.Plural(q.Counts.TransferDeadLetter, "transfer dead letter"), english.ShellWord(transfers)))
+		g.Out.Warn(fmt.Sprintf("%s has %s, from sends that did not arrive: %s",
+			queue, english.Plural(q.Counts.TransferDeadLetter, "transfer dead letter"), english.Command("deadletter list %s", transfers)))
 	}
 	return nil
 }

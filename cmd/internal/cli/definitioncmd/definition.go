@@ -45,7 +45,7 @@ var (
 
 // command makes the group, with more commands behind its own.
 func (k kindCommand) command(d cmdutil.Deps, more ...*cobra.Command) *cobra.Command {
-	return cmdutil.Group(k.Use, k.Short, append([]*cobra.Command{k.list(d), k.show(d), k.remove(d)}, more...)...)
+	return cmdutil.Group(k.Use, k.Short, append([]*cobra.Command{k.list(d), k.show(d), cmdutil.Changes(k.remove(d))}, more...)...)
 }
 
 // ref is the definition that arguments name.

@@ -49,7 +49,7 @@ A queue with archive_database needs -f or --remote. See parley docs dialog-archi
 	}
 	f := cmdutil.WithHistoryFlag(cmd).Flags()
 	f.Lookup("file").Usage = "config file that defines the queue's archive_database"
-	f.StringVar(&handle, "conversation", "", "show the messages of the conversation with this handle")
+	f.Var(cmdutil.HandleFlag{To: &handle}, "conversation", "show the messages of the conversation with this handle")
 	f.StringVar(&req.Service, "service", "", "only conversations of this service of the queue")
 	f.StringVar(&since, "since", "", "only those that ended since this time: a duration (15m), a time of day (02:30) or a timestamp (2026-01-31T02:00:00Z)")
 	f.StringVar(&until, "until", "", "only those that ended before this time; same formats as --since")

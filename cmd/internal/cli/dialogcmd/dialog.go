@@ -18,10 +18,11 @@ import (
 
 // command is the group: what a handler can do on a conversation, people can do here.
 func (g commands) command() *cobra.Command {
+	changes := cmdutil.Changes
 	return cmdutil.Group("dialog", "Run and inspect dialogs from the command line",
-		g.begin(), g.send(), g.receive(), g.end(),
-		g.timer(), g.move(),
-		g.list(), g.show(), g.retained(), g.archive(), g.forget(),
+		changes(g.begin(), "from", "to", "contract", "group", "lifetime"), changes(g.send()), changes(g.receive(), "handle", "group"), changes(g.end(), "error"),
+		changes(g.timer(), "after", "cron", "time-zone"), changes(g.move(), "to-group"),
+		g.list(), g.show(), g.retained(), g.archive(), changes(g.forget()),
 	)
 }
 
@@ -157,7 +158,7 @@ to inspect messages without side effects.`,
 	f := cmd.Flags()
 	f.IntVar(&req.Max, "top", 1, "maximum number of messages to receive")
 	f.Var(cmdutil.DurationFlag{To: &req.Wait}, "wait", "how long to wait for the first message (default: do not wait)")
-	f.StringVar(&req.Conversation, "handle", "", "only this conversation")
+	f.Var(cmdutil.HandleFlag{To: &req.Conversation}, "handle", "only this conversation")
 	f.StringVar(&req.Group, "group", "", "only this conversation group, a UUID")
 	f.BoolVar(&rollback, "rollback", false, "roll back instead of committing; counts as a failed delivery")
 	return cmd

@@ -18,6 +18,7 @@ import (
 	"parley/host/deploy"
 	"parley/internal/english"
 	"parley/internal/hostsettings"
+	"parley/internal/ineffective"
 	"parley/internal/remote"
 )
 
@@ -132,6 +133,9 @@ func (p *applying) run(cmd *cobra.Command, _ []string) error {
 	}
 	err = p.print(cmd, f, c.Opt, changes)
 	p.warnOfPendingSettings(cmd.Context(), c, f)
+	for _, text := range ineffective.Settings(cmd.Context(), f, &known, c.Admin.Hosts, c.Admin.Workers) { // --strict accepts these too
+		p.Out.Warn(text)
+	}
 	return err
 }
 

@@ -34,8 +34,16 @@ func (p *applying) rejectWarningsIfStrict() error {
 
 // check finds the mistakes in the file itself. It connects only to learn which versions its plugins would run.
 func (p *applying) check(cmd *cobra.Command, f *config.File, connect func() (*cmdutil.Link, error)) error {
-	p.warnings += len(cmdutil.DroppedFiles(cmd)) // every command prints those
-	for _, text := range f.Warnings() {
+	p.warnings += len(p.Settings.DroppedFiles()) // every command prints those
+	warnings := f.Warnings()
+	if p.prune {
+		ofPrune, err := f.CheckPrune()
+		if err != nil {
+			return err
+		}
+		warnings = append(warnings, ofPrune...)
+	}
+	for _, text := range warnings {
 		p.warn(text)
 	}
 	var direct *client.Client

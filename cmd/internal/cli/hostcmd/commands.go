@@ -16,5 +16,5 @@ func DevelopCommands(d cmdutil.Deps) []*cobra.Command {
 
 // RunCommands returns the commands serve, apply and upgrade-format.
 func RunCommands(d cmdutil.Deps) []*cobra.Command {
-	return []*cobra.Command{commands(d).serve(), commands(d).apply(), commands(d).upgradeFormat()}
+	return []*cobra.Command{commands(d).serve(), cmdutil.Changes(commands(d).apply()), cmdutil.Changes(commands(d).upgradeFormat())}
 }

@@ -70,7 +70,7 @@ a failed build, ends the command. A fixture keeps Parley's PostgreSQL tables in 
 			if err != nil {
 				return err
 			}
-			if d.values, err = parseDevConfig(pairs); err != nil {
+			if d.values, err = parseDevConfig(g.Out, pairs); err != nil {
 				return err
 			}
 			if d.configPath != "" && len(d.values) > 0 {

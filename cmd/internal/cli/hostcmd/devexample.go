@@ -17,7 +17,7 @@ import (
 func devExample(f *config.File, apiURL string) (command, curl string) {
 	if len(f.Plugins) == 0 && len(f.PluginTemplates) > 0 {
 		plugin := strings.TrimSuffix(f.PluginTemplates[0].Name, "*") + "demo"
-		return "plugin deploy " + plugin + " --dir DIR", "--data-binary @FILE.wasm " + english.ShellWord(apiURL+"/v1/plugins/"+url.PathEscape(plugin)+"/versions")
+		return commandArguments("plugin deploy %s --dir DIR", plugin), "--data-binary @FILE.wasm " + english.ShellWord(apiURL+"/v1/plugins/"+url.PathEscape(plugin)+"/versions")
 	}
 	var queue string
 	var message *cases.Content
@@ -26,33 +26,37 @@ func devExample(f *config.File, apiURL string) (command, curl string) {
 	} else {
 		queue = f.Queues[0].Name
 	}
-	command, path := "send "+queue, "/v1/queues/"+url.PathEscape(queue)+"/messages"
+	pattern, path := "send %s", "/v1/queues/"+url.PathEscape(queue)+"/messages"
 	isJobQueue := slices.ContainsFunc(f.Queues, func(q config.Queue) bool { return q.Name == queue && q.Jobs != nil })
 	if topic, _, ok := broker.SplitSubscription(queue); ok {
 		path = "/v1/topics/" + url.PathEscape(topic) + "/messages"
 	} else if isJobQueue {
-		command, path = "job start "+queue, "/v1/queues/"+url.PathEscape(queue)+"/jobs"
+		pattern, path = "job start %s", "/v1/queues/"+url.PathEscape(queue)+"/jobs"
 	}
 	target := english.ShellWord(apiURL + path)
 	switch {
 	case message == nil && isJobQueue: // a guessed type or input would make a dead letter, so curl lists the jobs
-		return command + " --type TYPE --body '{}'", target
+		return commandArguments(pattern+" --type TYPE --body %s", queue, "{}"), target
 	case message == nil:
 		message = &cases.Content{Body: "hello"}
 	case isJobQueue:
 		message.SessionID = "" // job start takes none
 	}
+	values := []any{queue}
 	for _, field := range []struct{ flag, header, value string }{
 		{"--type", "Parley-Message-Type", message.MessageType},
 		{"--session", "Parley-Session-Id", message.SessionID},
 	} {
 		if field.value != "" {
-			command += " " + field.flag + " " + english.ShellWord(field.value)
+			pattern, values = pattern+" "+field.flag+" %s", append(values, field.value)
 			curl += "-H " + english.ShellWord(field.header+": "+field.value) + " "
 		}
 	}
-	body := english.ShellWord(message.Body)
-	return command + " --body " + body, curl + "--data-raw " + body + " " + target
+	return commandArguments(pattern+" --body %s", append(values, message.Body)...), curl + "--data-raw " + english.ShellWord(message.Body) + " " + target
+}
+
+func commandArguments(pattern string, values ...any) string {
+	return strings.TrimPrefix(english.Command(pattern, values...), "parley ")
 }
 
 // acceptedMessage returns the first message that the plugin handles in its test cases and that fits on a command line, or nil.

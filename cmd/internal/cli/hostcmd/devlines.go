@@ -13,6 +13,7 @@ import (
 	"parley/cmd/internal/cli/term"
 	"parley/host"
 	"parley/host/config"
+	"parley/internal/english"
 	"parley/tracing"
 )
 
@@ -95,7 +96,8 @@ func (p *devPrinter) ready(opt cmdutil.ConnectOptions, f *config.File, listen, a
 	}
 	command, curl := devExample(f, apiURL)
 	// That terminal may be set up for production, and PARLEY_REMOTE overrides PARLEY_REDIS.
-	_ = term.Printf(p.w, "\nIn another terminal:\n  export PARLEY_REDIS=%s PARLEY_NAMESPACE=%s PARLEY_REMOTE= PARLEY_ENV=%s\n  parley %s\n\n", opt.URL, opt.Namespace, f.Environment, command)
+	_ = term.Printf(p.w, "\nIn another terminal:\n  export PARLEY_REDIS=%s PARLEY_NAMESPACE=%s PARLEY_REMOTE= PARLEY_ENV=%s\n  parley %s\n\n",
+		english.ShellWord(opt.URL), english.ShellWord(opt.Namespace), f.Environment, command)
 	if apiURL == "" {
 		return
 	}

@@ -13,6 +13,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/cmd/internal/cli/cmdutil"
+	"parley/cmd/internal/cli/term"
 	"parley/host/config"
 	"parley/host/guest"
 	"parley/host/manifest"
@@ -41,12 +42,12 @@ func devQueue(dir, name string) string {
 }
 
 // parseDevConfig reads the values of --config.
-func parseDevConfig(pairs []string) (map[string]string, error) {
+func parseDevConfig(out *term.Console, pairs []string) (map[string]string, error) {
 	values := map[string]string{}
 	for _, pair := range pairs {
-		key, value, ok := strings.Cut(pair, "=")
-		if !ok || key == "" {
-			return nil, cmdutil.Usagef("--config must be KEY=VALUE, got %q", pair)
+		key, value, err := cmdutil.ConfigPair(out, pair)
+		if err != nil {
+			return nil, err
 		}
 		values[key] = value
 	}

@@ -76,7 +76,7 @@ func nextSteps(project plugintemplate.Project, created []string) string {
 	test := map[string]string{"typescript": npm, "node": npm, "go": "go test ./...", "python": "python3 -m venv .venv && . .venv/bin/activate\n  " + pip + " && pytest"}
 	worker := map[string]string{"node": "  node worker.mjs &\n", "python": "  .venv/bin/python worker.py &\n"}
 	return "  " + test[lang] + "\n  parley dev\n\nThen, in another terminal, after each export line that dev prints:\n" + worker[lang] +
-		"  parley job start " + project.Name + ` --type checkout --body '{"email": "ada@example.com", "cents": 2500}' --wait 1m` + "\n"
+		"  " + english.Command("job start %s --type checkout --body %s --wait 1m", project.Name, `{"email": "ada@example.com", "cents": 2500}`) + "\n"
 }
 
 // SDKJSON is the output of sdk.

@@ -19,10 +19,7 @@ func (g commands) forget() *cobra.Command {
 		Long: `Erase the finished jobs that had an id, with their inputs, results, output and timelines, from Redis and from the history.
 A workflow's dialogs are erased from the archive. It names their parents and children, which are jobs of their own and stay.`,
 		Args: cmdutil.Exactly("QUEUE", "ID"),
-		PreRunE: func(cmd *cobra.Command, _ []string) error {
-			if err := rejectEmpty(cmd, "uid"); err != nil {
-				return err
-			}
+		PreRunE: func(*cobra.Command, []string) error {
 			return sure.Require("erases jobs for good")
 		},
 		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, args []string) error {

@@ -25,11 +25,12 @@ const defaultPriority = 5
 
 // Command returns the command "job".
 func Command(d cmdutil.Deps) *cobra.Command {
-	g, withHistory := commands(d), cmdutil.WithHistoryFlag
+	g, withHistory, changes := commands(d), cmdutil.WithHistoryFlag, cmdutil.Changes
 	return cmdutil.Group("job", "Start, find, await, signal, cancel and rerun jobs and workflows",
-		g.start(), withHistory(g.wait()), withHistory(g.output()), withHistory(g.list()),
+		changes(g.start(), "id", "at", "delay", "debounce", "signal", "signal-key"), withHistory(g.wait()), withHistory(g.output()), withHistory(g.list()),
 		withHistory(g.show()),
-		g.signal(), g.cancel(), g.upgrade(), withHistory(g.rerun()), withHistory(g.bulk()), withHistory(g.forget()), g.retry())
+		changes(g.signal(), "key", "body-file"), changes(g.cancel()), changes(g.upgrade(), "module", "config"), changes(withHistory(g.rerun()), "from", "body", "body-file"),
+		changes(withHistory(g.bulk())), changes(withHistory(g.forget()), "uid"), changes(g.retry(), "result-file"))
 }
 
 // onJob makes a command that calls a use case on one job, and prints the job.
@@ -57,6 +58,7 @@ func (g commands) onJob(verb, short, more string, do func(*remote.UseCases, cont
 
 func uidFlag(cmd *cobra.Command, uid *string) {
 	cmd.Flags().StringVar(uid, "uid", "", "which of the jobs that had this id (default: the oldest unfinished one, or else the latest)")
+	cmdutil.Selects(cmd, "uid")
 }
 
 func statusText(job *api.Job) string {

@@ -32,10 +32,8 @@ results of its earlier steps, and the others get new idempotency keys.
 
 It prints its plan and any risks to standard error. If there is a risk, it asks first on a terminal, and otherwise goes on.`,
 		Args: cmdutil.Exactly("QUEUE", "ID"),
-		PreRunE: func(cmd *cobra.Command, _ []string) error {
-			err := rejectEmpty(cmd, "from", "body", "body-file")
+		PreRunE: func(cmd *cobra.Command, _ []string) (err error) {
 			switch {
-			case err != nil:
 			case file != "" && body != "":
 				err = cmdutil.Usagef("both --body and --body-file are given: give one")
 			case file != "":

@@ -3,11 +3,9 @@ package jobcmd
 import (
 	"cmp"
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
 
 	"parley/api"
 	"parley/broker"
@@ -20,7 +18,6 @@ import (
 type searchFlags struct {
 	where        cmdutil.ConditionFlags
 	since, until string
-	given        []string
 
 	queue  string
 	filter api.JobFilter
@@ -38,40 +35,12 @@ func (s *searchFlags) add(cmd *cobra.Command) {
 	f.StringVar(&s.since, "since", "", "only jobs created since this time: a duration (15m), a time of day (02:30) or a timestamp (2026-01-31T02:00:00Z)")
 	f.StringVar(&s.until, "until", "", "only jobs created before this time; same formats as --since")
 	f.StringVar(&s.words, "search", "", "only jobs that have all these words in their id, type, properties, input or errors, in any case")
-	for _, name := range filterFlags {
-		flag := f.Lookup(name)
-		flag.Value = countedValue{flag.Value, func() { s.given = append(s.given, name) }}
-	}
-}
-
-var filterFlags = []string{"where", "status", "type", "id-prefix", "since", "until", "search"}
-
-// countedValue reports each use of a flag.
-type countedValue struct {
-	pflag.Value
-	used func()
-}
-
-func (v countedValue) Set(text string) error {
-	v.used()
-	return v.Value.Set(text)
-}
-
-// repeated describes the first flag that was given twice, or is empty.
-func (s *searchFlags) repeated() string {
-	for i, name := range s.given {
-		if slices.Contains(s.given[:i], name) {
-			return fmt.Sprintf("--%s is given twice and takes one value: run one command for each, or join conditions with AND or OR", name)
-		}
-	}
-	return ""
+	cmdutil.Selects(cmd, "status", "type", "id-prefix", "since", "until", "search")
 }
 
 // read takes the optional argument QUEUE.
 func (s *searchFlags) read(args []string) (err error) {
-	if s.queue = cmp.Or(args...); slices.Contains(args, "") {
-		return cmdutil.Usagef("QUEUE is empty: name one, or leave it out for all queues")
-	}
+	s.queue = cmp.Or(args...)
 	now := time.Now()
 	if s.filter.Since, err = api.ParseTime("--since", s.since, now); err != nil {
 		return err
@@ -79,16 +48,6 @@ func (s *searchFlags) read(args []string) (err error) {
 	s.filter.Until, err = api.ParseTime("--until", s.until, now)
 	s.filter.Condition = s.where.Condition
 	return cmp.Or(err, s.where.Check())
-}
-
-// rejectEmpty keeps a shell variable that is not set from widening an action.
-func rejectEmpty(cmd *cobra.Command, flags ...string) error {
-	for _, name := range flags {
-		if flag := cmd.Flags().Lookup(name); flag.Changed && flag.Value.String() == "" {
-			return cmdutil.Usagef("--%s is empty: give it a value, or leave it out", name)
-		}
-	}
-	return nil
 }
 
 // jobRows has a column for the queue unless the search names one.
@@ -118,7 +77,8 @@ func (g commands) list() *cobra.Command {
 			return cmp.Or(cmdutil.Positive("max", limit), s.read(args))
 		},
 		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, _ []string) error {
-			if problem := s.repeated(); problem != "" {
+			if repeat := g.Settings.CheckRepeats(cmd); repeat != nil {
+				problem, _ := broker.Explain(repeat)
 				g.Out.Warn(problem + "; using the last") // not an error, because release 0.4 accepts it
 			}
 			p, addRows := g.jobRows(cmd, &s)
@@ -190,11 +150,8 @@ forget erases finished jobs as parley job forget does, also from the history, an
 
 The work runs for as long as this command does. The console and parley bulk can watch, cancel and resume it from anywhere.`,
 		Args: cmdutil.Between(1, "ACTION", "QUEUE"),
-		PreRunE: func(cmd *cobra.Command, args []string) error {
-			if problem := s.repeated(); problem != "" {
-				return cmdutil.Usagef("%s", problem)
-			}
-			if err := cmp.Or(rejectEmpty(cmd, filterFlags...), s.read(args[1:])); err != nil || dryRun {
+		PreRunE: func(_ *cobra.Command, args []string) error {
+			if err := s.read(args[1:]); err != nil || dryRun {
 				return err
 			}
 			return sure.Require("acts on multiple jobs")

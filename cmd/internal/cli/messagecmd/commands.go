@@ -12,5 +12,8 @@ type commands cmdutil.Deps
 // Commands returns the commands send, receive, peek, settle and message.
 func Commands(d cmdutil.Deps) []*cobra.Command {
 	g := commands(d)
-	return []*cobra.Command{g.send(), g.receive(), g.peek(), g.settle(), g.command()}
+	return []*cobra.Command{
+		cmdutil.Changes(g.send(), "at", "delay", "ttl", "from-ndjson"), cmdutil.Changes(g.receive(), "seq", "session", "settle", "mode", "delay"), g.peek(),
+		cmdutil.Changes(g.settle(), "delay", "result-file"), g.command(),
+	}
 }

@@ -51,7 +51,7 @@ cannot be changed, and dialog messages cannot be edited. An event records who ra
 	cmd.Flags().StringVar(&e.newSession, "session", "", "a session id for a message that has none")
 	cmd.Flags().Lookup("body").Usage = "the new body as text"
 	cmd.Flags().Lookup("type").Usage = "message type; must match the current type"
-	return cmd
+	return cmdutil.Changes(cmd)
 }
 
 // request reads the flags and the new body. It rejects an edit that changes nothing.

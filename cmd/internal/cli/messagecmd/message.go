@@ -10,8 +10,9 @@ import (
 
 // command is the group for one message that is named by its sequence number.
 func (g commands) command() *cobra.Command {
-	withID := cmdutil.MessageIDFlag
-	return cmdutil.Group("message", "Inspect, edit or remove a single message", withID(g.show()), withID(g.deadLetter()), withID(g.remove()), withID(g.cancel()),
+	withID, changes := cmdutil.MessageIDFlag, cmdutil.Changes
+	return cmdutil.Group("message", "Inspect, edit or remove a single message", withID(g.show()),
+		changes(withID(g.deadLetter())), changes(withID(g.remove())), changes(withID(g.cancel())),
 		EditCommand(cmdutil.Deps(g), "Replace a waiting message with a copy that has a changed body or properties", func(path string) string { return path }))
 }
 

@@ -25,8 +25,13 @@ The list is not a snapshot: on a busy queue, a message that is settled meanwhile
 prefetched are locked, also before their handler starts.
 
 --retained shows what retention keeps instead, conversation by conversation: received (status 0), waiting (1) and sent (3).`,
-		Args:    cmdutil.Exactly("PATH"),
-		PreRunE: func(*cobra.Command, []string) error { return cmp.Or(cmdutil.Positive("--max", most), where.Check()) },
+		Args: cmdutil.Exactly("PATH"),
+		PreRunE: func(cmd *cobra.Command, _ []string) error {
+			if retained && (cmd.Flags().Changed("from") || cmd.Flags().Changed("where")) {
+				return cmdutil.Usagef("--retained takes neither --from nor --where: select a conversation with --handle")
+			}
+			return cmp.Or(cmdutil.Positive("--max", most), where.Check())
+		},
 		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, args []string) error {
 			if retained {
 				return g.peekRetained(cmd, c, args[0], handle, most)
@@ -50,10 +55,8 @@ prefetched are locked, also before their handler starts.
 	}
 	cmd.Flags().Int64Var(&from, "from", 0, "first sequence number to show")
 	cmd.Flags().IntVar(&most, "max", 32, "maximum number of messages to show")
-	cmd.Flags().StringVar(&handle, "handle", "", "only messages of this conversation")
+	cmd.Flags().Var(cmdutil.HandleFlag{To: &handle}, "handle", "only messages of this conversation")
 	cmd.Flags().BoolVar(&retained, "retained", false, "show the retained messages of the queue's conversations")
 	where.Flag(cmd)
-	cmd.MarkFlagsMutuallyExclusive("retained", "from")
-	cmd.MarkFlagsMutuallyExclusive("retained", "where")
 	return cmd
 }

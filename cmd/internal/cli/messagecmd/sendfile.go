@@ -84,6 +84,6 @@ func (f *sentFile) stopped(sent api.BatchReceipt, err error) error {
 	case sent.Lines == 0:
 		return fmt.Errorf("no message was accepted: %w", err)
 	}
-	return fmt.Errorf("%s were accepted, up to line %d; fix the error, then send the remaining lines (tail -n +%d %s | parley send %s --from-ndjson -): %w",
-		accepted, sent.Lines, sent.Lines+1, f.name, sent.Queue, err)
+	return fmt.Errorf("%s were accepted, up to line %d; fix the error, then send the remaining lines (tail -n +%d < %s | %s): %w",
+		accepted, sent.Lines, sent.Lines+1, english.ShellWord(f.name), english.Command("send %s --from-ndjson -", sent.Queue), err)
 }

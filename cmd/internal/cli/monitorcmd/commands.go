@@ -11,5 +11,5 @@ type commands cmdutil.Deps
 // Commands returns the commands events, monitor, workers, trace, audit and doctor.
 func Commands(d cmdutil.Deps) []*cobra.Command {
 	g := commands(d)
-	return []*cobra.Command{g.events(), g.monitor(), g.workers(), g.trace(), g.audit(), g.doctor()}
+	return []*cobra.Command{g.events(), g.monitor(), g.workers(), g.trace(), cmdutil.Changes(g.audit()), g.doctor()}
 }

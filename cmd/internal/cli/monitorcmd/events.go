@@ -13,6 +13,7 @@ import (
 	"parley/broker/near"
 	"parley/cmd/internal/cli/cmdutil"
 	"parley/cmd/internal/cli/term"
+	"parley/internal/english"
 )
 
 // events keeps the id of the last event, with which the next call can go on.
@@ -65,7 +66,7 @@ comma-separated.`,
 			if err := p.End("no events"); err != nil || p.JSON || last == "" {
 				return err
 			}
-			return term.Printf(cmd.OutOrStdout(), "\nfor later events: parley events --after %s\n", term.Visible(last))
+			return term.Printf(cmd.OutOrStdout(), "\nfor later events: %s\n", english.Command("events --after %s", term.Visible(last)))
 		}),
 	}
 	f := cmd.Flags()

@@ -21,7 +21,7 @@ type commands cmdutil.Deps
 // Command returns parley namespace. An import ends by running audit.
 func Command(d cmdutil.Deps, audit *cobra.Command) *cobra.Command {
 	g := commands(d)
-	return cmdutil.Group("namespace", "Back up a namespace, or move it to another server", g.export(), g.importFile(audit))
+	return cmdutil.Group("namespace", "Back up a namespace, or move it to another server", g.export(), cmdutil.Changes(g.importFile(audit)))
 }
 
 func (g commands) export() *cobra.Command {

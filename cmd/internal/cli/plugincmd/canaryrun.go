@@ -126,7 +126,7 @@ func (r canaryRun) deployAndPromote(ctx context.Context, req api.DeployRequest, 
 	if err != nil {
 		outcome, warnings := r.endTrial(ctx, req.Plugin, digest)
 		if trial.SHA256 == digest && trial.Failed > 0 {
-			outcome += r.latestFailure(ctx, req.Plugin, digest) + "; with the role read, parley plugin logs " + english.ShellWord(req.Plugin) + " shows its errors"
+			outcome += r.latestFailure(ctx, req.Plugin, digest) + "; with the role read, " + english.Command("plugin logs %s", req.Plugin) + " shows its errors"
 		}
 		return api.Rollout{Warnings: append(started.Warnings, warnings...)}, fmt.Errorf("canary %s is not promoted: %w; %s", broker.ShortDigest(digest), err, outcome)
 	}
@@ -245,7 +245,7 @@ func (r canaryRun) endTrial(ctx context.Context, plugin, digest string) (outcome
 		ended, err = r.admin.rollBack(ctx, api.RollbackRequest{Plugin: plugin, Seen: seen, Abort: true}, nil)
 	}
 	if ended.Deployed == nil {
-		return fmt.Sprintf("it may still be on trial (%v), so check parley plugin trial %s", err, plugin), nil
+		return fmt.Sprintf("it may still be on trial (%v), so check %s", err, english.Command("plugin trial %s", plugin)), nil
 	}
 	return "its trial has ended", ended.Warnings
 }

@@ -35,14 +35,14 @@ func (g commands) command() *cobra.Command {
 		g.sign(),
 		g.verify(),
 		g.signingKey(),
-		g.replay(),
-		g.deploy(), g.set(),
+		cmdutil.Changes(g.replay(), "deadletter", "job", "uid", "digest", "file", "config"),
+		cmdutil.Changes(g.deploy(), "file", "dir", "from", "canary"), cmdutil.Changes(g.set(), "config", "secret", "remove-config", "remove-secret"),
 		g.list(), g.show(), g.logs(),
 		g.history(),
-		g.rollback(),
-		g.promote(),
+		cmdutil.Changes(g.rollback(), "to"),
+		cmdutil.Changes(g.promote()),
 		g.trial(),
-		g.remove(),
+		cmdutil.Changes(g.remove()),
 	)
 }
 

@@ -14,6 +14,7 @@ import (
 
 	"parley/api"
 	"parley/cmd/internal/cli/cmdutil"
+	"parley/cmd/internal/cli/term"
 	"parley/host/config"
 )
 
@@ -50,7 +51,7 @@ func (g commands) set() *cobra.Command {
 		},
 		PreRunE: func(cmd *cobra.Command, args []string) (err error) {
 			req.Plugin = args[0]
-			if req.Config, err = f.configChanges(); err == nil {
+			if req.Config, err = f.configChanges(g.Out); err == nil {
 				req.Secrets, err = g.secretChanges(cmd, &f)
 			}
 			return err
@@ -59,6 +60,9 @@ func (g commands) set() *cobra.Command {
 			values, err := c.Admin.SetPluginValues(cmd.Context(), req)
 			if err != nil {
 				return err
+			}
+			for _, warning := range values.Warnings {
+				g.Out.Warn(warning)
 			}
 			if values.Incomplete != "" {
 				err = errors.New(values.Incomplete)
@@ -91,12 +95,15 @@ func removals(names []string) map[string]*string {
 	return changes
 }
 
-func (f *valueFlags) configChanges() (map[string]*string, error) {
+func (f *valueFlags) configChanges(out *term.Console) (map[string]*string, error) {
 	changes := removals(f.removedConfig)
 	for _, pair := range f.config {
-		key, value, hasValue := strings.Cut(pair, "=")
-		if !hasValue {
+		if !strings.Contains(pair, "=") {
 			return nil, cmdutil.Usagef("--config takes KEY=VALUE, got %q; to remove a value, use --remove-config KEY", pair)
+		}
+		key, value, err := cmdutil.ConfigPair(out, pair)
+		if err != nil {
+			return nil, err
 		}
 		if _, isRepeated := changes[key]; isRepeated {
 			return nil, cmdutil.Usagef("the config key %q is given twice; set or remove it once", key)

@@ -49,6 +49,7 @@ To prevent that, first run parley queue disable QUEUE --what receive.`,
 				filter = deadLetters.Filter
 				for i := range args {
 					args[i] = api.DeadLetterPath(args[i])
+					c.WarnOfSubscriptions(cmd.Context(), d.Out, args[i])
 				}
 			}
 			return d.Out.Each(cmd, term.Tally{Noun: "queue", Verb: "purged"}, "path", "purged", args, func(path string) (any, any, error) {

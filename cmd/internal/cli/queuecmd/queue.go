@@ -12,8 +12,8 @@ import (
 func (g commands) command() *cobra.Command {
 	return cmdutil.Group("queue", "Inspect and manage queues",
 		g.list(), g.show(), g.memory(),
-		g.enable(), g.disable(),
-		g.purge(), g.remove(),
+		cmdutil.Changes(g.enable()), cmdutil.Changes(g.disable(), "what"),
+		cmdutil.Changes(g.purge()), cmdutil.Changes(g.remove()),
 	)
 }
 

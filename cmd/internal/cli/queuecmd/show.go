@@ -127,7 +127,7 @@ func StatusText(q *broker.QueueInfo) string {
 	case d.Client != "":
 		text += " by " + d.Client
 	}
-	return text + "; parley queue enable " + q.Name
+	return text + "; " + english.Command("queue enable %s", q.Name)
 }
 
 // times is how often something happened.

@@ -14,8 +14,10 @@ import (
 )
 
 func (g commands) command() *cobra.Command {
+	changes := cmdutil.Changes
 	return cmdutil.Group("schedule", "Set, inspect, run, pause, resume or remove schedules",
-		g.list(), g.show(), g.set(), g.remove(), g.run(), g.pause("pause", true), g.pause("resume", false),
+		g.list(), g.show(), changes(g.set(), "cron", "time-zone", "queue", "overlap"), changes(g.remove()), changes(g.run()),
+		changes(g.pause("pause", true)), changes(g.pause("resume", false)),
 	)
 }
 

@@ -10,7 +10,7 @@ import (
 // command is the group for sessions, which messages with the same session id make.
 func (g commands) command() *cobra.Command {
 	return cmdutil.Group("session", "Inspect the sessions of a queue and their state", g.list(),
-		cmdutil.Group("state", "Read and write session state", g.get(), g.set(), g.clear()))
+		cmdutil.Group("state", "Read and write session state", g.get(), cmdutil.Changes(g.set()), cmdutil.Changes(g.clear())))
 }
 
 func (g commands) list() *cobra.Command {
@@ -77,6 +77,9 @@ func (g commands) clear() *cobra.Command {
 			changed, err := c.Admin.ClearSessionState(cmd.Context(), args[0], args[1], args[2:])
 			if err != nil {
 				return err
+			}
+			for _, warning := range changed.Warnings {
+				g.Out.Warn(warning)
 			}
 			return g.Out.Object(cmd, changed, "session", changed.Session, "outcome", changed.Outcome)
 		}),

@@ -19,7 +19,8 @@ type commands cmdutil.Deps
 // Command returns parley token.
 func Command(d cmdutil.Deps) *cobra.Command {
 	g := commands(d)
-	return cmdutil.Group("token", "Create, list, rotate and revoke tokens for the HTTP API", g.create(), g.list(), g.rotate(), g.revoke())
+	return cmdutil.Group("token", "Create, list, rotate and revoke tokens for the HTTP API",
+		cmdutil.Changes(g.create(), "role", "ttl"), g.list(), cmdutil.Changes(g.rotate(), "overlap", "ttl"), cmdutil.Changes(g.revoke()))
 }
 
 func (g commands) create() *cobra.Command {

@@ -10,8 +10,8 @@ import (
 	"go.opentelemetry.io/otel"
 )
 
-// badVariable is how the exporters of log records begin an error that quotes the whole value of a variable.
-var badVariable = regexp.MustCompile(`^invalid (OTEL_\w+) value `)
+// badVariable is how the exporters of log records begin an error about the value of a variable.
+var badVariable = regexp.MustCompile(`^invalid (?:value for )?(OTEL_\w+|header)\b`)
 
 // errHeaders replaces any error about headers, because they hold credentials.
 var errHeaders = errors.New("OTEL_EXPORTER_OTLP_HEADERS and its per-signal variants must be comma-separated name=value pairs")

@@ -60,4 +60,5 @@ func (p *plan) fitSetup() {
 const lastRelease = "41a1c996"
 
 // notWithRelease are the features whose rules lastRelease does not keep, and one-host, because it runs beside this build.
-var notWithRelease = []string{"one-host"}
+// With a small budget, it can write the statistics of an evicted plugin after that was deleted.
+var notWithRelease = []string{"one-host", "small-budget"}

@@ -154,7 +154,7 @@ func TestNoBlankOrRepeatedValueChangesAnything(t *testing.T) {
 				rejects(arguments, "cannot match", "--role", "read", "--entity", "q", "--entity", blank)
 				rejects(arguments, "plugin name", "--role", "deploy", "--plugin", blank)
 			}
-			for _, target := range []string{"--namespace", "--redis", "--remote", "--env"} {
+			for _, target := range []string{"--namespace", "--remote", "--env"} {
 				rejects(arguments, target+" is empty", target, blank)
 			}
 		}
@@ -200,7 +200,7 @@ func TestAFlagThatSwallowsAnotherIsRejected(t *testing.T) {
 	eachCommand(rootCommand((&app{getenv: os.Getenv}).deps()), func(name string, cmd *cobra.Command) {
 		cmd.Flags().VisitAll(func(f *pflag.Flag) {
 			if f.NoOptDefVal == "" {
-				args := append(strings.Fields(name), "--"+f.Name, "--wide")
+				args := append(strings.Fields(name), "--"+f.Name, "--wide", "--help") // without the guard, nothing must run
 				checkRefusal(t, runIn(t, nil, args...), 2, args, fmt.Sprintf("--%s=--wide", f.Name))
 			}
 		})
@@ -247,8 +247,9 @@ func TestHarmlessBlanksAndRepeatsStillWork(t *testing.T) {
 
 func TestABlankValueDoesNotHideItsVariable(t *testing.T) {
 	t.Parallel()
-	env := map[string]string{"PARLEY_REDIS": "redis://127.0.0.1:1", "PARLEY_NAMESPACE": "shop", "PARLEY_UNTIL": " "}
+	s := newCLI(t)
+	env := map[string]string{"PARLEY_REDIS": s.redis, "PARLEY_NAMESPACE": s.ns, "PARLEY_UNTIL": " "}
 	checkRefusal(t, runIn(t, env, "queue", "list", "--namespace", ""), 2, nil, "--namespace is empty")
-	checkRefusal(t, runIn(t, env, "queue", "list", "--redis", ""), 2, nil, "--redis is empty")
+	checkRefusal(t, runIn(t, env, "version", "--redis", ""), 2, nil, "--redis is empty") // it would not connect to the default
 	checkRefusal(t, runIn(t, env, "deadletter", "purge", "q", "--yes"), 2, nil, "PARLEY_UNTIL is empty")
 }

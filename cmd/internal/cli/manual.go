@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -83,12 +84,16 @@ func listManual(w io.Writer) error {
 }
 
 func searchManual(w io.Writer, query string) error {
-	const mostHits = 8
+	mostHits := map[bool]int{false: 7, true: 2} // by whether they are internal
 	hits := manual.Search(query)
 	if len(hits) == 0 {
 		return cmdutil.Usagef("the manual has nothing on %q; %s", query, near.Hint(query, manualNames(), "parley docs lists the pages"))
 	}
-	return term.WriteText(w, pageList(hits[:min(len(hits), mostHits)])+"\nTo read one: parley docs "+string(hits[0].Page)+"\n")
+	hits = slices.DeleteFunc(hits, func(hit manual.Hit) bool {
+		mostHits[hit.Page.IsInternal()]--
+		return mostHits[hit.Page.IsInternal()] < 0
+	})
+	return term.WriteText(w, pageList(hits)+"\nTo read one: parley docs "+string(hits[0].Page)+"\n")
 }
 
 // pageList has a line for each hit, with its path, title and heading.

@@ -18,8 +18,10 @@ type Page string
 // Name returns the page's name without its folder.
 func (p Page) Name() string { return path.Base(string(p)) }
 
-func (p Page) isGuide() bool    { return path.Dir(string(p)) == "guide" }
-func (p Page) isInternal() bool { return path.Dir(string(p)) == "internals" }
+func (p Page) isGuide() bool { return path.Dir(string(p)) == "guide" }
+
+// IsInternal reports whether the page has exact rules or the design, and is not written for users.
+func (p Page) IsInternal() bool { return path.Dir(string(p)) == "internals" }
 
 // hiddenText matches the HTML comments that hold a page's checks.
 var hiddenText = regexp.MustCompile(`(?ms)^<!--.*?-->\n| <!--.*?-->`)
@@ -52,7 +54,7 @@ func allPages() (pages []Page) {
 }
 
 // Index returns the pages for users, the guide's first.
-func Index() []Page { return slices.DeleteFunc(allPages(), Page.isInternal) }
+func Index() []Page { return slices.DeleteFunc(allPages(), Page.IsInternal) }
 
 // Find returns the page that name stands for: its name, its path, or a link to it. Those of earlier releases count too.
 // A page of the index takes its name from an internal or moved one. A name that several of them have finds nothing.
@@ -78,7 +80,7 @@ func Find(name string) (Page, bool) {
 	}
 	named = slices.DeleteFunc(named, func(page Page) bool { return moved[page].Name() == page.Name() }) // its new path is there too
 	if len(named) > 1 {
-		named = slices.DeleteFunc(named, func(page Page) bool { return moved[page] != "" || page.isInternal() })
+		named = slices.DeleteFunc(named, func(page Page) bool { return moved[page] != "" || page.IsInternal() })
 	}
 	if len(named) != 1 {
 		return "", false

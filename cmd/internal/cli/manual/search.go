@@ -7,6 +7,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"unicode"
 
 	"github.com/kljensen/snowball/english"
@@ -25,6 +26,7 @@ const (
 	guideFactor      = 1.1
 
 	wholeHeadingFactor = 1.5 // for any other heading that has the whole query
+	definitionFactor   = 1.5 // for a section that defines the name that is the query
 )
 
 // keywords has a line for a page, with the words that users ask for it by. The manual itself uses one term for each thing.
@@ -48,34 +50,70 @@ type Hit struct {
 type section struct {
 	Hit
 	keywords, title, heading, body []string // stems
+	text                           string
 }
 
-// Search returns the pages for users that have a word of the query, the best first.
+// Search returns the pages that have a word of the query, the best first. If the query is a name, the pages that have it come first.
+// Within that, the pages for users precede the internal ones.
 func Search(query string) []Hit {
-	stems := stemmer{}
-	var sections []*section
-	for _, page := range Index() {
-		if page != "README" { // the list of pages has every word, and no answer
-			sections = append(sections, sectionsOf(page, stems)...)
+	query = strings.TrimSpace(query)
+	terms := queryTerms(query, stemmer{})
+	sections := slices.Concat(ranked(allSections()[false], terms, query), ranked(allSections()[true], terms, query))
+	if len(terms) > 0 && slices.ContainsFunc(sections, func(s *section) bool { return s.isName(query) }) {
+		sections = moveToFront(sections, func(s *section) bool { return hasName(s.text, query) })
+	}
+	ofTerm := sectionOfTerm(query)
+	isOfTerm := func(s *section) bool { return s.Page == ofTerm.Page && s.Heading == ofTerm.Heading }
+	var hits []Hit
+	listed := map[Page]bool{}
+	for _, s := range moveToFront(sections, isOfTerm) {
+		if (s.score > 0 || isOfTerm(s)) && !listed[s.Page] {
+			hits, listed[s.Page] = append(hits, s.Hit), true
 		}
 	}
-	terms := queryTerms(query, stems)
+	return hits
+}
+
+// allSections has the sections of the manual, by whether their page is internal.
+var allSections = sync.OnceValue(func() map[bool][]*section {
+	all, stems := map[bool][]*section{}, stemmer{}
+	for _, page := range allPages() {
+		if page != "README" { // the list of pages has every word, and no answer
+			all[page.IsInternal()] = append(all[page.IsInternal()], sectionsOf(page, stems)...)
+		}
+	}
+	return all
+})
+
+// ranked returns copies of sections, scored against each other and sorted.
+func ranked(all []*section, terms []string, query string) (sections []*section) {
+	for _, s := range all {
+		sections = append(sections, new(*s))
+	}
 	usualLength := meanLength(sections)
 	for _, term := range terms {
 		addScores(sections, term, usualLength)
 	}
 	for _, s := range sections {
 		s.score *= s.preference(terms)
-	}
-	slices.SortStableFunc(sections, func(a, b *section) int { return cmp.Compare(b.score, a.score) })
-	var hits []Hit
-	listed := map[Page]bool{}
-	for _, s := range sections {
-		if s.score > 0 && !listed[s.Page] {
-			hits, listed[s.Page] = append(hits, s.Hit), true
+		if s.defines(query) {
+			s.score *= definitionFactor
 		}
 	}
-	return hits
+	slices.SortStableFunc(sections, func(a, b *section) int { return cmp.Compare(b.score, a.score) })
+	return sections
+}
+
+func moveToFront(sections []*section, isWanted func(*section) bool) []*section {
+	var wanted, others []*section
+	for _, s := range sections {
+		if isWanted(s) {
+			wanted = append(wanted, s)
+		} else {
+			others = append(others, s)
+		}
+	}
+	return append(wanted, others...)
 }
 
 // significant are stop words in English, and terms here: a queue is off, delivery is exactly once.
@@ -171,7 +209,7 @@ func sectionsOf(page Page, stems stemmer) []*section {
 			sections = append(sections, &section{Hit: Hit{Page: page, Heading: heading}, keywords: askedBy, title: title, heading: stems.of(heading)})
 		}
 		last := sections[len(sections)-1]
-		last.body = append(last.body, stems.of(line)...)
+		last.body, last.text = append(last.body, stems.of(line)...), last.text+line
 	}
 	return sections
 }

@@ -45,12 +45,12 @@ func TestTheFirstHitAnswersAQuestion(t *testing.T) {
 	}
 }
 
-func TestTheGuideComesFirstAndInternalsAreLeftOut(t *testing.T) {
+func TestTheGuideComesFirstAndInternalsLast(t *testing.T) {
 	t.Parallel()
 	for _, word := range []string{"jobs", "workflows", "Deploying", "traces", "webhook", "tests"} {
 		hits := Search(word)
-		hasInternals := slices.ContainsFunc(hits, func(h Hit) bool { return h.Page.isInternal() })
-		if len(hits) < 2 || !hits[0].Page.isGuide() || hasInternals {
+		firstInternal := slices.IndexFunc(hits, func(h Hit) bool { return h.Page.IsInternal() })
+		if len(hits) < 2 || !hits[0].Page.isGuide() || firstInternal < 3 {
 			t.Errorf("%s: %v", word, hits)
 		}
 	}
@@ -70,6 +70,29 @@ func TestKeywordsBelongToPages(t *testing.T) {
 	for line := range strings.Lines(keywords) {
 		if page, _, _ := strings.Cut(line, ":"); !slices.Contains(Index(), Page(page)) {
 			t.Errorf("keywords.txt names %q, which is no page", page)
+		}
+	}
+}
+
+func TestStatementsAndTermsLeadToTheirSection(t *testing.T) {
+	t.Parallel()
+	for query, want := range map[string]string{
+		"END CONVERSATION @handle WITH ERROR = 127": "concepts/dialogs#Lifecycle",
+		"begin conversation timer":                  "concepts/timers#Conversation timers",
+		"WAITFOR (RECEIVE TOP(1) * FROM q)":         "concepts/receiving#",
+		"QueueClient.FormatDeadLetterPath":          "concepts/dead-letters#",
+		"TTLExpiredException":                       "concepts/dead-letters#Reasons",
+		"Why is my message stuck":                   "operations/runbook#Messages are not consumed",
+		"message_json_offset":                       "abi#message_json_offset(",
+	} {
+		if hit := Search(query)[0]; !strings.Contains(string(hit.Page)+"#"+hit.Heading, want) {
+			t.Errorf("%s: got %v, want %s", query, hit, want)
+		}
+	}
+	for line := range strings.Lines(terms) {
+		place, _, _ := strings.Cut(line, ": ")
+		if page, heading, _ := strings.Cut(place, "#"); !slices.Contains(Index(), Page(page)) || heading != "" && !strings.Contains(Page(page).Text(), "## "+heading+"\n") {
+			t.Errorf("terms.txt names %q, which is no section", place)
 		}
 	}
 }

@@ -11,7 +11,7 @@ import (
 // maxSpecDepth is the maximum nesting depth of a spec.
 const maxSpecDepth = 100
 
-// specReader parses a message_json spec; docs/internals/abi.md defines the syntax.
+// specReader parses a message_json spec; docs/reference/abi.md defines the syntax.
 type specReader struct{ rest string }
 
 // parseSpec returns the members that spec selects, or nil if it selects everything.

@@ -7,7 +7,7 @@ import (
 	"parley/sdk/internal/attempt"
 )
 
-// The imports of module parley_v1; sdk/abi lists them, docs/internals/abi.md explains them.
+// The imports of module parley_v1; sdk/abi lists them, docs/reference/abi.md explains them.
 
 //go:wasmimport parley_v1 message_count
 func abiMessageCount() int32

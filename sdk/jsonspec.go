@@ -11,7 +11,7 @@ import (
 	"unicode"
 )
 
-// A spec names the members of a JSON document that message_json shall keep; docs/internals/abi.md has its form. The spec of a Go type names all that
+// A spec names the members of a JSON document that message_json shall keep; docs/reference/abi.md has its form. The spec of a Go type names all that
 // encoding/json may read into it, and sometimes more: to ask for too much costs time, to ask for too little would change what is decoded.
 
 // everything is the spec of the whole document.

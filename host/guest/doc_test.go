@@ -8,9 +8,9 @@ import (
 	"parley/broker"
 )
 
-// TestDocumentedHandler: the handler at the end of docs/internals/abi.md is the one in testdata, and it does what the page says.
+// TestDocumentedHandler: the handler at the end of docs/reference/abi.md is the one in testdata, and it does what the page says.
 func TestDocumentedHandler(t *testing.T) {
-	doc, err := os.ReadFile("../../docs/internals/abi.md")
+	doc, err := os.ReadFile("../../docs/reference/abi.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -20,14 +20,14 @@ func TestDocumentedHandler(t *testing.T) {
 	}
 	_, code, _ := strings.Cut(string(source), "\n")
 	if !strings.Contains(string(doc), "```wat\n"+code+"```\n") {
-		t.Error("docs/internals/abi.md shows another handler than testdata/copies.wat")
+		t.Error("docs/reference/abi.md shows another handler than testdata/copies.wat")
 	}
 	r := attemptOf(t, load(t, wat(t, "copies"), Options{}), "hello")
 	wantCommit(t, r)
 	wantEffects(t, r.Settlement.Effects, []broker.Effect{{Kind: broker.EffectSendTo, Queue: "copies", Message: broker.Outgoing{Body: []byte("hello")}}})
 }
 
-// TestPictures: every memory picture of docs/internals/abi.md is what happens.
+// TestPictures: every memory picture of docs/reference/abi.md is what happens.
 func TestPictures(t *testing.T) {
 	inv := dialogInvocation()
 	inv.Unit.Messages = inv.Unit.Messages[:1]

@@ -63,7 +63,7 @@ func errnoOf(err error) abi.Errno {
 	return abi.ErrRefused
 }
 
-// Refusals returns the names of the error codes that a guest can get when the broker rejects a call, as docs/internals/abi.md lists them.
+// Refusals returns the names of the error codes that a guest can get when the broker rejects a call, as docs/reference/abi.md lists them.
 func Refusals() []string {
 	names := []string{abi.ErrRefused.Name()}
 	for _, e := range errnos {

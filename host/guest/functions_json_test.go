@@ -18,7 +18,7 @@ func jsonProxy(t testing.TB, bodies ...string) *proxy {
 	return newProxy(t, Options{}, invocation(messages...))
 }
 
-// TestJSONPicture: the memory picture of message_json in docs/internals/abi.md is what happens, and nothing is written where it does not fit.
+// TestJSONPicture: the memory picture of message_json in docs/reference/abi.md is what happens, and nothing is written where it does not fit.
 func TestJSONPicture(t *testing.T) {
 	p := jsonProxy(t, `{"a": 1, "b": [2]}`)
 	for _, c := range []struct {

@@ -15,7 +15,7 @@ import (
 // File is the name of the file in a plugin's folder.
 const File = "plugin.yaml"
 
-// ABI is the version of the ABI that this binary has; see docs/internals/abi.md.
+// ABI is the version of the ABI that this binary has; see docs/reference/abi.md.
 const ABI = 1
 
 // Manifest is a plugin's declaration of itself. An absent key requests nothing and restricts nothing.

@@ -1,5 +1,5 @@
 // Package abi is version 1 of the contract between a handler module and its host, as Go constants: the import module, the exports, the
-// numbers of fields and results, and the functions with their parameters. docs/internals/abi.md explains each of them.
+// numbers of fields and results, and the functions with their parameters. docs/reference/abi.md explains each of them.
 //
 // Numbers and names never change their meaning; later versions of Parley add new ones.
 //
@@ -37,7 +37,7 @@ const (
 	FieldValidation   uint32 = 9  // "N", "E" or "X"
 	FieldKind         uint32 = 10 // "S" application, "D" EndDialog, "E" Error, "T" DialogTimer
 	FieldQueue        uint32 = 11 // queue the message was received from, or is on
-	FieldStatus       uint32 = 12 // where it is: locked for the messages of the unit; see docs/internals/abi.md
+	FieldStatus       uint32 = 12 // where it is: locked for the messages of the unit; see docs/reference/abi.md
 	FieldUID          uint32 = 13 // identifies the message across retries, forwarding and resubmits
 )
 
@@ -97,7 +97,7 @@ const (
 	NumberDelivery        uint32 = 10 // number of this delivery, from 1, as receivers see it; of a message that was looked at its failed deliveries
 )
 
-// Types of properties, for message_property_type and send_property. The text of each is as docs/internals/abi.md says.
+// Types of properties, for message_property_type and send_property. The text of each is as docs/reference/abi.md says.
 const (
 	PropertyText    uint32 = 0 // a text, or bytes
 	PropertyInteger uint32 = 1 // an integer of 64 bits

@@ -8,10 +8,10 @@ import (
 	"testing"
 )
 
-// TestDocumented: docs/internals/abi.md names every function with its parameters and result, every error code with its number, and
+// TestDocumented: docs/reference/abi.md names every function with its parameters and result, every error code with its number, and
 // nothing else of that kind.
 func TestDocumented(t *testing.T) {
-	b, err := os.ReadFile("../../docs/internals/abi.md")
+	b, err := os.ReadFile("../../docs/reference/abi.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -19,11 +19,11 @@ func TestDocumented(t *testing.T) {
 	for _, f := range Functions {
 		params := strings.ReplaceAll(strings.ReplaceAll(f.Params, " ", ", "), ":", " ")
 		if want := "### " + f.Name + "(" + params + ") → " + f.Result + "\n"; !strings.Contains(doc, want) {
-			t.Errorf("docs/internals/abi.md has no heading %q", want)
+			t.Errorf("docs/reference/abi.md has no heading %q", want)
 		}
 	}
 	if n := len(regexp.MustCompile(`(?m)^### \w+\(`).FindAllString(doc, -1)); n != len(Functions) {
-		t.Errorf("docs/internals/abi.md documents %d functions, there are %d", n, len(Functions))
+		t.Errorf("docs/reference/abi.md documents %d functions, there are %d", n, len(Functions))
 	}
 	for i := 1; i <= Errnos; i++ {
 		no := Errno(-i)
@@ -32,7 +32,7 @@ func TestDocumented(t *testing.T) {
 			t.Errorf("code %d has the name %q and the text %q", no, no.Name(), no.Error())
 		}
 		if !regexp.MustCompile(`\| ` + name + ` \| -` + strings.TrimPrefix(itoa(i), "-") + ` \|`).MatchString(doc) {
-			t.Errorf("docs/internals/abi.md has no row for %s, -%d", name, i)
+			t.Errorf("docs/reference/abi.md has no row for %s, -%d", name, i)
 		}
 	}
 }

@@ -7,7 +7,7 @@ type Function struct {
 	Result string // "i32" or "i64"
 }
 
-// Functions is every import of version 1, in the order of docs/internals/abi.md.
+// Functions is every import of version 1, in the order of docs/reference/abi.md.
 var Functions = [...]Function{
 	{"message_count", "", "i32"},
 	{"message_field", "index:i32 field:i32 buf:i32 buf_len:i32", "i32"},

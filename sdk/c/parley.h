@@ -186,7 +186,7 @@ static inline parley_rows parley_query(parley_bytes text, parley_bytes params) {
 	}                                                              \
 	return (parley_bytes){buf, n < 0 ? 0 : (uint32_t)n, n < 0 ? n : 0}
 
-// What follows is made from docs/internals/abi.md, which says more: `go test ./internal/testkit/sdks -update` writes it again.
+// What follows is made from docs/reference/abi.md, which says more: `go test ./internal/testkit/sdks -update` writes it again.
 
 #define PARLEY_COMMIT 0 // do everything that was staged and consume the messages
 #define PARLEY_ROLLBACK 1 // undo everything and count a failure; fail gives the text, retry_after the pause
@@ -202,7 +202,7 @@ static inline parley_rows parley_query(parley_bytes text, parley_bytes params) {
 #define PARLEY_FIELD_VALIDATION 9 // "N", "E" or "X"
 #define PARLEY_FIELD_KIND 10 // "S" application, "D" EndDialog, "E" Error, "T" DialogTimer
 #define PARLEY_FIELD_QUEUE 11 // queue the message was received from, or is on
-#define PARLEY_FIELD_STATUS 12 // where it is: locked for the messages of the unit; see docs/internals/abi.md
+#define PARLEY_FIELD_STATUS 12 // where it is: locked for the messages of the unit; see docs/reference/abi.md
 #define PARLEY_FIELD_UID 13 // identifies the message across retries, forwarding and resubmits
 #define PARLEY_PART_HEADERS 0 // the response headers, as a property list whose names may repeat
 #define PARLEY_PART_BODY 1 // the response body

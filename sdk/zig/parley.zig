@@ -153,7 +153,7 @@ pub fn cut(list: *[]const u8) ?[]const u8 {
     return item;
 }
 
-// What follows is made from docs/internals/abi.md, which says more: `go test ./internal/testkit/sdks -update` writes it again.
+// What follows is made from docs/reference/abi.md, which says more: `go test ./internal/testkit/sdks -update` writes it again.
 
 pub const commit: i32 = 0; // do everything that was staged and consume the messages
 pub const rollback: i32 = 1; // undo everything and count a failure; fail gives the text, retry_after the pause
@@ -169,7 +169,7 @@ pub const field_contract: u32 = 8; // contract of the conversation; empty for a 
 pub const field_validation: u32 = 9; // "N", "E" or "X"
 pub const field_kind: u32 = 10; // "S" application, "D" EndDialog, "E" Error, "T" DialogTimer
 pub const field_queue: u32 = 11; // queue the message was received from, or is on
-pub const field_status: u32 = 12; // where it is: locked for the messages of the unit; see docs/internals/abi.md
+pub const field_status: u32 = 12; // where it is: locked for the messages of the unit; see docs/reference/abi.md
 pub const field_uid: u32 = 13; // identifies the message across retries, forwarding and resubmits
 pub const part_headers: u32 = 0; // the response headers, as a property list whose names may repeat
 pub const part_body: u32 = 1; // the response body

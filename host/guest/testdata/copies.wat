@@ -1,4 +1,4 @@
-;; The whole handler of docs/internals/abi.md.
+;; The whole handler of docs/reference/abi.md.
 (module
   (import "parley_v1" "message_body" (func $body (param i32 i32 i32) (result i32)))
   (import "parley_v1" "queue_send" (func $send

@@ -10,7 +10,7 @@ import (
 var update = flag.Bool("update", false, "write the made half of each SDK again")
 
 // mark is the line behind which an SDK is made by writers.
-const mark = "What follows is made from docs/internals/abi.md, which says more: `go test ./internal/testkit/sdks -update` writes it again."
+const mark = "What follows is made from docs/reference/abi.md, which says more: `go test ./internal/testkit/sdks -update` writes it again."
 
 // writers make the second half of each SDK: the numbers, the functions of the host, and each of them as its language likes it.
 var writers = map[string]func([]constant, []function) string{

@@ -37,7 +37,7 @@ type param struct {
 // function is a function of the ABI as an SDK offers it.
 type function struct {
 	abi.Function
-	doc    []string // what docs/internals/abi.md says of it, paragraph by paragraph
+	doc    []string // what docs/reference/abi.md says of it, paragraph by paragraph
 	params []param
 	result kind
 	out    bool // the result is written by the host to 8 bytes
@@ -51,7 +51,7 @@ var texts = []string{"message_field", "dialog_begin", "config", "traceparent", "
 // functions reads what each function of the ABI takes, returns and means.
 func functions(t *testing.T) []function {
 	t.Helper()
-	page, err := os.ReadFile("../../../docs/internals/abi.md")
+	page, err := os.ReadFile("../../../docs/reference/abi.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -59,7 +59,7 @@ func functions(t *testing.T) []function {
 	for _, f := range abi.Functions {
 		_, section, found := strings.Cut(string(page), "\n### "+f.Name+"(")
 		if !found {
-			t.Fatalf("docs/internals/abi.md has no section for %s", f.Name)
+			t.Fatalf("docs/reference/abi.md has no section for %s", f.Name)
 		}
 		_, section, _ = strings.Cut(section, "\n")
 		section, _, _ = strings.Cut(section, "\n#")

@@ -193,7 +193,7 @@ function at(buf: ArrayBuffer): usize {
   return changetype<usize>(buf);
 }
 
-// What follows is made from docs/internals/abi.md, which says more: `go test ./internal/testkit/sdks -update` writes it again.
+// What follows is made from docs/reference/abi.md, which says more: `go test ./internal/testkit/sdks -update` writes it again.
 
 export const COMMIT: i32 = 0; // do everything that was staged and consume the messages
 export const ROLLBACK: i32 = 1; // undo everything and count a failure; fail gives the text, retry_after the pause
@@ -209,7 +209,7 @@ export const FIELD_CONTRACT: u32 = 8; // contract of the conversation; empty for
 export const FIELD_VALIDATION: u32 = 9; // "N", "E" or "X"
 export const FIELD_KIND: u32 = 10; // "S" application, "D" EndDialog, "E" Error, "T" DialogTimer
 export const FIELD_QUEUE: u32 = 11; // queue the message was received from, or is on
-export const FIELD_STATUS: u32 = 12; // where it is: locked for the messages of the unit; see docs/internals/abi.md
+export const FIELD_STATUS: u32 = 12; // where it is: locked for the messages of the unit; see docs/reference/abi.md
 export const FIELD_UID: u32 = 13; // identifies the message across retries, forwarding and resubmits
 export const PART_HEADERS: u32 = 0; // the response headers, as a property list whose names may repeat
 export const PART_BODY: u32 = 1; // the response body

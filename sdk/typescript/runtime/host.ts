@@ -1,4 +1,4 @@
-// The functions of the ABI (docs/internals/abi.md) and of the adapter, as build/bindings.mjs and build/adapter.wat expose them.
+// The functions of the ABI (docs/reference/abi.md) and of the adapter, as build/bindings.mjs and build/adapter.wat expose them.
 
 export type Bytes = Uint8Array<ArrayBuffer>;
 

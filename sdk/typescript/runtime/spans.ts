@@ -4,7 +4,7 @@ import { currentScope, type SpanHandle, within } from "./context";
 import { host } from "./host";
 import { summaryOf } from "./outcome";
 
-/** See span_end in docs/internals/abi.md. */
+/** See span_end in docs/reference/abi.md. */
 const ACTIVATE = 0x40000000;
 const FAIL = "\0error:";
 

@@ -1,4 +1,4 @@
-// Suspends and resumes the functions of workflows as the host instructs. The host has the journal; docs/internals/abi.md has the protocol.
+// Suspends and resumes the functions of workflows as the host instructs. The host has the journal; docs/reference/abi.md has the protocol.
 import type * as api from "parley";
 import { isDetached } from "./attempt";
 import { decode, decodeStrictly, encode } from "./bytes";

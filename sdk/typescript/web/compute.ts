@@ -1,4 +1,4 @@
-// Calls the operations of compute_run, which docs/internals/abi.md lists.
+// Calls the operations of compute_run, which docs/reference/abi.md lists.
 import type { Bytes } from "../runtime/host";
 import { bridge } from "./bridge";
 

@@ -1,4 +1,4 @@
-// A workflow's dialog with a service. Its sends are steps that the host runs, and its replies are signals; docs/internals/abi.md has their form.
+// A workflow's dialog with a service. Its sends are steps that the host runs, and its replies are signals; docs/reference/abi.md has their form.
 import { integer, milliseconds, optionalText } from "./arguments.js";
 import { type Command, checkKeys, signalCommand } from "./calls.js";
 import { DialogError } from "./dialogerror.js";

@@ -10,7 +10,7 @@ var moved = map[Page]Page{
 	"operations/environments":    "operations/configuration",
 	"operations/large-modules":   "operations/rollouts",
 	"operations/single-sign-on":  "operations/console",
-	"reference/abi":              "internals/abi",
+	"internals/abi":              "reference/abi",
 	"reference/job-rules":        "internals/job-rules",
 	"reference/python-workflows": "concepts/workflow-workers",
 	"tutorials/canary":           "guide/10-deploy",

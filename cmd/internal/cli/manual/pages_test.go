@@ -13,7 +13,7 @@ func TestAMovedPageOpensByItsOldPath(t *testing.T) {
 
 func TestAPageThatMovedToAnotherFolderOpensByItsName(t *testing.T) {
 	t.Parallel()
-	if got, _ := Find("abi"); got != "internals/abi" {
+	if got, _ := Find("abi"); got != "reference/abi" {
 		t.Errorf("abi opens %q", got)
 	}
 }

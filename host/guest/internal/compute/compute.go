@@ -1,4 +1,4 @@
-// Package compute implements the operations of compute_run (docs/internals/abi.md): cryptography, compression, time zones and text.
+// Package compute implements the operations of compute_run (docs/reference/abi.md): cryptography, compression, time zones and text.
 //
 // The caller is a guest, so every operation charges fuel before it works, in steps that are short whatever the parameters are.
 package compute

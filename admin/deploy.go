@@ -42,25 +42,22 @@ func (a *Admin) DeployPlugin(ctx context.Context, req api.DeployRequest, progres
 	if invalid != nil {
 		return api.Rollout{}, withSource(req.Source, invalid)
 	}
-	var change capabilityChange
-	if template.Name == "" { // a template grants the same to any code
-		change, err = a.checkCapabilities(ctx, &req, info.Digest, hosts)
-	} else if _, err = manifest.Of(req.Module); err != nil {
-		err = withSource(req.Source, err)
-	}
-	if err != nil {
-		return api.Rollout{}, err
-	}
 	version := broker.DeployedVersion{Digest: info.Digest, Bytes: info.Size, From: req.Source, Commit: req.Commit, Note: req.Note, Signatures: req.Signatures}
 	version.Unstarted = true
-	d := rollout{Admin: a, req: req, hosts: hosts, capabilities: change, progress: progress, version: version, template: template}
-	if err := d.addSignatures(ctx); err != nil {
+	d := &rollout{Admin: a, req: req, hosts: hosts, progress: progress, version: version}
+	if template.Name != "" {
+		return (&templateRollout{rollout: d, template: template}).run(ctx)
+	}
+	if d.capabilities, err = a.checkCapabilities(ctx, &d.req, info.Digest, hosts); err != nil {
 		return api.Rollout{}, err
 	}
-	if req.Shadow || req.Canary > 0 {
-		return d.startTrial(ctx)
+	result, err := d.run(ctx, d.storeAndChange)
+	if result.Deployed != nil && result.Deployed.Before == info.Digest {
+		result.Warnings = slices.Concat(d.emptyTargetWarnings(ctx), result.Warnings)
+	} else if result.Deployed != nil || result.Trial != nil {
+		result.Warnings = slices.Concat(d.emptyTargetWarnings(ctx), d.nameWarnings(ctx), result.Warnings)
 	}
-	return d.replaceStable(ctx)
+	return result, err
 }
 
 func checkTrialRequest(req *api.DeployRequest) error {
@@ -90,7 +87,9 @@ func (a *Admin) deployTarget(ctx context.Context, plugin string) (template broke
 	case template.Name == "":
 		hosts, err = a.hostsOfKnownPlugin(ctx, plugin)
 	default:
-		hosts, err = a.hostsOfPlugin(ctx, plugin)
+		var entry pluginEntry
+		entry, err = a.pluginEntry(ctx, plugin)
+		hosts = entry.hosts
 	}
 	return template, hosts, err
 }
@@ -133,8 +132,47 @@ type rollout struct {
 	capabilities capabilityChange
 	progress     func(api.RolloutProgress)
 	version      broker.DeployedVersion
-	template     broker.PluginTemplate // without a name unless the plugin has one
-	hasCreated   bool                  // this deploy has created the plugin
+}
+
+// storeFunc uploads the module, and applies change to current, or to a later record with the same stable version.
+type storeFunc func(ctx context.Context, current broker.Deployment, change func(broker.Deployment) broker.Deployment) error
+
+// run makes the version the stable one or puts it on trial, and waits for the hosts.
+func (d *rollout) run(ctx context.Context, store storeFunc) (api.Rollout, error) {
+	if err := d.addSignatures(ctx); err != nil {
+		return api.Rollout{}, err
+	}
+	current, err := d.broker.Deployment(ctx, d.req.Plugin)
+	if err != nil {
+		return api.Rollout{}, err
+	}
+	if d.req.Shadow || d.req.Canary > 0 {
+		return d.startTrial(ctx, current, store)
+	}
+	before := d.version.Digest
+	switch {
+	case current.Revision == 0 && d.hosts.allRun(before): // from the hosts' config files
+	case current.Digest == before:
+		if _, err = d.broker.Module(ctx, before); err != nil { // the stored copy is damaged, and this repairs it
+			_, err = d.broker.StoreModule(ctx, d.req.Module)
+		}
+	default:
+		before = d.hosts.effective(current).Digest
+		err = store(ctx, current, func(current broker.Deployment) broker.Deployment { return d.hosts.effective(current).Deploy(d.version) })
+	}
+	if err != nil {
+		return api.Rollout{}, err
+	}
+	return d.awaitStable(ctx, before)
+}
+
+// storeAndChange is the storeFunc for a plugin of a config file.
+func (d *rollout) storeAndChange(ctx context.Context, current broker.Deployment, change func(broker.Deployment) broker.Deployment) error {
+	_, err := d.broker.StoreModule(ctx, d.req.Module)
+	if err == nil {
+		_, err = d.changeDeployment(ctx, current, func(current broker.Deployment) (broker.Deployment, error) { return change(current), nil })
+	}
+	return err
 }
 
 // signatureWait is how long hosts get to reconsider a version that has new signatures: three heartbeats.
@@ -158,18 +196,6 @@ func (d *rollout) addSignatures(ctx context.Context) error {
 	return err
 }
 
-func (d *rollout) replaceStable(ctx context.Context) (api.Rollout, error) {
-	before, err := d.store(ctx)
-	if err != nil {
-		return api.Rollout{}, err
-	}
-	result, err := d.awaitStable(ctx, before)
-	if err == nil && d.template.Name != "" {
-		err = d.settleFirstDeploy(ctx, &result)
-	}
-	return result, err
-}
-
 // awaitStable waits for the hosts to run the version, which has replaced the one with the digest before, or is that one.
 func (d *rollout) awaitStable(ctx context.Context, before string) (api.Rollout, error) {
 	deployed := api.Deployed{
@@ -178,18 +204,16 @@ func (d *rollout) awaitStable(ctx context.Context, before string) (api.Rollout, 
 	}
 	if before == d.version.Digest {
 		result, err := d.awaitDeployed(ctx, deployed, d.req.Wait, d.progress)
-		result.Warnings = slices.Concat(d.emptyTargetWarnings(ctx), d.unrecordedNoteWarnings(ctx), result.Warnings)
+		result.Warnings = slices.Concat(d.unrecordedNoteWarnings(ctx), result.Warnings)
 		return result, err
 	}
 	deployed.Status = api.RolloutDeployed
-	result, err := d.awaitDeployed(ctx, deployed, d.req.Wait, d.progress)
-	result.Warnings = slices.Concat(d.emptyTargetWarnings(ctx), d.nameWarnings(ctx), result.Warnings)
-	return result, err
+	return d.awaitDeployed(ctx, deployed, d.req.Wait, d.progress)
 }
 
 // emptyTargetWarnings is for a deploy that has probably missed its namespace. A right one has its queues even before its first host starts.
 func (d *rollout) emptyTargetWarnings(ctx context.Context) []string {
-	if len(d.hosts) > 0 || d.template.Name != "" {
+	if len(d.hosts) > 0 {
 		return nil
 	}
 	if defined, err := d.broker.Defined(ctx); err != nil || len(defined.Queues) > 0 {
@@ -198,40 +222,12 @@ func (d *rollout) emptyTargetWarnings(ctx context.Context) []string {
 	return []string{"namespace " + d.broker.Namespace() + " has no queue and no host, so nothing runs this version; check that it is the right one"}
 }
 
-// store makes the version the stable one, unless it already is. It returns the digest that was deployed, or ran everywhere, before.
-func (d *rollout) store(ctx context.Context) (before string, err error) {
-	digest := d.version.Digest
-	current, err := d.broker.Deployment(ctx, d.req.Plugin)
-	if err != nil {
-		return "", err
-	}
-	if d.template.Name != "" && (current.Digest != digest || !d.broker.TemplatePlugins().Has(d.req.Plugin)) {
-		return d.storeOfTemplate(ctx, current)
-	}
-	if current.Revision == 0 && d.hosts.allRun(digest) {
-		return digest, nil // from the hosts' config files
-	}
-	if current.Digest == digest {
-		if _, err = d.broker.Module(ctx, digest); err != nil { // the stored copy is damaged, and this repairs it
-			_, err = d.broker.StoreModule(ctx, d.req.Module)
-		}
-		return digest, err
-	}
-	if _, err = d.broker.StoreModule(ctx, d.req.Module); err != nil {
-		return "", err
-	}
-	_, err = d.changeDeployment(ctx, current, func(current broker.Deployment) (broker.Deployment, error) {
-		return d.hosts.effective(current).Deploy(d.version), nil
-	})
-	return d.hosts.effective(current).Digest, err
-}
-
 // nameWarnings warns if the module's manifest has another name than that of the version it replaces or runs beside, which suggests the wrong
 // file. Call it after the hosts have switched: only then does Redis hold the source that they ran before the first deploy.
 func (d *rollout) nameWarnings(ctx context.Context) []string {
 	current, err := d.broker.Deployment(ctx, d.req.Plugin)
 	name := manifestName(d.req.Module)
-	if err != nil || name == "" || d.template.Name != "" { // its author cannot know the plugin's name
+	if err != nil || name == "" {
 		return nil
 	}
 	previous := current.Digest

@@ -103,35 +103,28 @@ func (a *Admin) MemoryUsage(ctx context.Context) (api.MemoryUsage, error) {
 	return usage, cmp.Or(unreadable, pluginsErr, serversErr)
 }
 
-// addPluginMemory adds modules and activity logs, which the namespace stores. Only live hosts know a plugin's queue; other plugins and
+// addPluginMemory adds modules and activity logs, which the namespace stores. Plugins whose queue is unknown and
 // uploads count under "". A module that several plugins share counts once.
 func (a *Admin) addPluginMemory(ctx context.Context, byQueue map[string]*api.QueueMemory) error {
-	hosts, hostsErr := a.broker.ListHosts(ctx)
-	deployments, deploymentsErr := a.broker.Deployments(ctx)
+	plugins, _, pluginsErr := a.pluginEntries(ctx, api.PluginQuery{})
 	held, heldErr := a.broker.HeldVersions(ctx)
 	uploads, uploadsErr := a.broker.UploadBytes(ctx)
-	if err := cmp.Or(hostsErr, deploymentsErr, heldErr, uploadsErr); err != nil {
+	if err := cmp.Or(pluginsErr, heldErr, uploadsErr); err != nil {
 		return err
 	}
 	byQueue[""].ModuleBytes += uploads
 	owner := func(queue string) *api.QueueMemory { return cmp.Or(byQueue[queue], byQueue[""]) }
-	queueOf, logOwners, counted := map[string]string{}, map[string]*api.QueueMemory{}, map[string]bool{}
-	for _, h := range hosts {
-		for _, m := range h.Monitors {
-			queueOf[m.Plugin] = broker.ParsePath(m.Queue).Entity
-			logOwners[activity.OutputLog(m.Plugin)] = owner(queueOf[m.Plugin])
-		}
-	}
+	logOwners, counted := map[string]*api.QueueMemory{}, map[string]bool{}
 	addModule := func(queue string, version *broker.DeployedVersion) {
 		if !counted[version.Digest] {
 			counted[version.Digest] = true
 			owner(queue).ModuleBytes += int64(version.Bytes)
 		}
 	}
-	for _, d := range deployments {
-		logOwners[activity.OutputLog(d.Plugin)] = owner(queueOf[d.Plugin])
-		for i := range d.History {
-			addModule(queueOf[d.Plugin], &d.History[i])
+	for _, p := range plugins {
+		logOwners[activity.OutputLog(p.Plugin)] = owner(p.queue())
+		for i := range p.History {
+			addModule(p.queue(), &p.History[i])
 		}
 	}
 	for i := range held {

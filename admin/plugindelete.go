@@ -1,9 +1,12 @@
 package admin
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"time"
 
 	"parley/api"
@@ -33,12 +36,14 @@ func (a *Admin) PlanDeletePlugin(ctx context.Context, plugin string) (api.Plugin
 	plan.Destroys = append(plan.Destroys,
 		english.Plural(len(d.Own.Config), "config value")+" and "+english.Plural(len(d.Own.Secrets), "secret"),
 		fmt.Sprintf("its queue, with %s and all its dead letters, jobs and state", english.Plural(q.Counts.Total-q.Counts.Locked, "message")),
-		"its logs, failures and statistics")
+		"its logs, failures, statistics and bulk actions")
 	plan.Remains = []string{
 		"what it has sent to other queues or written to a database",
 		"its name in the namespace's events, traffic history and list of removed definitions",
 		"exported traces and logs, and each host's cache of modules until that expires",
-		"tokens that name it",
+		"tokens and webhooks that name it, which a later plugin of its name gets",
+		"sends to it that other queues could not deliver, as their transfer dead letters",
+		"the ids that it has used in other queues, which can suppress those of a later plugin of its name until they expire",
 	}
 	if q.Counts.Locked > 0 {
 		plan.Destroys = append(plan.Destroys, "of "+english.Plural(q.Counts.Locked, "message")+" in flight, those whose attempts do not commit first")
@@ -61,7 +66,7 @@ func (a *Admin) DeletePlugin(ctx context.Context, plugin string) error {
 		return err
 	}
 	created := a.broker.TemplatePlugins()
-	if err := created.ReleaseVersions(ctx, plugin); err != nil {
+	if err := cmp.Or(created.ReleaseVersions(ctx, plugin), a.forgetBulkActions(ctx, plugin)); err != nil {
 		return err
 	}
 	if err := a.broker.Activity().Forget(ctx, plugin, append(activity.AttemptLogs(plugin), activity.OutputLog(plugin))); err != nil {
@@ -71,6 +76,12 @@ func (a *Admin) DeletePlugin(ctx context.Context, plugin string) error {
 		return err
 	}
 	return created.Remove(ctx, was, true)
+}
+
+// forgetBulkActions deletes those that a token for a later queue of the name could read. One that is running stops.
+func (a *Admin) forgetBulkActions(ctx context.Context, queue string) error {
+	records, err := a.bulkRecords(WithPrincipal(ctx, api.Principal{Role: api.RoleRead, Scopes: []string{queue}}))
+	return cmp.Or(err, a.broker.BulkState().Forget(ctx, slices.Collect(maps.Keys(records))))
 }
 
 // deletable authorizes a deletion, and rejects what would stop it halfway.

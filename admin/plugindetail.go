@@ -29,7 +29,7 @@ func (a *Admin) Plugin(ctx context.Context, req api.PluginRequest) (api.PluginDe
 	if err != nil {
 		return api.PluginDetail{}, err
 	}
-	hosts, err := a.hostsOfPlugin(ctx, req.Plugin)
+	entry, err := a.pluginEntry(ctx, req.Plugin)
 	if err != nil {
 		return api.PluginDetail{}, err
 	}
@@ -37,17 +37,13 @@ func (a *Admin) Plugin(ctx context.Context, req api.PluginRequest) (api.PluginDe
 	if err != nil {
 		return api.PluginDetail{}, err
 	}
-	deployed, err := a.broker.Deployment(ctx, req.Plugin)
-	if err != nil {
-		return api.PluginDetail{}, err
-	}
-	hosts = hosts.asShown(&deployed)
+	hosts := entry.hosts
 	var monitors []broker.MonitorReport
 	for _, h := range hosts {
 		monitors = append(monitors, h.MonitorReport)
 	}
 	d, queues := history.Detail(monitors), history.Queues
-	d.Plugin, d.Hosts, d.Values = req.Plugin, []api.PluginHost{}, valuesOf(&deployed)
+	d.Plugin, d.Hosts, d.Values = req.Plugin, []api.PluginHost{}, valuesOf(&entry.Deployment)
 	for i, version := range hosts.versions() {
 		h := &hosts[i]
 		d.Hosts = append(d.Hosts, api.PluginHost{
@@ -60,7 +56,7 @@ func (a *Admin) Plugin(ctx context.Context, req api.PluginRequest) (api.PluginDe
 		d.Capabilities, queues = append(d.Capabilities, splitLines(h.Capabilities)...), append(queues, h.Queue)
 	}
 	d.Capabilities = sortedSet(d.Capabilities)
-	if deployed.Own != nil {
+	if d.Values != nil {
 		if q, err := a.broker.Queue(ctx, req.Plugin); err == nil && !q.Status.CanReceive() {
 			d.Warnings = append(d.Warnings, "it is paused, since its queue is "+string(q.Status)+"; "+english.Command("queue enable %s", req.Plugin)+" resumes it")
 		}

@@ -206,6 +206,10 @@ func (a *Admin) awaitHosts(ctx context.Context, w hostWait) (hosts pluginHosts, 
 	}
 }
 
+func rollbackAdvice(plugin string) string {
+	return "; run " + english.Command("plugin rollback %s", plugin) + " to revert all hosts"
+}
+
 // awaitDeployed waits for the hosts to run the deployed version, and completes the result.
 func (a *Admin) awaitDeployed(ctx context.Context, d api.Deployed, timeout time.Duration, progress func(api.RolloutProgress)) (api.Rollout, error) {
 	hosts, incomplete, err := a.awaitHosts(ctx, hostWait{plugin: d.Plugin, timeout: timeout, progress: progress, check: func(h *pluginHost) (bool, string) {
@@ -226,7 +230,7 @@ func (a *Admin) awaitDeployed(ctx context.Context, d api.Deployed, timeout time.
 	}
 	refusals := hosts.refusals(d.SHA256)
 	if incomplete != "" && len(refusals) > 0 && (d.Before != "" || len(hosts.running()) > 0) {
-		incomplete += "; run " + english.Command("plugin rollback %s", d.Plugin) + " to revert all hosts"
+		incomplete += rollbackAdvice(d.Plugin)
 	}
 	if err != nil {
 		err = fmt.Errorf("plugin %s: %w", d.Plugin, err)

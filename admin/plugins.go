@@ -78,11 +78,12 @@ func (a *Admin) PluginVersions(ctx context.Context, plugin string) ([]api.Plugin
 	if err != nil && (len(held) == 0 || !errors.Is(err, broker.ErrUnknownEntity)) {
 		return nil, err
 	}
-	hosts, err := a.hostsOfPlugin(ctx, plugin)
+	entry, err := a.pluginEntry(ctx, plugin)
 	if err != nil {
 		return nil, err
 	}
-	d.Digest = hosts.effective(d).Digest
+	hosts := entry.hosts
+	d.Digest = entry.runs()
 	versions := make([]api.PluginVersion, len(d.History))
 	for i := range d.History {
 		versions[i] = api.NewPluginVersion(&d, &d.History[i])

@@ -9,34 +9,25 @@ import (
 	"parley/broker"
 )
 
-func (d *rollout) startTrial(ctx context.Context) (result api.Rollout, err error) {
+func (d *rollout) startTrial(ctx context.Context, current broker.Deployment, store storeFunc) (result api.Rollout, err error) {
 	plugin, digest := d.req.Plugin, d.version.Digest
-	current, err := d.broker.Deployment(ctx, plugin)
-	if err != nil {
-		return result, err
-	}
 	if current.Digest == digest || current.Revision == 0 && d.hosts.allRun(digest) {
 		if d.req.SkipTrialIfStable {
 			return d.awaitStable(ctx, digest)
 		}
 		return result, broker.ErrNoTrial.With("version %s of plugin %s runs already: there is nothing to try", broker.ShortDigest(digest), plugin)
 	}
-	if current.Digest == "" && (d.hosts.awaitFirstDeploy() || d.template.Name != "") {
-		return result, broker.ErrInvalid.With("plugin %s runs no version that a trial could compare with: deploy its first one without a canary or shadow", plugin)
+	if current.Digest == "" && d.hosts.awaitFirstDeploy() {
+		return result, errNothingToCompare(plugin)
 	}
-	try := func(current broker.Deployment) (broker.Deployment, error) {
-		return d.withinModuleBytes(ctx, current.Try(d.version, d.req.Canary))
-	}
-	if _, err = try(current); err != nil {
-		return result, err
-	}
-	if _, err = d.broker.StoreModule(ctx, d.req.Module); err != nil {
-		return result, err
-	}
-	if _, err = d.changeDeployment(ctx, current, try); err != nil {
+	if err := store(ctx, current, func(current broker.Deployment) broker.Deployment { return current.Try(d.version, d.req.Canary) }); err != nil {
 		return result, err
 	}
 	return d.awaitTrial(ctx)
+}
+
+func errNothingToCompare(plugin string) error {
+	return broker.ErrInvalid.With("plugin %s runs no version that a trial could compare with: deploy its first one without a canary or shadow", plugin)
 }
 
 // awaitTrial waits until the hosts try the version, or its trial is over.
@@ -69,7 +60,7 @@ func (d *rollout) awaitTrial(ctx context.Context) (result api.Rollout, err error
 	if incomplete != "" {
 		result.Incomplete = "plugin " + plugin + ": " + incomplete
 	}
-	result.Refusals, result.Warnings = hosts.refusals(digest), d.nameWarnings(ctx)
+	result.Refusals = hosts.refusals(digest)
 	if err == nil {
 		trial.Added, trial.Dropped = d.capabilities.added, d.capabilities.dropped
 		result.Trial = &trial

@@ -7,9 +7,12 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
+	"time"
 
 	"parley/api"
 	"parley/broker"
+	"parley/host/manifest"
 	"parley/internal/caller"
 	"parley/internal/english"
 )
@@ -33,7 +36,7 @@ func (a *Admin) templateOf(ctx context.Context, plugin string) (t broker.PluginT
 	case !found || d.Own != nil:
 		return t, d, nil
 	}
-	if hosts, err := a.hostsOfPlugin(ctx, plugin); err != nil || slices.ContainsFunc(hosts, func(h pluginHost) bool { return h.Stamp == "" }) {
+	if hosts, err := a.hostsOfPlugin(ctx, plugin); err != nil || hosts.areOfAFile() {
 		return broker.PluginTemplate{}, d, err // an entry of another config file has the name
 	}
 	if err = created.CheckNew(plugin); errors.Is(err, broker.ErrDeployedMeanwhile) {
@@ -69,87 +72,194 @@ func (a *Admin) changeOrCreate(ctx context.Context, was broker.Deployment, chang
 	return to, false, err
 }
 
-// storeOfTemplate is store for a template's plugin.
-func (d *rollout) storeOfTemplate(ctx context.Context, current broker.Deployment) (before string, err error) {
-	change := func(current broker.Deployment) (broker.Deployment, error) {
-		if current.Digest != d.version.Digest {
-			current = withoutUnstarted(d.hosts.effective(current)) // idle hosts have forgotten their rejection
-		}
-		before = current.Digest
-		return d.withinModuleBytes(ctx, current.Deploy(d.version))
-	}
-	if _, err = change(current); err != nil {
-		return "", err
-	}
-	if _, err = d.broker.StoreModule(ctx, d.req.Module); err != nil {
-		return "", err
-	}
-	_, d.hasCreated, err = d.changeOrCreate(ctx, current, change)
-	return before, err
+// settleTimeout bounds what a deploy does after its wait, even if its caller has gone.
+const settleTimeout = 10 * time.Second
+
+// templateRollout is a deploy of a template's plugin. Its author may not be able to roll back, so if hosts reject it, it changes nothing.
+type templateRollout struct {
+	*rollout
+	template   broker.PluginTemplate
+	before     broker.Deployment
+	hasCreated bool // this deploy has created the plugin
 }
 
-// withinModuleBytes drops the oldest versions of a template's plugin until the rest fit. Those that run or that workflows need stay, and the one that a
-// rollback returns to.
-func (d *rollout) withinModuleBytes(ctx context.Context, to broker.Deployment) (broker.Deployment, error) {
-	if d.template.Name == "" {
-		return to, nil
+// run checks neither capabilities, since a template grants the same to any code, nor the manifest's name, which its author cannot know.
+func (t *templateRollout) run(ctx context.Context) (result api.Rollout, err error) {
+	if _, err := manifest.Of(t.req.Module); err != nil {
+		return result, withSource(t.req.Source, err)
 	}
-	sizes := map[string]int{}
-	current, _ := to.Version(to.Digest)
-	needed := []string{to.Digest, to.OnTrial(), current.Before}
-	if d.template.Queue.Jobs.On() && len(to.History) > 1 {
-		held, err := d.broker.HeldVersions(ctx)
-		if err != nil {
-			return to, err
+	if t.before, err = t.trim(ctx); err != nil { // an interrupted deploy may have left a version too many
+		return result, err
+	}
+	switch {
+	case t.before.Digest == "" && (t.req.Shadow || t.req.Canary > 0):
+		return result, errNothingToCompare(t.req.Plugin)
+	case t.before.Revision == 0:
+		t.hosts = nil // any that still reports it is unloading a predecessor
+	case !t.broker.TemplatePlugins().Has(t.req.Plugin): // an earlier release has deleted its queue
+		if _, _, err = t.changeOrCreate(ctx, t.before, func(d broker.Deployment) (broker.Deployment, error) { return d, nil }); err != nil {
+			return result, err
 		}
-		for _, v := range held {
-			if v.Plugin == to.Plugin && v.Jobs > 0 {
-				sizes[v.Digest], needed = v.Bytes, append(needed, v.Digest)
+	}
+	if result, err = t.rollout.run(ctx, t.store); err != nil {
+		return result, err
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), settleTimeout)
+	defer cancel()
+	return result, t.settle(ctx, &result)
+}
+
+// store is the storeFunc. It keeps all earlier versions until hosts have accepted the new one.
+func (t *templateRollout) store(ctx context.Context, current broker.Deployment, change func(broker.Deployment) broker.Deployment) error {
+	if _, _, excess, err := t.withinModuleBytes(ctx, change(current)); err != nil || excess > 0 {
+		return cmp.Or[error](err, caller.OwnLimit{Err: broker.ErrQuota.With("plugin %s would store %s of modules: this one, and those that a rollback or workflows need. "+
+			"Its template allows %s; make the module smaller, or raise module_bytes", t.req.Plugin,
+			english.Bytes(int64(t.template.ModuleBytes+excess)), english.Bytes(int64(t.template.ModuleBytes)))})
+	}
+	if _, err := t.broker.StoreModule(ctx, t.req.Module); err != nil {
+		return err
+	}
+	_, hasCreated, err := t.changeOrCreate(ctx, current, func(current broker.Deployment) (broker.Deployment, error) {
+		to := change(current)
+		for _, v := range current.History {
+			if _, isKept := to.Version(v.Digest); !isKept {
+				to.History = append(to.History, v)
 			}
 		}
+		t.before = current
+		return to, nil
+	})
+	if errors.Is(err, broker.ErrQuota) { // other first deploys have taken the last places since the check
+		t.broker.TemplatePlugins().DiscardUpload(ctx, t.version.Digest)
 	}
-	for _, v := range to.History {
-		sizes[v.Digest] = v.Bytes
-	}
-	total := 0
-	for _, bytes := range sizes {
-		total += bytes
-	}
-	to.History = slices.Clone(to.History)
-	for i := len(to.History) - 1; i >= 0 && total > d.template.ModuleBytes; i-- {
-		if v := to.History[i]; !slices.Contains(needed, v.Digest) {
-			total, to.History = total-v.Bytes, slices.Delete(to.History, i, i+1)
-		}
-	}
-	if total > d.template.ModuleBytes {
-		return to, caller.OwnLimit{Err: broker.ErrQuota.With("plugin %s would store %s of modules: this one, and those that a rollback or unfinished workflows need. "+
-			"Its template allows %s; make the module smaller, or raise module_bytes", to.Plugin, english.Bytes(int64(total)), english.Bytes(int64(d.template.ModuleBytes)))}
-	}
-	return to, nil
+	t.hasCreated = hasCreated
+	return err
 }
 
-// settleFirstDeploy removes the plugin that this deploy has created, if no host can run it and nothing else has reached it.
-func (d *rollout) settleFirstDeploy(ctx context.Context, result *api.Rollout) error {
-	now, err := d.broker.Deployment(ctx, d.req.Plugin)
-	switch {
-	case err != nil:
+// settle withdraws a version that hosts have rejected and none has started. Otherwise it drops the versions that no longer fit.
+func (t *templateRollout) settle(ctx context.Context, result *api.Rollout) error {
+	now, err := t.broker.Deployment(ctx, t.req.Plugin)
+	if err != nil {
 		return err
-	case now.Own == nil:
-		return broker.ErrDeployedMeanwhile.With("plugin %s was deleted, or another first deploy of it was rejected", d.req.Plugin)
-	case len(result.Deployed.Hosts) == 0:
-		result.Warnings = append(result.Warnings, fmt.Sprintf("no live host has the template %q, so nothing has tried or runs this version", d.template.Name))
 	}
-	isUntouched := len(now.History) == 1 && now.History[0].Unstarted && len(now.Own.Config)+len(now.Own.Secrets) == 0
-	if !d.hasCreated || result.Deployed.Status != api.RolloutRefused || !isUntouched {
+	if now.Own == nil {
+		return broker.ErrDeployedMeanwhile.With("plugin %s was deleted, or another first deploy of it was rejected", t.req.Plugin)
+	}
+	var status *string
+	if result.Trial != nil {
+		status = &result.Trial.Status
+	} else {
+		status = &result.Deployed.Status
+		if len(result.Deployed.Hosts) == 0 {
+			result.Warnings = append(result.Warnings, fmt.Sprintf("no live host has the template %q, so nothing has tried or runs this version", t.template.Name))
+		}
+	}
+	version, _ := now.Version(t.version.Digest)
+	if len(result.Refusals) == 0 || !version.Unstarted && *status != api.RolloutRefused {
+		_, _ = t.trim(ctx) // the deploy has succeeded, and the next one tries again
 		return nil
 	}
-	switch err := d.broker.TemplatePlugins().Remove(ctx, now, false); {
-	case errors.Is(err, broker.ErrQueueInUse), errors.Is(err, broker.ErrInUse), errors.Is(err, broker.ErrDeployedMeanwhile):
-		result.Incomplete += "; the plugin stays, because it is already in use"
-	case err != nil:
-		return fmt.Errorf("%s; and removing the new plugin failed: %w", result.Incomplete, err)
-	default:
-		result.Incomplete += "; the plugin was not created"
+	outcome, err := t.withdraw(ctx, now)
+	if err != nil {
+		return fmt.Errorf("%s; and withdrawing the version failed: %w", result.Incomplete, err)
 	}
+	*status, result.Incomplete = api.RolloutRefused, strings.TrimSuffix(result.Incomplete, rollbackAdvice(t.req.Plugin))+"; "+outcome
 	return nil
+}
+
+// withdraw undoes this deploy. It removes a plugin that this has created, unless something else has reached it.
+func (t *templateRollout) withdraw(ctx context.Context, now broker.Deployment) (outcome string, err error) {
+	digest := t.version.Digest
+	if now.Digest != digest && now.OnTrial() != digest {
+		return "another command has replaced it", nil
+	}
+	if t.hasCreated && len(now.History) == 1 && len(now.Own.Config)+len(now.Own.Secrets) == 0 {
+		err := t.broker.TemplatePlugins().Remove(ctx, now, false)
+		if !errors.Is(err, broker.ErrQueueInUse) && !errors.Is(err, broker.ErrInUse) && !errors.Is(err, broker.ErrDeployedMeanwhile) {
+			return "the plugin was not created", err
+		}
+	}
+	to := t.before
+	if v, _ := to.Version(digest); v.Unstarted && (to.Digest == digest || to.OnTrial() == digest) { // an earlier deploy of it did not wait
+		if to.OnTrial() == digest {
+			to, _ = to.RollBack("") // it only ends the trial
+		} else {
+			to = withoutUnstarted(to)
+		}
+		to.History = slices.DeleteFunc(slices.Clone(to.History), func(v broker.DeployedVersion) bool { return v.Digest == digest })
+	}
+	_, err = t.changeDeployment(ctx, now, func(now broker.Deployment) (broker.Deployment, error) {
+		to.Own = now.Own
+		return to, nil
+	})
+	return "nothing was changed", err
+}
+
+// trim drops the versions that exceed module_bytes, and returns the deployment.
+func (t *templateRollout) trim(ctx context.Context) (broker.Deployment, error) {
+	was, err := t.broker.Deployment(ctx, t.req.Plugin)
+	if err != nil || len(was.History) == 0 {
+		return was, err
+	}
+	to, unheld, _, err := t.withinModuleBytes(ctx, was)
+	if err == nil && len(to.History) < len(was.History) {
+		to, err = t.broker.ChangeDeployment(ctx, was, to)
+	}
+	if errors.Is(err, broker.ErrDeployedMeanwhile) { // a host has recorded a start, or another deploy has come
+		return t.trim(ctx)
+	}
+	if err == nil && len(unheld) > 0 {
+		err = t.broker.TemplatePlugins().ReleaseUnpinned(ctx, t.req.Plugin, unheld)
+	}
+	return to, err
+}
+
+// withinModuleBytes drops the oldest versions of d until the rest fit, and returns the digests whose holds can end, and by how much the rest is
+// too large. Versions that run or that workflows may need stay, and the one that a rollback returns to.
+func (t *templateRollout) withinModuleBytes(ctx context.Context, d broker.Deployment) (_ broker.Deployment, unheld []string, excess int, err error) {
+	held, needed, err := t.heldVersions(ctx)
+	current, _ := d.Version(d.Digest)
+	needed = append(needed, d.Digest, d.OnTrial(), current.Before)
+	sizes := map[string]int{}
+	for _, v := range slices.Concat(slices.DeleteFunc(slices.Clone(held), func(v broker.DeployedVersion) bool { return !slices.Contains(needed, v.Digest) }), d.History) {
+		sizes[v.Digest] = v.Bytes
+	}
+	excess = -t.template.ModuleBytes
+	for _, bytes := range sizes {
+		excess += bytes
+	}
+	d.History = slices.Clone(d.History)
+	for i := len(d.History) - 1; i >= 0 && (excess > 0 || i >= broker.KeptVersions); i-- {
+		if v := d.History[i]; !slices.Contains(needed, v.Digest) {
+			excess, d.History = excess-v.Bytes, slices.Delete(d.History, i, i+1)
+		}
+	}
+	for _, v := range held {
+		if _, isKept := d.Version(v.Digest); !isKept && !slices.Contains(needed, v.Digest) {
+			unheld = append(unheld, v.Digest)
+		}
+	}
+	return d, unheld, excess, err
+}
+
+// heldVersions returns the versions that are held for the plugin's workflows, and the digests of those that must stay. An attempt pins its
+// workflow only at its commit. So a hold without a job can end early only if no host runs the version, and after that no message is in flight.
+func (t *templateRollout) heldVersions(ctx context.Context) (held []broker.DeployedVersion, needed []string, err error) {
+	if !t.template.Queue.Jobs.On() || !t.broker.TemplatePlugins().Has(t.req.Plugin) {
+		return nil, nil, nil
+	}
+	hosts, hostsErr := t.hostsOfPlugin(ctx, t.req.Plugin)
+	q, queueErr := t.broker.Queue(ctx, t.req.Plugin)
+	all, heldErr := t.broker.HeldVersions(ctx)
+	for _, v := range all {
+		if v.Plugin != t.req.Plugin {
+			continue
+		}
+		held = append(held, v.DeployedVersion)
+		isRun := slices.ContainsFunc(hosts, func(h pluginHost) bool { return h.Digest == v.Digest || h.OnTrial == v.Digest })
+		if v.Jobs > 0 || isRun || q.Counts.Ready+q.Counts.Locked > 0 {
+			needed = append(needed, v.Digest)
+		}
+	}
+	return held, needed, cmp.Or(hostsErr, queueErr, heldErr)
 }

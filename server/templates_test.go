@@ -183,15 +183,16 @@ func TestABrokenVersionIsReportedAndRolledBack(t *testing.T) {
 	x := newTemplateRig(t, oneTemplate)
 	x.deploy("t-a", module("1"))
 	x.deploy("t-a", module("2"))
-	for range 2 { // the second finds the plugin unloaded, with the same version deployed
-		if result, err := x.tryDeploy("t-a", brokenModule); err != nil || !strings.Contains(result.Incomplete, "keeps version") {
-			t.Fatalf("got %+v, %v", result, err)
-		}
-		redistest.Eventually(t, "it to be unloaded", func() bool { return x.listed() == "" })
-	}
+	req := api.DeployRequest{Plugin: "t-a", Module: []byte(brokenModule)}
+	_, err := x.admin.DeployPlugin(t.Context(), req, nil) // it does not wait, so the version stays deployed
+	x.must(err)
+	redistest.Eventually(t, "it to be unloaded", func() bool { return x.hasLogged("cannot run here") && x.listed() == "" })
 	plugins, err := x.admin.Plugins(t.Context())
 	if x.must(err); plugins[0].Hosts[0].Refused != plugins[0].SHA256 || plugins[0].Hosts[0].SHA256 != deploy.Digest([]byte(module("2"))) {
 		t.Errorf("an idle plugin hides its rejected version: %+v", plugins[0])
+	}
+	if got := x.history("t-a"); got != "refused runs kept" {
+		t.Errorf("the history has %s", got)
 	}
 	if !x.plugins.Started() {
 		t.Error("the host is not ready")

@@ -9,7 +9,7 @@ import (
 
 // TemplatePlugins returns the store of templates' plugins. It is part of Parley's implementation: use them with package admin.
 func (b *Broker) TemplatePlugins() *define.Plugins {
-	return define.NewPlugins(b.definer, b.deployments)
+	return define.NewPlugins(b.definer, b.retirer, b.deployments)
 }
 
 // StoreModule implements broker.Deployments.

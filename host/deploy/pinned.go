@@ -117,6 +117,17 @@ func (p *pinnedVersions) restoreHolds(ctx context.Context) error {
 	return nil
 }
 
+// forgetDropped keeps restoreHolds from bringing back a version that a deploy has dropped, to make room.
+func (p *pinnedVersions) forgetDropped(before, now *broker.Deployment) {
+	p.holding.Lock()
+	defer p.holding.Unlock()
+	for _, v := range before.History {
+		if _, isKept := now.Version(v.Digest); !isKept && now.Revision > before.Revision {
+			delete(p.held, v.Digest)
+		}
+	}
+}
+
 // warnOfOtherVersions logs how many workflows do not run this host's version, once for each set of versions. Only those on a withdrawn
 // version need an operator.
 func (p *pinnedVersions) warnOfOtherVersions(held []broker.HeldVersion, running string) {

@@ -19,9 +19,11 @@ import (
 // With the feature templates, tenants are created, changed and deleted beside the other work. All use the same message ids, and answer into one queue.
 const (
 	answers       = "answers" // as in testdata/tenant
+	router        = "router"  // has sends waiting for the tenant that leaves
 	leavingTenant = "tenant-leaving"
 
 	askTenant    verb = "ask the tenant"
+	strandSend   verb = "leave a send waiting for"
 	rotateSecret verb = "rotate the secret of"
 )
 
@@ -37,10 +39,11 @@ func (p *plan) addTemplate(sections map[string][]any, at site) {
 		queue["on_full_target"] = "dead_letter"
 	}
 	shared := map[string]any{"name": answers, "requires_duplicate_detection": d.chance(50)}
+	routing := map[string]any{"name": router}
 	if p.has["durable-failover"] {
-		queue["durable"], shared["durable"] = 1, 1
+		queue["durable"], shared["durable"], routing["durable"] = 1, 1, 1
 	}
-	sections["queues"] = append(sections["queues"], shared)
+	sections["queues"] = append(sections["queues"], shared, routing)
 	sections["plugin_templates"] = []any{map[string]any{
 		"name": "tenant-*", "queue": queue, "capabilities": []string{"queue:" + answers}, "secret_key": "file:" + at.keyFile,
 		"instances": pick(d, "pooled", "warm"), "max_queue_readers": d.between(1, 4),
@@ -68,6 +71,7 @@ func (w *world) runTenant(name string) {
 			secretBytes++
 			w.rotateTenantSecret(name, secretBytes)
 		case name == leavingTenant && d.chance(30):
+			w.strandSends(name, i)
 			w.deleteTenant(name)
 			w.deployTenant(name, 0)
 		}
@@ -90,6 +94,27 @@ func (w *world) deployTenant(name string, version int) {
 		}
 		return err
 	})
+}
+
+// strandSends turns a tenant's queue OFF, and has the router commit sends to it. Its successor must get none of them.
+func (w *world) strandSends(name string, round int) {
+	if w.broker.SetStatus(w.ctx, name, broker.QueueOff) != nil {
+		return
+	}
+	_, _ = w.broker.Send(w.ctx, router, broker.Outgoing{}) // a fault leaves nothing to receive
+	held, _ := w.broker.Receive(w.ctx, router, broker.ReceiveOptions{Max: 1})
+	for _, d := range held {
+		commit, subjects := broker.Settlement{Unit: d.Unit, Verdict: broker.VerdictCommit}, []string{}
+		for i := range 3 {
+			id := fmt.Sprint("stranded-", round, "-", i)
+			commit.Effects = append(commit.Effects, broker.Effect{Kind: broker.EffectSendTo, Queue: name, Message: broker.Outgoing{MessageID: id}})
+			subjects = append(subjects, name+":"+id)
+		}
+		_ = w.record(strandSend, func() error {
+			_, err := w.broker.Settle(w.ctx, router, d.Token, commit)
+			return err
+		}, subjects...)
+	}
 }
 
 func (w *world) deleteTenant(name string) {
@@ -133,7 +158,9 @@ func (w *world) checkTenants() []string {
 	for _, name := range tenants {
 		w.deleteTenant(name)
 	}
-	w.mustPurge(answers)
+	for _, path := range []string{answers, router, broker.FormatTransferDeadLetterPath(router)} {
+		w.mustPurge(path)
+	}
 	return w.eventually(w.tenantLeftovers)
 }
 
@@ -143,6 +170,11 @@ func (w *world) checkAnswers() (problems []string, err error) {
 	for _, m := range found {
 		if byID[m.MessageID] = append(byID[m.MessageID], m); !strings.HasPrefix(m.MessageID, m.Properties[broker.PropertyPlugin]+":") {
 			problems = append(problems, fmt.Sprintf("rule 1: the answer %q names the plugin %q", m.MessageID, m.Properties[broker.PropertyPlugin]))
+		}
+	}
+	for _, e := range w.every(strandSend) { // a commit without an answer may come after the deletion, and a loss may undo that
+		if len(byID[e.subject]) > 0 && e.detail == "" && !w.excused(lostCall.onlyIf(len(w.every(lostWrites)) > 0), e.subject) {
+			problems = append(problems, fmt.Sprintf("rule 1: %s waited for a deleted plugin, and has reached its successor", e.subject))
 		}
 	}
 	for _, e := range w.every(askTenant) {
@@ -177,7 +209,7 @@ func (w *world) tenantLeftovers() (problems []string, err error) {
 		if err := errors.Join(err, c.Close()); err != nil {
 			return nil, err
 		}
-		for _, key := range keys {
+		for _, key := range slices.DeleteFunc(keys, func(key string) bool { return strings.Contains(key, router+"}:tx:") }) { // an empty stream stays
 			problems = append(problems, fmt.Sprintf("rule 5: the key %q of a deleted plugin is left", key))
 		}
 	}

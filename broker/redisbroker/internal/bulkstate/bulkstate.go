@@ -80,6 +80,18 @@ func (s Store) Cancel(ctx context.Context, id string) error {
 	return err
 }
 
+// Forget deletes actions. An action is listed only while it has both its state and its record.
+func (s Store) Forget(ctx context.Context, ids []string) error {
+	if len(ids) == 0 {
+		return nil
+	}
+	pipe, key := s.conn.Redis().Pipeline(), s.conn.Keys().Key("bulk")
+	pipe.HDel(ctx, key, ids...)
+	pipe.HDel(ctx, key+":records", ids...)
+	_, err := pipe.Exec(ctx)
+	return s.conn.Fault("delete bulk actions", err)
+}
+
 func (s Store) change(ctx context.Context, verb, id, runner, status, data string) (string, error) {
 	reply, err := s.conn.RepeatStrings(ctx, "bulk_action", s.conn.Keys().Key("version"),
 		s.conn.Now(), verb, id, runner, status, data, lease.Milliseconds(), maxRunning, maxKept, keptFor.Milliseconds(), maxOfToken)

@@ -2,23 +2,26 @@ package define
 
 import (
 	"context"
+	"errors"
 	"regexp"
 	"slices"
 
 	"parley/broker"
 	"parley/broker/redisbroker/internal/catalog"
 	"parley/broker/redisbroker/internal/deployment"
+	"parley/broker/redisbroker/internal/record"
 )
 
 // Plugins creates and removes the plugins of templates. A plugin's queue enters and leaves the catalog in one step with its deployment.
 type Plugins struct {
 	definer     *Definer
+	retirer     *Retirer
 	deployments *deployment.Deployments
 }
 
 // NewPlugins returns the templates' plugins of the namespace of df.
-func NewPlugins(df *Definer, deployments *deployment.Deployments) *Plugins {
-	return &Plugins{df, deployments}
+func NewPlugins(df *Definer, retirer *Retirer, deployments *deployment.Deployments) *Plugins {
+	return &Plugins{df, retirer, deployments}
 }
 
 // Names returns the names of all, sorted.
@@ -55,9 +58,14 @@ func (ps *Plugins) GroupOf(queue string) string {
 	return ""
 }
 
-// Deployments returns the deployments of those that exist, in the order of names.
+// WasDeleted reports whether the cached catalog has a queue as removed. One that Redis has lost is not.
+func (ps *Plugins) WasDeleted(name string) bool {
+	return ps.definer.dir.Now().Mark(broker.Ref{Kind: broker.KindQueue, Name: name}).Removed != 0
+}
+
+// Deployments returns the deployments of those names that the cached catalog has as plugins, in their order.
 func (ps *Plugins) Deployments(ctx context.Context, names []string) ([]broker.Deployment, error) {
-	return ps.deployments.OfTemplates(ctx, names)
+	return ps.deployments.OfTemplates(ctx, slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !ps.Has(name) }))
 }
 
 // All returns the deployments of all, sorted by name.
@@ -141,6 +149,15 @@ func (p *plan) removePlugin(name string) {
 // Remove deletes a plugin's deployment and its queue. Without withMessages it returns broker.ErrQueueInUse unless the queue is empty.
 func (ps *Plugins) Remove(ctx context.Context, was broker.Deployment, withMessages bool) error {
 	df, name := ps.definer, was.Plugin
+	if withMessages { // first, because the name is free for a successor as soon as the catalog changes
+		err := ps.retirer.status.Enable(ctx, name, broker.QueueDisabled, "")
+		if err == nil || errors.Is(err, broker.ErrUnknownEntity) {
+			err = ps.rejectWaitingSends(ctx, name)
+		}
+		if err != nil {
+			return err
+		}
+	}
 	p, err := df.change(ctx, broker.Origin{}, false, func(p *plan) error {
 		p.removePlugin(name)
 		p.deployment = ps.deployments.DeleteArgs(ctx, &was)
@@ -153,10 +170,34 @@ func (ps *Plugins) Remove(ctx context.Context, was broker.Deployment, withMessag
 		return err
 	}
 	ps.deployments.Announce(ctx, was.Plugin)
-	return df.carryOut(ctx, p, []string{})
+	if err := df.carryOut(ctx, p, []string{}); err != nil {
+		return err
+	}
+	return ps.rejectWaitingSends(ctx, name) // from other nodes, sends have entered transmission until now
+}
+
+// rejectWaitingSends transmits what other queues have for one that is disabled or gone, so that it becomes their transfer dead letters.
+func (ps *Plugins) rejectWaitingSends(ctx context.Context, name string) error {
+	status, targets := ps.retirer.status, []string{"queue:" + record.Escape(name)}
+	return status.eachWaitingSender(ctx, ps.definer.dir.Now().QueueNames(), targets, func(ctx context.Context, prefix string, targets []string) error {
+		if err := status.retryFrom(ctx, prefix, targets); err != nil {
+			return err
+		}
+		return ps.retirer.Transmit(ctx, prefix, func(queue string) bool { return queue == name })
+	})
+}
+
+// DiscardUpload removes a module that was stored for a plugin which could not be created, unless something uses it.
+func (ps *Plugins) DiscardUpload(ctx context.Context, digest string) {
+	ps.deployments.DiscardUpload(ctx, digest)
+}
+
+// ReleaseUnpinned ends a plugin's holds on some modules, unless a workflow is pinned to them.
+func (ps *Plugins) ReleaseUnpinned(ctx context.Context, plugin string, digests []string) error {
+	return ps.deployments.ReleaseVersionsOf(ctx, plugin, func(v broker.HeldVersion) bool { return v.Jobs == 0 && slices.Contains(digests, v.Digest) })
 }
 
 // ReleaseVersions ends the holds of a plugin's workflows on their modules.
 func (ps *Plugins) ReleaseVersions(ctx context.Context, plugin string) error {
-	return ps.deployments.ReleaseVersionsOf(ctx, plugin)
+	return ps.deployments.ReleaseVersionsOf(ctx, plugin, func(broker.HeldVersion) bool { return true })
 }

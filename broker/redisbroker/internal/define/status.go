@@ -61,6 +61,11 @@ func (st *Status) Enable(ctx context.Context, name string, s broker.QueueStatus,
 
 // retryTransmissions retries at once the transmissions of senders that wait for targets, because a queue was turned on or a service was created.
 func (st *Status) retryTransmissions(ctx context.Context, senders, targets []string) error {
+	return st.eachWaitingSender(ctx, senders, targets, st.retryFrom)
+}
+
+// eachWaitingSender calls visit with the key prefix of each sender that has something in transmission for some of targets, and with those.
+func (st *Status) eachWaitingSender(ctx context.Context, senders, targets []string, visit func(ctx context.Context, prefix string, targets []string) error) error {
 	if len(targets) == 0 {
 		return nil
 	}
@@ -79,7 +84,10 @@ func (st *Status) retryTransmissions(ctx context.Context, senders, targets []str
 					return st.conn.Fault("retry transmissions", awaited.Err)
 				}
 				ready := slices.DeleteFunc(conn.ToStrings(awaited.Value), func(t string) bool { return !reachable[t] })
-				if err := st.retryFrom(ctx, some[i], ready); err != nil {
+				if len(ready) == 0 {
+					continue
+				}
+				if err := visit(ctx, some[i], ready); err != nil {
 					return err
 				}
 			}

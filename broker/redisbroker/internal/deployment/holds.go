@@ -110,11 +110,11 @@ func (ds *Deployments) ReleaseVersions(ctx context.Context) error {
 	return err
 }
 
-// ReleaseVersionsOf ends the holds of a queue that is being deleted, whatever is pinned to them.
-func (ds *Deployments) ReleaseVersionsOf(ctx context.Context, queue string) error {
+// ReleaseVersionsOf ends the chosen holds of a queue, however recent they are.
+func (ds *Deployments) ReleaseVersionsOf(ctx context.Context, queue string, isChosen func(broker.HeldVersion) bool) error {
 	all, err := ds.holds(ctx)
 	for _, h := range all {
-		if err == nil && h.Queue == queue {
+		if err == nil && h.Queue == queue && isChosen(h.HeldVersion) {
 			_, err = ds.changeHold(ctx, h.Digest, h.Queue, "release", h.renewed)
 		}
 	}

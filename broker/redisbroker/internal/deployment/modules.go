@@ -32,6 +32,11 @@ func (ds *Deployments) StoreModule(ctx context.Context, code []byte) (digest str
 	return u.digest, err
 }
 
+// DiscardUpload removes a module that nothing uses. A concurrent deploy of it then fails, and says to deploy it again.
+func (ds *Deployments) DiscardUpload(ctx context.Context, digest string) {
+	_, _ = upload{ds, digest, nil}.step(ctx, "discard") // or else an upload removes it after an hour
+}
+
 // upload is a module on its way to Redis.
 type upload struct {
 	*Deployments

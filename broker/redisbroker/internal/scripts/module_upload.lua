@@ -1,7 +1,7 @@
--- module_upload: begin, finish or abandon the upload of a module. Its chunks are written between those calls.
+-- module_upload: begin, finish or abandon the upload of a module, or discard a finished one. Its chunks are written between those calls.
 -- lib: names base
 -- KEYS 1: version of the namespace.
--- ARGV 1: now in ms, '' for the server's  2: digest  3: begin, finish or abandon  4: the number of its chunks.
+-- ARGV 1: now in ms, '' for the server's  2: digest  3: begin, finish, abandon or discard  4: the number of its chunks.
 -- RETURNS for begin, how many chunks are stored already; else DONE, or LOST if a chunk is missing at the finish.
 local UNUSED_MS = 3600000 -- as in deploy.lua
 local now = clock(ARGV[1])
@@ -15,8 +15,8 @@ local function forget(upload)
   if not call('HGET', N .. 'module:' .. upload, 'uses') then call('UNLINK', N .. 'module:' .. upload) end
 end
 
-if step == 'abandon' then
-  if is_complete == 0 then forget(digest) end -- else another client may be about to deploy it
+if step == 'abandon' or step == 'discard' then
+  if is_complete == 0 or step == 'discard' then forget(digest) end -- else another client may be about to deploy it
   return 'DONE'
 end
 if step == 'finish' then

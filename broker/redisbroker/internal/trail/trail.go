@@ -42,15 +42,32 @@ func (t *Trail) home(ctx context.Context, path string) (string, error) {
 	return broker.ParsePath(path).Entity, nil
 }
 
+// isOfDeletedPlugin keeps the last errors of a template's plugin, which are stored with a delay, from a later plugin of its name.
+func (t *Trail) isOfDeletedPlugin(queue string, s *broker.Step) bool {
+	known := t.dir.Now()
+	if e, exists := known.Queue(queue); exists {
+		return e.IsPlugin && s.At.UnixMilli() < e.Created
+	}
+	_, matches := known.TemplateFor(queue)
+	return matches
+}
+
 // KeepSteps implements broker.Trail.
 func (t *Trail) KeepSteps(ctx context.Context, steps []broker.Step) error {
 	// XADD trims either by count or by age, so calls alternate between the two.
 	byAge := t.calls.Add(1)%2 == 0
 	written := map[string]bool{}
+	mayBeOfPlugin := func(s broker.Step) bool {
+		_, matches := t.dir.Now().TemplateFor(s.Queue)
+		return matches
+	}
+	if slices.ContainsFunc(steps, mayBeOfPlugin) {
+		_ = t.dir.Load(ctx) // for isOfDeletedPlugin; the writes report an outage
+	}
 	_, err := t.conn.Redis().Pipelined(ctx, func(pipe redis.Pipeliner) error {
 		for i := range steps {
 			queue, err := t.home(ctx, steps[i].Queue)
-			if err != nil {
+			if err != nil || t.isOfDeletedPlugin(queue, &steps[i]) {
 				continue // its queue is gone
 			}
 			text, err := json.Marshal(&steps[i])

@@ -19,6 +19,7 @@ const HeartbeatInterval = time.Second
 const (
 	heartbeatKeepAlive = 5 * time.Second // longest silence when nothing changes
 	heartbeatResync    = time.Minute     // all monitors are sent again, in case Redis lost them
+	removalMemory      = time.Hour       // for so long a resync repeats the removal of a monitor, which Redis may have regained with an earlier state
 	heartbeatTTL       = 15 * time.Second
 )
 
@@ -33,7 +34,7 @@ type heartbeat struct {
 
 	mu         sync.Mutex                      // guards the fields below
 	published  map[string]broker.MonitorReport // by queue
-	listed     map[string]bool                 // the queues that the broker may list for this host
+	listed     map[string]time.Time            // the queues that the broker may list for this host, and since when it should not
 	lastResync time.Time
 	lastSent   time.Time
 	failing    bool // the last attempt failed and was logged
@@ -88,7 +89,7 @@ func (b *heartbeat) publish(ctx context.Context, now time.Time) {
 	r := broker.HostReport{Name: b.name}
 	monitors, removed := b.monitors(), maps.Clone(b.listed)
 	for _, info := range monitors {
-		b.listed[info.Queue] = true
+		b.listed[info.Queue] = time.Time{}
 		delete(removed, info.Queue)
 		m := newMonitorReport(&info)
 		if b.amend != nil {
@@ -99,6 +100,7 @@ func (b *heartbeat) publish(ctx context.Context, now time.Time) {
 			r.Monitors = append(r.Monitors, m)
 		}
 	}
+	maps.DeleteFunc(removed, func(_ string, since time.Time) bool { return !since.IsZero() && !resync })
 	r.Removed = slices.Sorted(maps.Keys(removed))
 	if len(r.Monitors)+len(r.Removed) == 0 && now.Sub(b.lastSent) < heartbeatKeepAlive {
 		return
@@ -117,7 +119,11 @@ func (b *heartbeat) publish(ctx context.Context, now time.Time) {
 		b.published[m.Queue] = m
 	}
 	for _, queue := range r.Removed {
-		delete(b.listed, queue)
+		if since := b.listed[queue]; since.IsZero() {
+			b.listed[queue] = now
+		} else if now.Sub(since) > removalMemory {
+			delete(b.listed, queue)
+		}
 		delete(b.published, queue)
 	}
 	b.failing, b.lastSent = false, now

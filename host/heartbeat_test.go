@@ -48,12 +48,14 @@ func (idleRunner) Close(context.Context) error             { return nil }
 // recordedHosts records the number of monitors in each heartbeat.
 type recordedHosts struct {
 	broker.Hosts
-	sizes []int
-	err   error
+	sizes    []int
+	removals int
+	err      error
 }
 
 func (r *recordedHosts) PublishHost(_ context.Context, h broker.HostReport, _ time.Duration) error {
 	r.sizes = append(r.sizes, len(h.Monitors))
+	r.removals += len(h.Removed)
 	return r.err
 }
 
@@ -84,4 +86,13 @@ func TestHeartbeatsCarryOnlyChanges(t *testing.T) {
 	expect("failure", heartbeatKeepAlive, 0)
 	hosts.err = nil
 	expect("after a failure", HeartbeatInterval, 2)
+	h.heartbeat.monitors = func() []MonitorInfo { return h.Monitors()[1:] }
+	expect("a removal", HeartbeatInterval, 0)
+	expect("no further change", HeartbeatInterval)
+	for range 3 {
+		expect("resync", 2*removalMemory, 1)
+	}
+	if hosts.removals != 2 {
+		t.Errorf("the removal was sent %d times, want it repeated by one resync", hosts.removals)
+	}
 }

@@ -33,7 +33,7 @@ func newHost(cfg Config) *Host {
 	}
 	h.restorer = restorer{define: cfg.Restore, onRestored: h.poller.pollNow, log: cfg.Log, limitedLog: h.limitedLog, requests: newSignal()}
 	h.heartbeat = heartbeat{
-		hosts: cfg.Hosts, name: cfg.Name, monitors: h.Monitors, amend: cfg.Report, log: cfg.Log, requested: newSignal(), listed: map[string]bool{},
+		hosts: cfg.Hosts, name: cfg.Name, monitors: h.Monitors, amend: cfg.Report, log: cfg.Log, requested: newSignal(), listed: map[string]time.Time{},
 	}
 	for i := range cfg.Plugins {
 		m := h.newMonitor(&cfg.Plugins[i], nil)

@@ -3,6 +3,7 @@ package config
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -185,10 +186,48 @@ func (f *File) templateWarnings() (warnings []string) {
 	for i := range f.PluginTemplates {
 		t := &f.PluginTemplates[i]
 		warnings = append(warnings, f.anyPlugin(i).unexpandedVariables(0)...)
-		if t.Database() != "" {
-			warnings = append(warnings, fmt.Sprintf("%s:%d: all plugins of the template %q share database %s, and can read and change each other's rows",
-				f.name, f.line(templatesKey, i, "capabilities"), t.Name, t.Database()))
+		for j, grant := range t.Capabilities {
+			if way := f.indirectWay(grant); way != "" {
+				warnings = append(warnings, fmt.Sprintf("%s:%d: %s lets one plugin of the template %q reach another, since %s; narrow the grant",
+					f.name, f.line(templatesKey, i, "capabilities", j), grant, t.Name, way))
+			}
 		}
 	}
 	return warnings
+}
+
+// indirectWay says how a grant leads to the queue of a template's plugin through other entities, or returns "".
+func (f *File) indirectWay(grant string) string {
+	if grant == string(guest.ToService)+"*" {
+		return "it covers any service that a plugin's queue has or gets"
+	}
+	next := map[string][]string{} // by the name of a queue or topic: where its messages can go
+	for i := range f.Queues {
+		next[f.Queues[i].Name] = []string{f.Queues[i].ForwardTo, f.Queues[i].ForwardDeadTo}
+	}
+	for _, t := range f.Topics {
+		for i := range t.Subscriptions {
+			next[t.Name] = append(next[t.Name], t.Subscriptions[i].ForwardTo, t.Subscriptions[i].ForwardDeadTo)
+		}
+	}
+	grants := func(kind guest.Capability, name string) bool {
+		return guest.Capability(grant).Grants(kind + guest.Capability(name))
+	}
+	reached := slices.DeleteFunc(slices.Sorted(maps.Keys(next)), func(name string) bool { return !grants(guest.ToQueue, name) && !grants(guest.ToTopic, name) })
+	for _, s := range f.Services {
+		if name := "service " + s.Name; grants(guest.ToService, s.Name) {
+			reached, next[name] = append(reached, name), []string{s.Queue}
+		}
+	}
+	for i := 0; i < len(reached); i++ {
+		for _, to := range next[reached[i]] {
+			if to != "" && templateReachedBy(f.PluginTemplates, to) != "" && next[to] == nil {
+				return fmt.Sprintf("%s leads to the queue %s", reached[i], to)
+			}
+			if !slices.Contains(reached, to) {
+				reached = append(reached, to)
+			}
+		}
+	}
+	return ""
 }

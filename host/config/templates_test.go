@@ -68,6 +68,27 @@ func TestATemplateIsBoundedWithNoSetting(t *testing.T) {
 	}
 }
 
+func TestAnIndirectWayToAnotherPluginGetsAWarning(t *testing.T) {
+	const entities = `
+databases: [{name: d, url: "env:D"}]
+queues: [{name: plain}, {name: loop, forward_dead_letters_to: plain}, {name: far, forward_to: near}, {name: near, forward_to: t-b}, {name: dead, forward_dead_letters_to: t-b}]
+topics: [{name: news, subscriptions: [{name: s, forward_to: far}]}]
+services: [{name: own, queue: t-b}, {name: desk, queue: plain}]
+`
+	for grant, want := range map[string]string{
+		"queue:far": "near leads to the queue t-b", "queue:d*": "dead leads to", "topic:news": "near leads to", "service:*": "any service", "service:o*": "service own leads to",
+		"queue:plain": "", "queue:loop": "", "service:desk": "", "database:d": "",
+	} {
+		f, err := Parse("f.yaml", fmt.Appendf(nil, `%splugin_templates: [{name: "t-*", capabilities: [%q]}]`, entities, grant))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := strings.Join(f.Warnings(), "\n"); !strings.Contains(got, want) || (got == "") != (want == "") {
+			t.Errorf("%s: got %q, want %q", grant, got, want)
+		}
+	}
+}
+
 func TestARemoteDocumentKeepsOnlyTheDefinitionOfATemplate(t *testing.T) {
 	f, err := ParseEntities("request", []byte(`plugin_templates: [{name: "t-*", max_plugins: 3, secret_key: "file:/etc/key"}]`))
 	if err != nil || f.PluginTemplates[0].SecretKey != nil || *f.PluginTemplates[0].MaxPlugins != 3 || len(f.Warnings()) != 1 {

@@ -14,14 +14,15 @@ import (
 // what the Go runtime holds, and an estimate for code. New instances and growth wait for room, but one attempt can always proceed.
 // It is safe for concurrent use.
 type Budget struct {
-	// Log gets one warning if the budget is too small to hold. It may be nil, and must be set before the budget is used.
+	// Log gets one warning if the budget is too small to hold, and one if the cache does not fit the CPU.
+	// It may be nil, and must be set before the budget is used.
 	Log *slog.Logger
 
 	// IsDefault marks a budget that nobody chose. It makes attempts wait like any other, but lowers no default limit and rejects no module.
 	// It must be set before the budget is used.
 	IsDefault bool
 
-	warned, warnedOfDefault atomic.Bool
+	warned, warnedOfDefault, warnedOfCache atomic.Bool
 
 	waiting      atomic.Int64 // attempts that wait for memory
 	recycled     atomic.Int64 // resident bytes of recycled memories that no instance counts

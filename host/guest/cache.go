@@ -28,8 +28,12 @@ func (c *sharedCode) compileCached(ctx context.Context, o *Options) (cached bool
 	if folder := c.folder.Load(); folder != nil {
 		dir = *folder
 		markUsed(dir)
-		if err := c.loadCached(ctx, dir, o); err == nil || ctx.Err() != nil || errors.Is(err, ErrCompileLimit) {
+		err := c.loadCached(ctx, dir, o)
+		if err == nil || ctx.Err() != nil || errors.Is(err, ErrCompileLimit) {
 			return err == nil, err
+		}
+		if b := o.Budget; !errors.Is(err, errNotCached) && b != nil && b.Log != nil && !b.warnedOfCache.Swap(true) {
+			b.Log.Warn("the cache has machine code for a CPU with other features, so this host compiles again; fill it on the same kind of machine", "plugin", o.Name)
 		}
 		pruneCacheIfDue(c.key.cacheDir)
 	}

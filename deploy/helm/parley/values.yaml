@@ -40,9 +40,8 @@ envFrom: []
 # An existing Secret of the type kubernetes.io/dockerconfigjson, for oci:// sources in a private registry.
 registrySecret: ""
 
-# A volume for pulled and compiled modules. {emptyDir: {}} outlasts a container; {persistentVolumeClaim: {claimName: NAME}}, with
-# ReadWriteMany, also a pod. Hosts run the machine code in it, so let nothing else write to it.
-# Without one, large modules are compiled in the host's own process, and only an estimate limits that.
+# A volume for pulled and compiled modules. The default is an emptyDir, which outlasts a container; {persistentVolumeClaim: {claimName: NAME}},
+# with ReadWriteMany, also outlasts a pod. Hosts run the machine code in it, so let nothing else write to it.
 cache: {}
 
 # For the pods of hosts and hooks. Sidecars start before Parley and stop after it; their securityContext defaults to Parley's.

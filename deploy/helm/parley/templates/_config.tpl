@@ -11,6 +11,8 @@
 {{- if .Values.cache -}}
 {{- /* Volumes belong to root, and fsGroup makes them writable for a group. */ -}}
 {{- $host = mergeOverwrite $host (dict "cache" "/cache" "trust_cache" true) -}}
+{{- else if include "parley.hasDefaultCache" . -}}
+{{- $host = mergeOverwrite $host (dict "trust_cache" true) -}}
 {{- end -}}
 {{- printf "%s\nhost: %s\n" .Values.config (toRawJson $host) -}}
 {{- end -}}
@@ -119,4 +121,10 @@ binaryData:
   {{ quote $name }}: {{ nospace $base64 | quote }}
   {{- end }}
 {{- end }}
+{{- end -}}
+
+{{/* Without cache or host.cache, the image's default cache folder is an emptyDir. XDG_CACHE_HOME in a derived image still comes first. */}}
+{{- define "parley.hasDefaultCache" -}}
+{{- $host := (include "parley.merged" . | fromJson).host -}}
+{{- if not (or .Values.cache (hasKey $host "cache") (hasKey $host "trust_cache")) }}true{{ end -}}
 {{- end -}}

@@ -29,6 +29,8 @@ volumes:
   {{- if $v.cache }}
   {{- /* A hook must not wait for a claim that the hosts hold. */}}
   - {{ set (deepCopy (.cache | default (dict "emptyDir" dict))) "name" "cache" | toRawJson }}
+  {{- else if include "parley.hasDefaultCache" .root }}
+  - {name: default-cache, emptyDir: {}}
   {{- end }}
   {{- range $v.extraVolumes }}
   - {{ toRawJson . }}
@@ -52,6 +54,8 @@ volumeMounts:
   {{- end }}
   {{- if $v.cache }}
   - {name: cache, mountPath: /cache}
+  {{- else if include "parley.hasDefaultCache" . }}
+  - {name: default-cache, mountPath: /.cache}
   {{- end }}
   {{- range $v.extraVolumeMounts }}
   - {{ toRawJson . }}

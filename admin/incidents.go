@@ -30,6 +30,7 @@ const (
 	runbookParked       = "A workflow is parked"
 	runbookPinned       = "A pinned version cannot be loaded"
 	runbookReload       = "A reload failed"
+	runbookLostDeploys  = "Redis has lost a deploy"
 	runbookHostsDiffer  = "Hosts have different config files"
 	runbookTelemetry    = "Telemetry is dropped"
 	runbookHostLost     = "A host was lost"

@@ -93,7 +93,38 @@ func harmOf(d api.HostDifference) int {
 	return 0
 }
 
+// lostDeployIncidents goes by the host that knows of the most.
+func lostDeployIncidents(hosts []hostsettings.Report) (list incidentList) {
+	var lost hostsettings.LostDeploys
+	for i := range hosts {
+		if hosts[i].LostDeploys.Count > lost.Count {
+			lost = hosts[i].LostDeploys
+		}
+	}
+	var steps []string
+	for _, l := range lost.First {
+		switch {
+		case l.HasVersion && l.Digest == "":
+			steps = append(steps, "deploy "+l.Plugin+" and set its values")
+		case l.HasVersion:
+			steps = append(steps, "deploy version "+broker.ShortDigest(l.Digest)+" of "+l.Plugin)
+		}
+		if l.HasValues {
+			steps = append(steps, "set the values of "+l.Plugin)
+		}
+	}
+	if more := lost.Count - len(lost.First); more > 0 {
+		steps = append(steps, "do the same for "+english.Plural(more, "more plugin"))
+	}
+	if lost.Count > 0 {
+		list.add(api.HealthFailing, runbookLostDeploys, "Redis has lost changes of "+english.Plural(lost.Count, "plugin"),
+			"It went back to an earlier state, so hosts may run an outdated version, different ones or none", asDeployer+strings.Join(steps, ", ")+" again")
+	}
+	return list
+}
+
 func hostIncidents(hosts []hostsettings.Report) (list incidentList) {
+	list = lostDeployIncidents(hosts)
 	if failed := hostsettings.FailedReloads(hosts); len(failed) > 0 {
 		list.add(api.HealthFailing, runbookReload, "A reload failed", "The config file was rejected on "+someOf(failed)+", which keeps its previous config",
 			"fix the error that its log names, and reload it; a restart would fail")

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"parley/admin"
+	"parley/broker"
 	"parley/host/config"
 	"parley/host/deploy"
 	"parley/server/httpapi"
@@ -95,7 +96,12 @@ func (s *Server) webhooks(ctx context.Context, f *config.File) ([]httpapi.Webhoo
 	targets := append(f.QueueNames(), topicNames(f)...)
 	for i, w := range f.Webhooks {
 		hasHandler := slices.ContainsFunc(s.opt.Handlers, func(h Handler) bool { return h.Queue == w.Queue }) // then it will be created
-		if err := s.requireQueue(ctx, f, w.Queue, targets, "webhooks", i, "queue"); err != nil && !hasHandler {
+		err := s.requireQueue(ctx, f, w.Queue, targets, "webhooks", i, "queue")
+		_, isOfTemplate := s.broker.TemplatePlugins().TemplateFor(w.Queue) // then a token can delete it
+		isOfTemplate = isOfTemplate || slices.ContainsFunc(f.PluginTemplates, func(t config.PluginTemplate) bool { return broker.PluginTemplate{Name: t.Name}.Matches(w.Queue) })
+		if isOfTemplate && err != nil {
+			s.log.Warn("a webhook is unavailable until its plugin is deployed", slog.String("webhook", w.Name), slog.String("plugin", w.Queue))
+		} else if err != nil && !hasHandler {
 			return nil, err
 		}
 		all[i] = httpapi.Webhook{Name: w.Name, Queue: w.Queue, Deduplicate: w.Deduplicate, KeepHeaders: stated(w.KeepHeaders), Status: stated(w.Status), Signing: httpapi.Signing{
@@ -107,7 +113,7 @@ func (s *Server) webhooks(ctx context.Context, f *config.File) ([]httpapi.Webhoo
 		if w.Signal != nil {
 			all[i].Signal = &httpapi.WebhookSignal{Name: w.Signal.Name, Job: w.Signal.Job, Wait: time.Duration(stated(w.Signal.Wait))}
 		}
-		var err error
+		all[i].MayLackQueue = isOfTemplate
 		if all[i].Signing.Secrets, err = s.readWebhookSecrets(f, i); err != nil {
 			return nil, err
 		}

@@ -44,6 +44,7 @@ func isRegularFile(path string) bool {
 // configDiff is what a reload changes.
 type configDiff struct {
 	added, changed, removed []string // names of plugins
+	templates               []string // those that are added, changed or removed
 	webhooks, definitions   bool
 	replaces                int64 // the revision that the file may roll back: none above those that this host has seen
 }
@@ -75,12 +76,22 @@ func diffConfigs(old, next loadedConfig) configDiff {
 		d.removed = append(d.removed, name)
 	}
 	slices.Sort(d.removed)
+	for _, pair := range [][2]*config.File{{old.file, next.file}, {next.file, old.file}} {
+		for _, t := range pair[0].PluginTemplates {
+			isSame := func(other config.PluginTemplate) bool { return other.Name == t.Name && reflect.DeepEqual(other, t) }
+			if !slices.ContainsFunc(pair[1].PluginTemplates, isSame) && !slices.Contains(d.templates, t.Name) {
+				d.templates = append(d.templates, t.Name)
+			}
+		}
+	}
 	return d
 }
 
 func (d *configDiff) hasPlugins() bool { return len(d.added)+len(d.changed)+len(d.removed) > 0 }
 
-func (d *configDiff) isEmpty() bool { return !d.hasPlugins() && !d.webhooks && !d.definitions }
+func (d *configDiff) isEmpty() bool {
+	return !d.hasPlugins() && !d.webhooks && !d.definitions && len(d.templates) == 0
+}
 
 // loads reports whether a plugin must be loaded, and stops whether its running version must stop.
 func (d *configDiff) loads(plugin string) bool {

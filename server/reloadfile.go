@@ -39,7 +39,8 @@ func (s *Server) reloadFile(ctx context.Context) error {
 			return err
 		}
 		s.log.Info("the config file was reloaded", slog.Any("added", newNameList(diff.added)), slog.Any("changed", newNameList(diff.changed)),
-			slog.Any("removed", newNameList(diff.removed)), slog.Bool("webhooks_changed", diff.webhooks), slog.Bool("definitions_applied", !s.opt.NoApply))
+			slog.Any("removed", newNameList(diff.removed)), slog.Any("templates", newNameList(diff.templates)),
+			slog.Bool("webhooks_changed", diff.webhooks), slog.Bool("definitions_applied", !s.opt.NoApply))
 	} else {
 		s.resources.adopt(s.resources.newSet(f)) // its errors then have the right line numbers
 	}

@@ -27,6 +27,8 @@ type resources struct {
 	circuits chan broker.CircuitChange
 	broker   atomic.Pointer[redisbroker.Broker] // nil until connected, which is after modules are loaded
 
+	onDemand sync.Map // has the *pluginResources of each loaded plugin of a template
+
 	mu      sync.Mutex   // guards current, and the plugins of every set
 	current *resourceSet // of the running plugins
 }
@@ -44,6 +46,9 @@ func (r *resources) closeBreakers() {
 	defer r.mu.Unlock()
 	for _, own := range r.current.plugins {
 		own.client.CloseBreakers()
+	}
+	for own := range r.onDemand.Range {
+		own.(*pluginResources).client.CloseBreakers()
 	}
 }
 

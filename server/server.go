@@ -13,6 +13,7 @@ import (
 	"parley/broker/redisbroker"
 	"parley/client"
 	"parley/host"
+	"parley/host/config"
 	"parley/host/deploy"
 	"parley/host/guest"
 	"parley/host/postgres"
@@ -53,8 +54,12 @@ type Server struct {
 	host       *host.Host
 	recorder   *activity.Recorder
 	settings   publishedSettings
+	deploys    *deployMemory
+
+	runningFile atomic.Pointer[config.File] // set with the settings, for readers that cannot wait for a reload
 
 	templates       atomic.Pointer[templates.Set] // of the running config file
+	cacheCheck      sync.Once
 	templateHost    *templates.Host
 	fencedDatabases []int // indexes of those that a template has been granted; guarded by reloading
 	resealNow       chan struct{}

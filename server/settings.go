@@ -43,12 +43,14 @@ func (s *Server) checkEnvironment(ctx context.Context) error {
 
 // publishSettings announces that the host now runs f.
 func (s *Server) publishSettings(ctx context.Context, f *config.File) {
+	s.runningFile.Store(f)
 	report := hostsettings.Of(f)
 	report.Redis, report.Templates = hostsettings.RedisID(s.opt.Redis.URL), s.describeTemplates()
 	// That of the start, so that hosts which reload a file with new environments can be restarted into one of them, one by one.
 	report.Environment = hostsettings.EnvironmentOf(s.opt.Config)
 	s.settings.mu.Lock()
 	report.Started, report.Peers = cmp.Or(s.settings.report.Started, time.Now()), s.settings.report.Peers
+	report.LostDeploys = s.settings.report.LostDeploys
 	s.settings.report = report
 	s.settings.mu.Unlock()
 	s.sendSettings(ctx)

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"log/slog"
+	"os"
 	"slices"
 	"time"
 
@@ -42,9 +44,11 @@ func (s *Server) readTemplates(f *config.File) (set templates.Set, err error) {
 
 // startTemplates comes before the host is announced.
 func (s *Server) startTemplates(context.Context) error {
+	s.deploys = newDeployMemory()
+	s.tasks = append(s.tasks, s.watchDeploys)
 	s.templateHost = &templates.Host{
 		Plugins: s.broker.TemplatePlugins().Names, Waker: s.broker, Sweeper: s.broker, Budget: s.resources.budget,
-		Open: s.openTemplatePlugin, FlushLogs: s.recorder.Flush,
+		Open: s.openTemplatePlugin, FlushLogs: s.recorder.Flush, Changed: s.deploys.noteChange,
 	}
 	s.resealNow = make(chan struct{}, 1)
 	s.tasks = append(s.tasks, s.tendSecrets)
@@ -73,7 +77,20 @@ func (s *Server) reloadTemplates(ctx context.Context) error {
 func (s *Server) serveTemplates(set templates.Set) {
 	s.templates.Store(&set)
 	s.fenceTemplates(set)
+	if len(set) > 0 {
+		s.cacheCheck.Do(s.warnOfMissingCache)
+	}
 	s.plugins.ServeTemplates(s.templateHost, set)
+}
+
+// warnOfMissingCache is for a host with templates, which loads a plugin whenever that wakes up.
+func (s *Server) warnOfMissingCache() {
+	if dir := deploy.CacheDir(s.opt.Config.Host.Cache); dir != "" && os.MkdirAll(dir, 0o700) == nil {
+		if probe, err := os.MkdirTemp(dir, "*.tmp"); err == nil && os.Remove(probe) == nil {
+			return
+		}
+	}
+	s.log.Warn("this host cannot write to a cache, so it compiles a template's plugin each time that wakes up; set host.cache to a writable folder")
 }
 
 // fenceTemplates puts every queue behind the recovery fence of a template's database. A plugin that is not loaded may still have receipts there.
@@ -83,6 +100,8 @@ func (s *Server) fenceTemplates(set templates.Set) {
 		if err == nil && !slices.Contains(s.fencedDatabases, i) {
 			s.databases[i].ConfinedInbox(postgres.InboxOptions{}, "*", nil) // it closes with the database
 			s.fencedDatabases = append(s.fencedDatabases, i)
+			s.log.Warn("all plugins of a template share its database, and can read and change each other's rows",
+				slog.String("template", t.Entry().Name), slog.String("database", t.Entry().Database()))
 		}
 	}
 }
@@ -90,7 +109,11 @@ func (s *Server) fenceTemplates(set templates.Set) {
 // openTemplatePlugin implements templates.Host.Open. The secrets stay out of the host's redactor, where one plugin's could garble the logs of all.
 func (s *Server) openTemplatePlugin(p *config.Plugin, secrets map[string]string) templates.Resources {
 	own := &pluginResources{entry: p, secrets: guest.NewSecrets(secrets), client: s.resources.newClient(p)}
-	r := templates.Resources{Provide: s.resources.provider(own), Close: own.close}
+	s.resources.onDemand.Store(own, nil)
+	r := templates.Resources{Provide: s.resources.provider(own), Close: func() {
+		s.resources.onDemand.Delete(own)
+		own.close()
+	}}
 	if i, err := s.opt.Config.FindDatabase(p.Database()); err == nil {
 		own.inbox = s.databases[i].ConfinedInbox(deploy.InboxOptions(p), "*", nil) // as in fenceTemplates, so that a load does not change the fence
 		r.Database = own.inbox

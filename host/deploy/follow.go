@@ -63,6 +63,9 @@ func (mgr *Manager) follow(ctx context.Context, allStarted func()) {
 	defer watch.Wait()
 	watch.Go(func() {
 		_ = mgr.store.WatchDeployments(ctx, func(plugin string) {
+			if served := mgr.demand.served.Load(); served != nil {
+				served.Changed(plugin)
+			}
 			if mgr.demand.templateFor(plugin) != nil {
 				mgr.demand.announced.add(plugin)
 			}
@@ -199,6 +202,7 @@ func (mgr *Manager) followOne(ctx context.Context, v *pluginState, d broker.Depl
 	if t := v.trial; t != nil && d.Revision < t.number { // a trial's number is the revision that began it
 		mgr.Log.Warn("Redis has no record of the trial of a plugin version; the trial ends", slog.String("plugin", v.name), slog.String("sha256", t.next.Digest()))
 	}
+	v.pinned.forgetDropped(v.deployment.Load(), &d)
 	mgr.deliver(ctx, v, d)
 	if v.trial != nil {
 		notify(v.trial.updated)

@@ -33,8 +33,24 @@ type Report struct {
 
 	Templates []Template `json:"templates,omitempty"` // only from a running host
 
+	LostDeploys LostDeploys `json:"lost_deploys,omitzero"`
+
 	// Sections has the stated keys by section, such as "host" or "plugin worker". It is nil for a host that publishes none.
 	Sections map[string]Section `json:"sections"`
+}
+
+// LostDeploys are the plugins whose deployments a host has seen go back, since Redis has lost writes.
+type LostDeploys struct {
+	Count int          `json:"count"`
+	First []LostDeploy `json:"first"`
+}
+
+// LostDeploy is what one plugin has lost.
+type LostDeploy struct {
+	Plugin     string `json:"plugin"`
+	HasVersion bool   `json:"has_version"`
+	Digest     string `json:"digest"` // of that version; "" if the host has not read it
+	HasValues  bool   `json:"has_values"`
 }
 
 // Section maps dotted keys to their values. Free text may hold a credential, so it is hashed.

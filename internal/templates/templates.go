@@ -91,6 +91,8 @@ type Host struct {
 	Budget  *guest.Budget
 	// Open returns the resources of one plugin.
 	Open func(entry *config.Plugin, secrets map[string]string) Resources
+	// Changed is called as broker.Deployments.WatchDeployments calls its argument.
+	Changed func(plugin string)
 	// FlushLogs returns when the logs and statistics of a plugin's ended attempts are stored.
 	FlushLogs func(ctx context.Context, plugin string)
 }

@@ -44,6 +44,8 @@ type Webhook struct {
 	// Type is the type of its messages. With TypeFromEvent, that is each delivery's event instead.
 	Type          string
 	TypeFromEvent bool
+	// MayLackQueue has a delivery get 503 instead of 404 while Queue does not exist, so that its sender retries.
+	MayLackQueue bool
 }
 
 var errNoWebhook = newProblem(http.StatusNotFound, "WebhookNotFound", "this host has no webhook with that name")
@@ -199,7 +201,11 @@ func (h *Handler) storeDelivery(ctx context.Context, c *call, hook *endpoint, de
 	}
 	addTraceContext(c.r.Header, &m)
 	asSender := admin.WithPrincipal(ctx, api.Principal{Name: hook.Name, Role: api.RoleSend}) // its signature is the delivery's authority
-	return h.store(asSender, c, hook.Queue, opt, m)
+	sent, err := h.store(asSender, c, hook.Queue, opt, m)
+	if hook.MayLackQueue && errors.Is(err, broker.ErrUnknownEntity) {
+		err = newProblem(http.StatusServiceUnavailable, broker.ErrUnknownEntity.Reason, "the plugin of this webhook does not exist; retry when it has been deployed")
+	}
+	return sent, err
 }
 
 // SignWebhook returns the headers with which a webhook's sender would deliver body. It is for tests, so it rejects an event that the webhook

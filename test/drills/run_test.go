@@ -170,6 +170,7 @@ func TestEveryAlertAndEverySectionOfTheRunbookHasADrill(t *testing.T) {
 		"The diagnosis is incomplete":      true, // it takes millions of conversations, so package admin tests it
 		"A plugin leaks or floods the log": true, // by TestCarelessNeighbours
 		"Timers are late":                  true, // a symptom of "Redis rejects writes", whose drill raises its alert
+		"Redis has lost a deploy":          true, // it has no alert, so package server tests it
 	}
 	for _, d := range drills {
 		if sections[d.section] == "" || len(d.alerts) == 0 {

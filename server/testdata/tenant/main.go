@@ -30,6 +30,13 @@ func handle(u *sdk.Unit) error {
 	case "peek":
 		_, err := u.Peek(target, 0, 1)
 		return err
+	case "call": // it fails with the answer
+		resp, err := u.HTTP(sdk.Request{URL: target})
+		if err != nil {
+			return err
+		}
+		u.Log(sdk.Info, string(resp.Body))
+		return errors.New(string(resp.Body))
 	case "sender":
 		return u.Send("results", sdk.Outgoing{Body: []byte(m.Property("parley.plugin"))})
 	case "leak":

@@ -61,6 +61,11 @@ func (s *Server) nameServices(f *config.File) {
 			byQueue[p.Queue] = p.ServiceName
 		}
 	}
+	for i := range f.PluginTemplates {
+		if t := &f.PluginTemplates[i]; t.ServiceName != "" {
+			byQueue[t.Name] = t.ServiceName
+		}
+	}
 	s.telemetry.NameServices(byQueue)
 }
 

@@ -28,7 +28,7 @@ func TestTheSpansOfATemplatesPluginHaveItsWaitAndNoSecret(t *testing.T) {
 	api := httptest.NewServer(http.NotFoundHandler())
 	defer api.Close()
 	yaml := fmt.Sprintf(`{name: f, host: {cache: CACHE}, queues: [{name: results}], plugin_templates: [
-  {name: "t-*", secret_key: 'env:FIRST', trace_paths: on, queue: {max_delivery_count: 1}, capabilities: ["queue:results", "http:%s"]}]}`, api.URL)
+  {name: "t-*", secret_key: 'env:FIRST', trace_paths: on, service_name: customers, queue: {max_delivery_count: 1}, capabilities: ["queue:results", "http:%s"]}]}`, api.URL)
 	x := newTemplateRig(t, yaml)
 	const secret = "hunter2 / ä"
 	x.setSecret("t-a", secret)
@@ -57,7 +57,7 @@ func TestTheSpansOfATemplatesPluginHaveItsWaitAndNoSecret(t *testing.T) {
 
 	var texts []string
 	for _, s := range spans.GetSpans() {
-		texts = append(texts, s.Name, s.Status.Description)
+		texts = append(texts, s.Name, s.Status.Description, s.Resource.String())
 		attributes := s.Attributes
 		for _, e := range s.Events {
 			attributes = append(attributes, e.Attributes...)
@@ -74,7 +74,7 @@ func TestTheSpansOfATemplatesPluginHaveItsWaitAndNoSecret(t *testing.T) {
 		}
 	}
 	all := strings.Join(texts, "\n")
-	for _, want := range []string{"log ***", "stdout ***", "span ***", "panic ***", "url.path=/bot***/send\n", "parley.queue.wait.duration="} {
+	for _, want := range []string{"log ***", "stdout ***", "span ***", "panic ***", "url.path=/bot***/send\n", "parley.queue.wait.duration=", "service.name=customers"} {
 		if !strings.Contains(all, want) {
 			t.Errorf("no span has %q", want)
 		}

@@ -1,6 +1,8 @@
 package tracing
 
 import (
+	"cmp"
+
 	"go.opentelemetry.io/otel/log"
 	"go.opentelemetry.io/otel/sdk/resource"
 
@@ -13,7 +15,7 @@ type service struct {
 	logger log.Logger // nil unless Parley exports log records itself
 }
 
-// NameServices gives the plugins of these queues their own service.name, in spans and log records. It replaces the names of an earlier call.
+// NameServices gives the plugins of these queues, or of these results of Options.GroupOf, their own service.name, in spans and log records. It replaces the names of an earlier call.
 func (t *Telemetry) NameServices(byQueue map[string]string) {
 	if t.res == nil {
 		return
@@ -34,10 +36,14 @@ func (t *Telemetry) NameServices(byQueue map[string]string) {
 
 // serviceOf returns the service of the plugin on queue. Its fields are nil if that has no name of its own.
 func (t *Telemetry) serviceOf(queue string) service {
-	if services := t.services.Load(); services != nil {
-		return (*services)[queue]
+	services := t.services.Load()
+	if services == nil || len(*services) == 0 {
+		return service{}
 	}
-	return service{}
+	if t.opt.GroupOf != nil {
+		queue = cmp.Or(t.opt.GroupOf(queue), queue)
+	}
+	return (*services)[queue]
 }
 
 // resource returns the resource of the attempt's spans, or nil for the host's.

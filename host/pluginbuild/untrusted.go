@@ -48,7 +48,12 @@ func (l untrustedLimits) compile(ctx context.Context, dir string) ([]byte, strin
 	}
 	b := untrustedBuild{l, resolved}
 	var report Report
-	code, err := b.copyAndCompile(ctx, dir, &report)
+	limited, cancel := context.WithTimeout(ctx, l.time)
+	defer cancel()
+	code, err := b.copyAndCompile(limited, dir, &report)
+	if err != nil && limited.Err() != nil && ctx.Err() == nil {
+		err = fmt.Errorf("plugin folder %s: the build took longer than %v, the limit of --untrusted; import less, or deploy a prebuilt module", dir, l.time)
+	}
 	withOwnName := strings.NewReplacer(b.folder(), filepath.Clean(dir), b.temp, "..")
 	if err = invalid(ctx, err); errors.Is(err, broker.ErrInvalid) {
 		text := err.Error()
@@ -95,11 +100,9 @@ func (b untrustedBuild) compileSources(ctx context.Context, dir string, report *
 	if err != nil {
 		return nil, err
 	}
-	limited, cancel := context.WithTimeout(ctx, b.time)
-	defer cancel()
 	out := filepath.Join(node.dir, "plugin.wasm")
-	if err := node.run(limited, script, dir, scriptEntry(dir), out); err != nil {
-		return nil, fmt.Errorf("plugin folder %s does not compile: %s", dir, b.explain(limited, err))
+	if err := node.run(ctx, script, dir, scriptEntry(dir), out); err != nil {
+		return nil, fmt.Errorf("plugin folder %s does not compile: %s", dir, b.explain(err))
 	}
 	warning, _ := os.ReadFile(filepath.Join(node.dir, warningFile)) // most builds write none
 	report.Warning = string(warning)
@@ -107,15 +110,14 @@ func (b untrustedBuild) compileSources(ctx context.Context, dir string, report *
 }
 
 // explain passes on only the build script's own errors, since a crash prints paths of this machine.
-func (b untrustedBuild) explain(limited context.Context, err error) string {
+func (b untrustedBuild) explain(err error) string {
 	mistakes, isMistake := scriptMistakes(err)
 	switch {
-	case limited.Err() != nil:
-		return fmt.Sprintf("the build took longer than %v, the limit of --untrusted; import less, or deploy a prebuilt module", b.time)
 	case !isMistake:
 		return fmt.Sprintf("the build crashed, or needed more than %d MiB of memory, the limit of --untrusted; import less, or deploy a prebuilt module", b.memory>>20)
 	case strings.Contains(mistakes, "Could not resolve") || strings.Contains(mistakes, "cannot find the package"):
-		return mistakes + "; with --untrusted, nothing outside the folder exists"
+		// A plain npm install would run the folder's scripts.
+		return strings.ReplaceAll(mistakes, "run npm install in the plugin folder", "have its author include node_modules, or run npm install --ignore-scripts where there are no secrets") + "; with --untrusted, nothing outside the folder exists"
 	}
 	return mistakes
 }

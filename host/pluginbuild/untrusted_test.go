@@ -5,11 +5,13 @@ package pluginbuild
 import (
 	"bytes"
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 
 	"parley/broker"
 )
@@ -124,7 +126,7 @@ func wantLimit(t *testing.T, limits untrustedLimits, dir, says string) {
 func TestUntrustedInputIsLimited(t *testing.T) {
 	t.Parallel()
 	dir := folder(t, texts{"a": "", "b": ""})
-	wantLimit(t, untrustedLimits{entries: 1}, dir, "more than 1 files")
+	wantLimit(t, untrustedLimits{entries: 1, time: time.Hour}, dir, "more than 1 files")
 	if err := os.Truncate(filepath.Join(dir, "b"), defaultUntrustedLimits.bytes+1); err != nil {
 		t.Fatal(err)
 	}
@@ -133,4 +135,23 @@ func TestUntrustedInputIsLimited(t *testing.T) {
 		t.Fatal(err)
 	}
 	wantLimit(t, defaultUntrustedLimits, dir, "a pipe is neither a file nor a folder")
+	wantLimit(t, untrustedLimits{entries: 9}, dir, "took longer than 0s")
+	wantLimit(t, defaultUntrustedLimits, folder(t, texts{strings.Repeat("d/", maxUntrustedDepth) + "a": ""}), "more than 64 deep")
+}
+
+func TestAPatternThroughLinksEnds(t *testing.T) {
+	t.Parallel()
+	w := wayOut{texts{"plugin.yaml": manifestOf + "module: m.wasm\nfiles: ['*/*/*/x']", "m.wasm": emptyModule}, texts{}, "search more than"}
+	for i := range 100 {
+		w.links[fmt.Sprint("link", i)] = "."
+	}
+	w.check(t, w.create(t))
+}
+
+func TestAnUntrustedFolderIsNoLink(t *testing.T) {
+	t.Parallel()
+	w := wayOut{links: texts{"plugin": "../lib"}, says: "it is a link"}
+	dir := filepath.Join(w.create(t), "plugin")
+	w.check(t, dir)
+	w.check(t, dir+"/")
 }

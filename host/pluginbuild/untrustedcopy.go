@@ -7,8 +7,13 @@ import (
 	"io"
 	"io/fs"
 	"os"
+	"path/filepath"
+	"strings"
 	"syscall"
 )
+
+// maxUntrustedDepth bounds the cost of a file, since os.Root walks each path from the top.
+const maxUntrustedDepth = 64
 
 // folderCopy copies an untrusted folder. Both sides are an os.Root, which no path or link can leave.
 type folderCopy struct {
@@ -22,6 +27,9 @@ type folderCopy struct {
 // copyFolder makes a copy that has only files, folders, and links to those.
 func (l untrustedLimits) copyFolder(ctx context.Context, from, to string) (err error) {
 	c := folderCopy{limits: l}
+	if info, err := os.Lstat(filepath.Clean(from)); err == nil && info.Mode().Type() == fs.ModeSymlink {
+		return errors.New("it is a link, which --untrusted does not follow; name the folder itself")
+	}
 	if c.from, err = os.OpenRoot(from); err != nil {
 		return fmt.Errorf("it cannot be opened as a folder: %w", errors.Unwrap(err))
 	}
@@ -53,6 +61,8 @@ func (c *folderCopy) add(name string, entry fs.DirEntry) error {
 	switch {
 	case c.entries > c.limits.entries:
 		return fmt.Errorf("it has more than %d files and folders, the limit of --untrusted; remove what the plugin does not import, as with npm prune --omit=dev", c.limits.entries)
+	case strings.Count(name, "/") >= maxUntrustedDepth:
+		return fmt.Errorf("it has folders more than %d deep, the limit of --untrusted; remove %.100s", maxUntrustedDepth, name)
 	case entry.IsDir() && entry.Name() == ".git":
 		return fs.SkipDir
 	case entry.IsDir():

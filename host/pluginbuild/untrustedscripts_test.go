@@ -67,6 +67,8 @@ func TestAnUntrustedScriptReachesNothingOutside(t *testing.T) {
 			}
 		})
 	}
+	uninstalled := wayOut{files: texts{"handler.ts": `import "ms";` + logging("1")}, says: "npm install --ignore-scripts"}
+	uninstalled.check(t, uninstalled.create(t))
 	ofToolchain := wayOut{files: texts{"handler.ts": logging(`require("` + buildScript(toolchain, "abi.json") + `")`)}, says: "outside the plugin's folder"}
 	ofToolchain.check(t, ofToolchain.create(t))
 }

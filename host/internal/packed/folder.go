@@ -53,6 +53,31 @@ type collector struct {
 	entries map[string]Entry
 	bytes   int64
 	visited []string
+	steps   int // names that were listed or added
+}
+
+// maxSteps bounds the search. Through links to a folder, a few names and a pattern of several * can reach any number of paths.
+const maxSteps = 300_000
+
+var errTooManySteps = fmt.Errorf("the patterns of files search more than %d paths; list the folders that the plugin reads, or remove links to folders", maxSteps)
+
+// countingFS counts what a glob lists, and lists nothing once that is too much.
+type countingFS struct {
+	fs.FS
+	steps *int
+}
+
+// Stat implements fs.StatFS. Without it, fs.Stat would open the file, which blocks on a pipe.
+func (c countingFS) Stat(name string) (fs.FileInfo, error) { return fs.Stat(c.FS, name) }
+
+// ReadDir implements fs.ReadDirFS.
+func (c countingFS) ReadDir(name string) ([]fs.DirEntry, error) {
+	if *c.steps > maxSteps {
+		return nil, errTooManySteps
+	}
+	listed, err := fs.ReadDir(c.FS, name)
+	*c.steps += 1 + len(listed)
+	return listed, err
 }
 
 func (c *collector) onDisk(name string) string {
@@ -63,8 +88,11 @@ func (c *collector) addMatches(pattern string) error {
 	matches := []string{pattern}
 	if _, err := os.Lstat(c.onDisk(pattern)); err != nil {
 		c.visited = append(c.visited, c.onDisk(pattern))
-		matches, _ = fs.Glob(os.DirFS(c.root), pattern) // an invalid pattern matches nothing
+		matches, _ = fs.Glob(countingFS{os.DirFS(c.root), &c.steps}, pattern) // an invalid pattern matches nothing
 		matches = slices.DeleteFunc(matches, func(name string) bool { return isHidden(name) && !isHidden(pattern) })
+	}
+	if c.steps > maxSteps {
+		return errTooManySteps
 	}
 	if len(matches) == 0 {
 		return fmt.Errorf("nothing in the plugin's folder matches %s; create it, or remove it from the list", pattern)
@@ -118,6 +146,10 @@ func namesHidden(pattern string, parts []string, i int) bool {
 func (c *collector) add(name string, enclosing []string) error {
 	if err := checkPath(name); err != nil {
 		return err
+	}
+	c.steps++
+	if c.steps > maxSteps {
+		return errTooManySteps
 	}
 	c.visited = append(c.visited, c.onDisk(name))
 	target, err := filepath.EvalSymlinks(c.onDisk(name))

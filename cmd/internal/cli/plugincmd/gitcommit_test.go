@@ -28,6 +28,7 @@ func TestLabellingAVersionRunsNoCommandOfTheRepository(t *testing.T) {
 		"a new file":             {`touch p/new`, "-dirty"},
 		"an excluded file":       {`touch p/new; echo new > .git/info/exclude`, ""},
 		"modes that are ignored": {`git config core.filemode false; chmod +x p/m.wasm`, ""},
+		"local attributes":       {`echo '* text eol=crlf' > .git/info/attributes; printf '1\r\n' > p/m.wasm; git add p; touch -t 200101010000 p/m.wasm`, ""},
 		"a split index":          {`git update-index --split-index`, ""},
 		"a linked worktree":      {`mv .git ../main; git -C ../main config core.bare true; rm -r p; git -C ../main worktree add -q --detach "$PWD"`, ""},
 		"a shallow clone":        {`git commit -q --allow-empty -m 2; git clone -q --depth 1 "file://$PWD" ../c; rm -rf .git; mv ../c/.git .`, ""},

@@ -30,7 +30,7 @@ type checkout struct {
 // openCheckout reads the repository at root with commands that look at neither files nor objects. The caller must call close.
 func openCheckout(ctx context.Context, root string) (*checkout, error) {
 	c := &checkout{root: root}
-	listed, err := c.git(ctx, "rev-parse", "--git-path", "index", "--git-path", "objects", "--git-path", "info/exclude")
+	listed, err := c.git(ctx, "rev-parse", "--git-path", "index", "--git-path", "objects", "--git-path", "info")
 	if err != nil {
 		return nil, err
 	}
@@ -43,7 +43,7 @@ func openCheckout(ctx context.Context, root string) (*checkout, error) {
 			paths[i] = filepath.Join(root, path)
 		}
 	}
-	index, objects, excludes := paths[0], paths[1], paths[2]
+	index, objects, info := paths[0], paths[1], paths[2]
 	c.commit, _ = c.git(ctx, "rev-parse", "--verify", "--quiet", "HEAD")        // it fails if there is none
 	settings, _ := c.git(ctx, "config", "--null", "--get-regexp", fileSettings) // so does this
 	if c.gitDir, err = os.MkdirTemp("", "parley-git-"); err != nil {
@@ -52,14 +52,14 @@ func openCheckout(ctx context.Context, root string) (*checkout, error) {
 	c.env = []string{
 		"GIT_DIR=" + c.gitDir, "GIT_COMMON_DIR=" + c.gitDir, "GIT_WORK_TREE=" + root, "GIT_INDEX_FILE=" + index, "GIT_OBJECT_DIRECTORY=" + objects,
 	}
-	if err := c.fillGitDir(settings, index, excludes); err != nil {
+	if err := c.fillGitDir(settings, index, info); err != nil {
 		c.close()
 		return nil, err
 	}
 	return c, nil
 }
 
-func (c *checkout) fillGitDir(settings, index, excludes string) error {
+func (c *checkout) fillGitDir(settings, index, info string) error {
 	text := ""
 	if len(c.commit) == 64 {
 		text = "[core]\nrepositoryformatversion = 1\n[extensions]\nobjectformat = sha256\n"
@@ -71,7 +71,9 @@ func (c *checkout) fillGitDir(settings, index, excludes string) error {
 		}
 	}
 	files := map[string][]byte{"config": []byte(text), "HEAD": []byte(c.commit + "\n")}
-	files["info/exclude"] = readGitFile(excludes)
+	for _, name := range []string{"exclude", "attributes"} { // an attribute can name a filter, but only the config says what that runs
+		files["info/"+name] = readGitFile(filepath.Join(info, name))
+	}
 	siblings, _ := os.ReadDir(filepath.Dir(index)) // git reports a folder that cannot be read
 	for _, file := range siblings {
 		if strings.HasPrefix(file.Name(), "sharedindex.") { // the other half of a split index

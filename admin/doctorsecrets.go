@@ -40,6 +40,7 @@ func secretFindings(info *redisbroker.NamespaceInfo) (findings []api.Finding) {
 	}
 	f := api.Finding{Check: "secrets", Level: api.LevelOK, Value: fmt.Sprintf("%d stored, checked with the keys of %s", stored, english.Plural(checked, "live host"))}
 	if checked == 0 {
+		f.Value = fmt.Sprintf("%d stored, and no live host has keys to check them with", stored)
 		f.Advice = "parley doctor -f FILE checks them with the keys of a config file"
 	}
 	return []api.Finding{f}

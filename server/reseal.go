@@ -72,7 +72,7 @@ func (s *Server) keyStatuses(ctx context.Context, set templates.Set) (map[*templ
 		if len(t.Keys) > 1 {
 			status = s.rotate(ctx, t, hostsettings.TemplatesFor(hosts, t.Entry().Name), deployments)
 		}
-		if lost := templates.Unreadable(t.Entry().Name, t.Keys.Public(), deployments); lost != "" {
+		if lost := t.Keys.Unreadable(t.Entry().Name, deployments); lost != "" {
 			status = keyStatus{slog.LevelError, "the template's keys cannot open " + lost, templates.Remedy}
 		}
 		if status.message != "" {

@@ -3,6 +3,8 @@ package cli
 import (
 	"strings"
 	"testing"
+
+	"parley/broker"
 )
 
 func TestChecksCountTheStoredSecretsThatTheirKeysCannotOpen(t *testing.T) {
@@ -39,7 +41,17 @@ func TestChecksCountTheStoredSecretsThatTheirKeysCannotOpen(t *testing.T) {
 	if r := h.must("doctor"); !strings.Contains(r.out, "3 stored, checked with the keys of 1 live host") {
 		t.Errorf("got %+v", r)
 	}
+	misspelt := writeFile(t, "f.yaml", `{name: f, plugin_templates: [{name: "tt-*", secret_key: `+wrong+`}]}`)
+	wantContains(t, h.run("doctor", "-f", misspelt).err, "no template of the file matches "+unreadable)
 	host.end()
+	b := h.openAdmin().Client().Broker()
+	was, _ := b.Deployment(t.Context(), "t-b")
+	damaged, sealed := was, was.Own.Secrets["A"]
+	damaged.Own = &broker.OwnValues{Stamp: "damaged", Secrets: map[string][]byte{"A": sealed[:len(sealed)-1]}}
+	if _, err := b.ChangeDeployment(t.Context(), was, damaged); err != nil {
+		t.Fatal(err)
+	}
+	wantContains(t, h.run("doctor", "-f", fileWith("secret_key: "+right)).err, "1 stored secret of 1 plugin (t-b)")
 	h.cli.start("serve", "-f", fileWith("secret_key: "+wrong)).ready()
 	want(h.run("doctor"), true)
 }

@@ -2,6 +2,7 @@ package cmdutil
 
 import (
 	"context"
+	"slices"
 	"strings"
 
 	"parley/broker"
@@ -11,8 +12,8 @@ import (
 )
 
 // UnreadableSecrets describes the stored secrets of templates' plugins that the keys of f cannot open, or returns "". It reads only the keys of
-// templates that have such secrets.
-func (s *Settings) UnreadableSecrets(ctx context.Context, a *remote.UseCases, f *config.File) (string, error) {
+// templates that have such secrets, and warns of the secrets of other templates.
+func (s *Settings) UnreadableSecrets(ctx context.Context, a *remote.UseCases, f *config.File, warn func(string, ...any)) (string, error) {
 	if len(f.PluginTemplates) == 0 {
 		return "", nil
 	}
@@ -23,7 +24,7 @@ func (s *Settings) UnreadableSecrets(ctx context.Context, a *remote.UseCases, f 
 	var withSecrets []broker.Deployment
 	for i := range plugins {
 		name := plugins[i].Plugin
-		if templateOf(f, name) < 0 {
+		if plugins[i].Template == "" && templateOf(f, name) < 0 {
 			continue
 		}
 		d, err := a.Deployment(ctx, name)
@@ -34,6 +35,10 @@ func (s *Settings) UnreadableSecrets(ctx context.Context, a *remote.UseCases, f 
 			withSecrets = append(withSecrets, d)
 		}
 	}
+	ofOthers := slices.DeleteFunc(slices.Clone(withSecrets), func(d broker.Deployment) bool { return templateOf(f, d.Plugin) >= 0 })
+	if unchecked := templates.Unreadable("*", nil, ofOthers); unchecked != "" { // another file may have their template
+		warn("no template of the file matches " + unchecked + ", so those were not checked; if one should, correct its name")
+	}
 	var losses []string
 	for i := range f.PluginTemplates {
 		t, name := templates.Template{File: f, Index: i}, f.PluginTemplates[i].Name
@@ -43,7 +48,7 @@ func (s *Settings) UnreadableSecrets(ctx context.Context, a *remote.UseCases, f 
 		if err := t.ReadKeys(s.secretReader(f)); err != nil {
 			return "", err
 		}
-		if lost := templates.Unreadable(name, t.Keys.Public(), withSecrets); lost != "" {
+		if lost := t.Keys.Unreadable(name, withSecrets); lost != "" {
 			losses = append(losses, lost)
 		}
 	}

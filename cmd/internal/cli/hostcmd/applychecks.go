@@ -35,15 +35,7 @@ func (p *applying) rejectWarningsIfStrict() error {
 // check finds the mistakes in the file itself. It connects only to learn which versions its plugins would run.
 func (p *applying) check(cmd *cobra.Command, f *config.File, connect func() (*cmdutil.Link, error)) error {
 	p.warnings += len(p.Settings.DroppedFiles()) // every command prints those
-	warnings := f.Warnings()
-	if p.prune {
-		ofPrune, err := f.CheckPrune()
-		if err != nil {
-			return err
-		}
-		warnings = append(warnings, ofPrune...)
-	}
-	for _, text := range warnings {
+	for _, text := range f.Warnings() {
 		p.warn(text)
 	}
 	var direct *client.Client
@@ -75,7 +67,7 @@ func (p *applying) checkStoredSecrets(ctx context.Context, f *config.File, conne
 	if err != nil {
 		return nil // run reports it, after the file's own mistakes
 	}
-	lost, err := p.Settings.UnreadableSecrets(ctx, c.Admin, f)
+	lost, err := p.Settings.UnreadableSecrets(ctx, c.Admin, f, p.Out.Warn)
 	if lost != "" {
 		return cmdutil.Usagef("the keys of %s cannot open %s; %s", p.file, lost, templates.Remedy)
 	}

@@ -88,9 +88,9 @@ func (g commands) fileKeyFindings(ctx context.Context, f *config.File, opt cmdut
 	c, err := g.Conn.Link(ctx, opt)
 	if err == nil {
 		defer c.Close()
-		lost, err = g.Settings.UnreadableSecrets(ctx, c.Admin, f)
+		lost, err = g.Settings.UnreadableSecrets(ctx, c.Admin, f, g.Out.Warn)
 	}
-	finding := api.Finding{Check: "secrets with the file", Level: api.LevelOK, Value: "its keys open all that are stored"}
+	finding := api.Finding{Check: "secrets with the file", Level: api.LevelOK, Value: "its keys open all that are stored for its templates"}
 	switch {
 	case err != nil: // often a variable that only hosts have
 		finding.Level, finding.Value, finding.Advice = api.LevelWarning, "unknown", "it could not be checked: "+err.Error()

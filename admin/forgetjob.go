@@ -48,7 +48,7 @@ func (a *Admin) forgetJob(ctx context.Context, ref api.JobRef, needsDialogs bool
 	if err != nil {
 		return api.ForgottenJobs{}, err
 	}
-	ofDialogs = append(ofDialogs, links.unknown...)
+	ofDialogs = append(ofDialogs, slices.Compact(links.unknown)...)
 	if links.unread != nil {
 		ofDialogs = append(ofDialogs, "any children and archived dialogs remain, because the job could not be read: "+sharedText(links.unread))
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 
+	"parley/api"
 	"parley/broker"
 	"parley/host/config"
 	"parley/internal/hostsettings"
@@ -32,17 +33,16 @@ func (a *Admin) ParseDefinitions(ctx context.Context, document []byte, prune boo
 	case prune && f.Name == "":
 		return defs, nil, broker.ErrInvalid.With("pruning needs the key name, which says whose earlier definitions may be removed")
 	}
-	if prune {
-		if warnings, err = f.CheckPrune(); err != nil {
-			return defs, nil, err
-		}
-	}
 	defs, err = a.ResolveDefinitions(ctx, f)
-	defs.Origin.Prune = prune
-	warnings = append(warnings, f.Warnings()...)
-	if known, err := a.broker.Defined(ctx); err == nil {
-		warnings = append(warnings, ineffective.Settings(ctx, f, &known, a.Hosts, a.Workers)...)
+	if err != nil {
+		return defs, nil, err
 	}
+	defs.Origin.Prune = prune
+	known, err := a.broker.Defined(ctx)
+	if err == nil && prune {
+		err = f.CheckPrune(&known, func() ([]api.Change, error) { return a.PreviewApply(ctx, defs) })
+	}
+	warnings = append(f.Warnings(), ineffective.Settings(ctx, f, &known, a.Hosts, a.Workers)...)
 	if environment == "" && len(f.Environments) > 0 {
 		warnings = append(warnings, "the key environments is not applied, because no host of this namespace runs with --env")
 	}

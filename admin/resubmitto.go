@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"parley/api"
 	"parley/broker"
@@ -62,14 +63,30 @@ func (a *Admin) checkKeepsAll(ctx context.Context, target string) error {
 			return err
 		case q.Topic != nil && hop == 0:
 			return broker.ErrInvalid.With("%q is a topic, which would drop the dead letters that no subscription takes: resubmit to a queue", target)
-		case q.Topic != nil:
-			return broker.ErrInvalid.With("%q forwards to the topic %q, which would drop the dead letters that no subscription takes: resubmit to another queue", target, queue)
+		case q.Subscription != nil && hop == 0:
+			return broker.ErrSubscriptionSend.With("%s gets only what its topic gets: resubmit to a queue", target)
 		case hop > 0 && (q.DetectDuplicates || q.Jobs.On()):
 			return broker.ErrInvalid.With("%q forwards to %q, which would drop the dead letters whose ids it takes for duplicates: resubmit to that queue directly", target, queue)
+		case q.Topic != nil:
+			return a.checkTopicTakesAll(ctx, target, &q)
 		}
 		queue = q.ForwardTo
 	}
 	return nil
+}
+
+// checkTopicTakesAll accepts a topic that has a subscription for every message.
+func (a *Admin) checkTopicTakesAll(ctx context.Context, target string, topic *broker.QueueSettings) error {
+	defined, err := a.broker.Defined(ctx)
+	takesAll := func(q broker.QueueSettings) bool {
+		of, _, isSubscription := broker.SplitSubscription(q.Name)
+		return isSubscription && of == topic.Name && q.ForwardTo == "" &&
+			slices.ContainsFunc(q.Subscription.Rules, func(r broker.Rule) bool { return r.SQL == "" && len(r.Correlation) == 0 })
+	}
+	if err != nil || topic.Topic.Unrouted != "" || slices.ContainsFunc(defined.Queues, takesAll) {
+		return err
+	}
+	return broker.ErrInvalid.With("%q forwards to the topic %q, which would drop the dead letters that no subscription takes: resubmit to another queue", target, topic.Name)
 }
 
 func (a *Admin) moveDeadLetter(ctx context.Context, path string, queueCreated, seq int64, to string) (broker.Receipt, error) {

@@ -294,6 +294,6 @@ func TestForgettingAWorkflowNamesTheDialogsFromBeforeItsRestart(t *testing.T) {
 		ref := d.start(orderOf("o-"+rounds, "lovelace", rounds))
 		redistest.Eventually(t, ref.ID+" completes", func() bool { return must(d.client.Job(d.ctx, ref)).Status == broker.JobCompleted })
 		left := fmt.Sprint(must(d.admin.ForgetJob(d.ctx, ref)).Left)
-		d.equal(left, strings.Contains(left, "held dialogs before it restarted"), heldDialog)
+		d.equal(left, strings.Count(left, "held dialogs before it restarted") == 1, heldDialog)
 	}
 }

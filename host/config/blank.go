@@ -3,10 +3,12 @@ package config
 import (
 	"fmt"
 	"reflect"
+	"slices"
 	"strings"
 
 	"go.yaml.in/yaml/v3"
 
+	"parley/api"
 	"parley/broker"
 )
 
@@ -29,18 +31,51 @@ func (d *decoder) noteBlank(p pair, field reflect.StructField) {
 	d.blanks = append(d.blanks, fmt.Sprintf("%s:%d: %s is blank, so %s; give it a value, or remove the key if that is intended", d.name, p.key.Line, p.name, consequence))
 }
 
-// CheckPrune rejects a prune by a file without any list of entities, such as one that a failed command has left empty. The warnings are for
-// a blank list of queues or topics, whose removal loses messages.
-func (f *File) CheckPrune() (warnings []string, err error) {
+// CheckPrune rejects a prune that a damaged file would cause, such as one that a failed command has left empty. Queues, topics, subscriptions and
+// templates are not removed by a list that is blank, nor by a file without entities unless it says queues: []. preview returns what the prune would change.
+func (f *File) CheckPrune(known *broker.Definitions, preview func() ([]api.Change, error)) error {
+	const teardown = "%s defines no entities, so a prune would remove %s; restore the file, or write queues: [] if that is intended"
 	lists := *f
 	lists.StorageFormat = nil
 	if lists.Empty() {
-		return nil, broker.ErrInvalid.With("%s defines no entities, so a prune would remove all that it defined earlier; restore the file, or write queues: [] if that is intended", f.name)
+		return broker.ErrInvalid.With(teardown, f.name, "all that it defined earlier")
 	}
-	for _, key := range []string{"queues", "topics"} {
-		if list := f.node([]any{key}); list != nil && unaliased(list).Tag == "!!null" {
-			warnings = append(warnings, fmt.Sprintf("%s:%d: %s is blank, so the prune removes all %[3]s that this file defined earlier; write %[3]s: [] if that is intended", f.name, f.line(key), key))
+	changes, err := preview()
+	if err != nil {
+		return err
+	}
+	entities := len(f.MessageTypes) + len(f.Contracts) + len(f.Queues) + len(f.Topics) + len(f.Services) + len(f.Priorities) + len(f.Notify) +
+		len(f.Schedules) + len(f.PluginTemplates)
+	isTopic := map[string]bool{}
+	for i := range known.Queues {
+		isTopic[known.Queues[i].Name] = known.Queues[i].Topic != nil
+	}
+	for _, change := range changes {
+		removed := broker.Ref{Kind: broker.EntityKind(change.Kind), Name: change.Name}
+		if change.Action != broker.ActionRemove || removed.Kind != broker.KindQueue && removed.Kind != broker.KindPluginTemplate {
+			continue
+		}
+		path := f.listOf(removed, isTopic[removed.Name])
+		switch list := f.node(path); {
+		case list != nil && unaliased(list).Tag == "!!null":
+			return refuse(f.name, f.line(path...), "%s is blank, so a prune would remove %s; restore the list, or write %[1]s: [] if that is intended", path[len(path)-1], removed)
+		case list == nil && entities == 0 && f.Queues == nil:
+			return broker.ErrInvalid.With(teardown, f.name, removed)
 		}
 	}
-	return warnings, nil
+	return nil
+}
+
+// listOf returns the path of the list that would define a template, queue, topic or subscription.
+func (f *File) listOf(r broker.Ref, isTopic bool) []any {
+	topic, _, isSubscription := broker.SplitSubscription(r.Name)
+	switch i := slices.IndexFunc(f.Topics, func(t Topic) bool { return t.Name == topic }); {
+	case r.Kind == broker.KindPluginTemplate:
+		return []any{templatesKey}
+	case isSubscription && i >= 0:
+		return []any{"topics", i, "subscriptions"}
+	case isSubscription || isTopic:
+		return []any{"topics"}
+	}
+	return []any{"queues"}
 }

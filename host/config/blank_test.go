@@ -22,6 +22,7 @@ func TestABlankKeyWarnsIfItsAbsenceIsDangerous(t *testing.T) {
 		"plugin_templates: [{name: t-*, queue: {rate_limit: }}]":               "rate_limit is blank",
 		"databases: [{name: d, url: 'env:D', outbox: on, outbox_queues: }]":    "outbox_queues is blank",
 		"environments: {prod: {host: {require_signature: }}}":                  "require_signature is blank",
+		"environments: {prod: }":                                               "environment prod is blank",
 		"environments: {prod: {}, other: {host: {require_signature: }}}":       "",
 		"plugins:\nqueues:\nhost: {drain: , api: {tls_cert: '', tls_key: ''}}": "",
 		"queues: [{name: q, lock_duration: , forward_to: ''}]":                 "",

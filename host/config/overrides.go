@@ -39,7 +39,9 @@ func (f *File) selectEnvironment() error {
 		if err != nil {
 			return err
 		}
-		if e.name == f.Environment {
+		if e.name == f.Environment && unaliased(e.value).Tag == "!!null" {
+			d.slips = append(d.slips, fmt.Sprintf("%s:%d: environment %s is blank, so it has the namespace and Redis of the top level; write %[3]s: {} if that is intended", f.name, e.key.Line, e.name))
+		} else if e.name == f.Environment {
 			f.root = merged
 		}
 	}

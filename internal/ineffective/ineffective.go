@@ -4,6 +4,7 @@ package ineffective
 import (
 	"context"
 	"fmt"
+	"slices"
 	"sync"
 
 	"parley/api"
@@ -24,11 +25,18 @@ func Settings(ctx context.Context, f *config.File, known *broker.Definitions, ho
 		hasService[s.Queue] = true
 	}
 	for i := range f.Plugins {
-		hasPlugin[f.Plugins[i].Queue] = true
+		hasPlugin[broker.EntityName(f.Plugins[i].Queue)] = true
 	}
 	consumed := sync.OnceValue(func() map[string]bool { return consumedQueues(ctx, hosts, workers) })
-	for i := range f.Queues {
-		q := &f.Queues[i]
+	queues := slices.Clone(f.Queues)
+	for _, topic := range f.Topics {
+		for _, s := range topic.Subscriptions {
+			s.Name = broker.FormatSubscriptionPath(topic.Name, s.Name)
+			queues = append(queues, s.Queue)
+		}
+	}
+	for i := range queues {
+		q := &queues[i]
 		if q.Jobs != nil || hasService[q.Name] { // workflows and services hold dialogs, and send
 			continue
 		}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"net/http"
+	"strings"
 	"time"
 
 	"parley/api"
@@ -94,7 +95,7 @@ func (h *Handler) dialogRoutes() {
 		})
 	add(g, "POST"+dialog+"/move", route{id: "moveDialog", summary: "Move a side to another conversation group", need: api.PermissionManage, scope: scopeDialog},
 		func(ctx context.Context, c *call, in *body[moveDialogRequest]) (api.Endpoint, error) {
-			return h.admin.MoveDialog(ctx, api.MoveDialogRequest{Handle: c.handle(), Group: in.Body.Group, Wait: api.DefaultGroupWait})
+			return h.admin.MoveDialog(ctx, api.MoveDialogRequest{Handle: c.handle(), Group: strings.ToLower(in.Body.Group), Wait: api.DefaultGroupWait})
 		})
 }
 
@@ -127,7 +128,7 @@ func (h *Handler) call(ctx context.Context, c *call, in *callInput) (*api.Messag
 
 func (h *Handler) beginDialog(ctx context.Context, _ *call, in *body[beginDialogRequest]) (api.Endpoint, error) {
 	req := &in.Body
-	return h.admin.BeginDialog(ctx, api.BeginDialogRequest{From: req.From, To: req.To, Contract: req.Contract, Group: req.Group, Lifetime: req.Lifetime.Value})
+	return h.admin.BeginDialog(ctx, api.BeginDialogRequest{From: req.From, To: req.To, Contract: req.Contract, Group: strings.ToLower(req.Group), Lifetime: req.Lifetime.Value})
 }
 
 func (h *Handler) listDialogs(ctx context.Context, c *call, in *dialogsInput) (page[api.Endpoint], error) {

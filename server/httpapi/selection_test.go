@@ -100,9 +100,9 @@ func TestADocumentThatDefinesNothingPrunesNothing(t *testing.T) {
 	x := newRig(t, httpapi.Options{})
 	x.want(200, "POST /v1/apply", "{name: own, queues: [{name: kept}]}")
 	x.rejects(422, "InvalidValue", "defines no entities", "POST /v1/apply?prune=true", "{name: own, storage_format: 4}")
-	warnings := x.want(200, "POST /v1/plan?prune=true", "name: own\nqueues:\ntopics: []").get("warnings")
-	warnings += x.want(200, "POST /v1/plan", "{name: own, queues: [{name: kept, retention: on}]}").get("warnings")
-	if !strings.Contains(warnings, "queues is blank") || !strings.Contains(warnings, "keeps nothing") {
+	x.rejects(422, "InvalidValue", "queues is blank", "POST /v1/apply?prune=true", "name: own\nqueues:\ntopics: []")
+	warnings := x.want(200, "POST /v1/plan", "{name: own, queues: [{name: kept, retention: on}]}").get("warnings")
+	if !strings.Contains(warnings, "keeps nothing") {
 		t.Errorf("the warnings are %s", warnings)
 	}
 	x.want(200, "GET /v1/queues/kept", "")

@@ -20,7 +20,7 @@ import (
 )
 
 // handMade matches a string that ends in a command, so that a name is appended, or has a formatting verb in one.
-var handMade = regexp.MustCompile(`(^|[ (])parley( [a-z][a-z-]*){1,2}( --[a-z-]+)? (%[sqv\[]|$)`)
+var handMade = regexp.MustCompile(`(^|[ (])parley( [a-z][a-z-]*){1,2}( --[a-z-]+)? (['"]?%[sqv\[]|['"]?$)`)
 
 // advisedPatterns returns the patterns that the product gives to english.Command. It fails the test for a command that is built without that.
 func advisedPatterns(t *testing.T) (patterns []string) {

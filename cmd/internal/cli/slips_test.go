@@ -19,11 +19,20 @@ func TestAFileThatDefinesNothingPrunesNothing(t *testing.T) {
 		write(text)
 		s.refused(2, prune, "defines no entities", "queues: []")
 	}
-	write("queues:\nschedules: []")
-	wantContains(t, s.run(prune...).err, "queues is blank, so the prune removes all queues", "nothing was applied")
-	if got := s.names("queue", "queue", "list"); got != "q" {
-		t.Errorf("left is %q", got)
+	const queues, topics, templates = "queues: [{name: q}]\n", "topics: [{name: t, subscriptions: [{name: s}]}]\n", "plugin_templates: [{name: t-*}]\n"
+	write(queues + topics + templates + "schedules:")
+	s.must(prune...)
+	wantContains(t, s.run("apply", "-f", path, "-f", writeFile(t, "other.yaml", "queues: []"), "--prune", "--yes").err, "-f is given twice")
+	for text, want := range map[string]string{
+		"schedules: []": "defines no entities", "topics: []\nplugin_templates: []": "defines no entities", "queues:\n" + topics + templates: "queues is blank",
+		queues + "topics:\n" + templates: "topics is blank", queues + topics + "plugin_templates:": "plugin_templates is blank",
+		queues + templates + "topics:\n- name: t\n  subscriptions:": "subscriptions is blank",
+	} {
+		write(text)
+		s.refused(2, []string{"apply", "-f", path, "--prune", "--yes"}, want)
 	}
+	s.must("peek", "q")
+	s.must("peek", "t/Subscriptions/s")
 	write("queues: []\nplugins:")
 	if did := s.must(prune...).plan(t); !strings.Contains(did, "remove queue q") {
 		t.Errorf("a teardown did %s", did)
@@ -64,16 +73,38 @@ queues:
   - {name: once, requires_duplicate_detection: on}
   - {name: old, forward_to: new}
   - {name: new}
-topics: [{name: news, subscriptions: [{name: none, rules: []}]}]`)
+  - {name: safe, forward_to: all}
+topics: [{name: news, subscriptions: [{name: none, rules: []}]}, {name: all, subscriptions: [{name: s}]}]`)
 	s.must("send", "q", "--id", "m", "--body", "x")
 	s.must("send", "once", "--id", "m", "--body", "earlier")
 	s.must("message", "dead-letter", "q", "1")
-	for target, want := range map[string]string{"far": `the topic "news"`, "near": `the topic "news"`, "alias": "takes for duplicates"} {
+	for target, want := range map[string]string{"far": `the topic "news"`, "near": `the topic "news"`, "alias": "takes for duplicates", "all/Subscriptions/s": "its topic"} {
 		s.refused(2, []string{"deadletter", "resubmit", "q", "--all", "--yes", "--to", target}, want)
 	}
 	s.wantCount("q", "dead_letter", 1)
 	s.must("deadletter", "resubmit", "q", "1", "--to", "old")
-	s.wantCount("new", "ready", 1)
+	s.must("message", "dead-letter", "new", "1")
+	s.must("deadletter", "resubmit", "new", "1", "--to", "safe")
+	s.wantCount("all/Subscriptions/s", "ready", 1)
+}
+
+func TestAnEditLosesNoDeadLetterBehindAForward(t *testing.T) {
+	t.Parallel()
+	s := newCLI(t)
+	path, write := s.file("f.yaml")
+	for _, next := range []string{"news", "relay"} {
+		write("queues: [{name: q}]")
+		s.must("apply", "-f", path)
+		s.must("send", "q", "--body", "x")
+		seq := s.names("sequence_number", "peek", "q")
+		s.must("message", "dead-letter", "q", seq)
+		write(`{queues: [{name: q, forward_to: ` + next + `}, {name: relay, forward_to: news}], topics: [{name: news, subscriptions: [{name: s, rules: [{name: r, sql: "a = 'b'"}]}]}]}`)
+		s.must("apply", "-f", path)
+		s.refused(3, []string{"deadletter", "resubmit", "q", seq}, "no subscription")
+		s.refused(3, []string{"deadletter", "edit", "q", seq, "--body", "y"}, "no subscription")
+		s.must("deadletter", "edit", "q", seq, "--prop", "a=b")
+	}
+	s.wantCount("news/Subscriptions/s", "ready", 2)
 }
 
 func TestCommandsOnATopicNameTheDeadLettersOfItsSubscriptions(t *testing.T) {
@@ -138,6 +169,7 @@ func TestAHandleWorksInCapitals(t *testing.T) {
 	if got := s.names("body", "peek", "stock", "--handle", far) + s.names("body", "dialog", "receive", "--handle", far); got != "xx" {
 		t.Errorf("got %q", got)
 	}
+	s.must("dialog", "move", far, "--to-group", "00000000-0000-4000-8000-00000000000A")
 	s.must("dialog", "end", far)
 	s.refused(2, strings.Fields("peek web --retained --where a=1"), "--retained takes neither --from nor --where")
 }

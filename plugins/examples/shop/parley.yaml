@@ -24,7 +24,7 @@ services:
   - {name: Warehouse, queue: stock, contracts: [Reservation]}
 
 queues:
-  - {name: mail, max_size: 16MiB, on_full_target: wait}
+  - {name: mail, max_size: 16MiB}
   - {name: digest, max_size: 16MiB, on_full_target: wait}
   - name: stock
     max_size: 16MiB

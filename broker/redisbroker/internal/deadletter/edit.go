@@ -41,6 +41,9 @@ func (d *DeadLetters) EditMessage(ctx context.Context, path string, seq int64, m
 	if err := cmp.Or(unlocked(path, &list[0], &m), broker.CheckOutgoing(&m, e.Settings.MaxMessageSize)); err != nil {
 		return broker.Receipt{}, err
 	}
+	if err := d.checkEditArrives(ctx, path, &list[0], &m); err != nil {
+		return broker.Receipt{}, err
+	}
 	if list[0].Dead == nil {
 		why := "parley message edit took it out of its queue; edit it here, or resubmit it as it is"
 		if err := d.takeOut(ctx, path, seq, deadLetter, &broker.Settlement{Reason: broker.ReasonBeingEdited, Description: why}); err != nil {
@@ -57,6 +60,21 @@ func (d *DeadLetters) EditMessage(ctx context.Context, path string, seq int64, m
 		}
 	}
 	return d.replace(ctx, queue, seq, origin.Of(&list[0]).AddTo(&m), action)
+}
+
+// checkEditArrives rejects an edit whose result the queue would forward to where nothing takes it. The original could then no longer be resubmitted.
+func (d *DeadLetters) checkEditArrives(ctx context.Context, path string, old *broker.Message, m *broker.Outgoing) error {
+	to, err := d.destination(ctx, broker.ParsePath(path).Entity)
+	if broker.Unanswered(err) {
+		return err
+	}
+	if to == nil { // an edit is stored whatever the status of a queue
+		return nil
+	}
+	edited := *old
+	edited.SessionID, edited.Body, edited.Omitted = m.SessionID, m.Body, 0
+	edited.Properties, edited.PropertyTypes, edited.StandardProperties = m.Properties, m.PropertyTypes, m.StandardProperties
+	return d.wants(ctx, path, &edited, to)
 }
 
 // unlocked rejects an edit of old to m that changes a header that cannot be edited.

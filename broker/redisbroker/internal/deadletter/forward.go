@@ -8,8 +8,9 @@ import (
 	"parley/broker/redisbroker/internal/catalog"
 )
 
-// destination returns the queue that queue forwards to, queue itself if it is a topic, or nil. It returns an error if the destination would
-// dead-letter every resubmitted message again. A destination that is off is no error, since it accepts them later.
+// destination returns the topic in which the forwards of queue end, which may be itself, or else the queue that it forwards to, or nil.
+// It returns an error if the destination would dead-letter every resubmitted message again.
+// A destination that is off is no error, since it accepts them later.
 func (d *DeadLetters) destination(ctx context.Context, queue string) (*broker.QueueSettings, error) {
 	from, err := d.dir.QueueEntry(ctx, queue)
 	if err == nil && from.Settings.Topic != nil { // a topic's own rules decide whether it takes a message
@@ -30,7 +31,19 @@ func (d *DeadLetters) destination(ctx context.Context, queue string) (*broker.Qu
 	if status == broker.QueueDisabled || status == broker.QueueSendDisabled {
 		return nil, off(to, string(status), "the dead letters of "+queue+", which forwards, stay where they are")
 	}
-	return &e.Settings, d.conn.Fault("ask queue "+to, err)
+	if err != nil {
+		return nil, d.conn.Fault("ask queue "+to, err)
+	}
+	for far, hop := e, 1; far.Settings.ForwardTo != "" && hop < broker.MaxHops; hop++ { // only a topic at the end would drop them
+		if far, err = d.dir.QueueEntry(ctx, far.Settings.ForwardTo); errors.Is(err, broker.ErrUnknownEntity) {
+			break
+		} else if err != nil {
+			return nil, err
+		} else if far.Settings.Topic != nil {
+			return &far.Settings, nil
+		}
+	}
+	return &e.Settings, nil
 }
 
 // notForwarded is like stay, for the dead letters of a queue that may forward them to another one. The error may also mean that none can

@@ -54,7 +54,7 @@ func (g commands) begin() *cobra.Command {
 	f.StringVar(&d.From, "from", "", "initiating service")
 	f.StringVar(&d.To, "to", "", "target service; it need not exist yet")
 	f.StringVar(&d.Contract, "contract", "", "contract (default "+broker.ContractDefault+")")
-	f.StringVar(&d.Group, "group", "", "conversation group to join, a UUID (default: a new one)")
+	f.Var(cmdutil.HandleFlag{To: &d.Group}, "group", "conversation group to join, a UUID (default: a new one)")
 	f.StringVar(&lifetime, "lifetime", "", "maximum lifetime, such as 1h, 7d or forever (default "+strconv.Itoa(int(broker.DefaultLifetime.Hours())/24)+"d)")
 	return cmd
 }
@@ -159,7 +159,7 @@ to inspect messages without side effects.`,
 	f.IntVar(&req.Max, "top", 1, "maximum number of messages to receive")
 	f.Var(cmdutil.DurationFlag{To: &req.Wait}, "wait", "how long to wait for the first message (default: do not wait)")
 	f.Var(cmdutil.HandleFlag{To: &req.Conversation}, "handle", "only this conversation")
-	f.StringVar(&req.Group, "group", "", "only this conversation group, a UUID")
+	f.Var(cmdutil.HandleFlag{To: &req.Group}, "group", "only this conversation group, a UUID")
 	f.BoolVar(&rollback, "rollback", false, "roll back instead of committing; counts as a failed delivery")
 	return cmd
 }

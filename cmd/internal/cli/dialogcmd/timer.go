@@ -102,7 +102,7 @@ created if it does not exist. State stays with the old group.`,
 			return g.Out.Object(cmd, e, "handle", e.ConversationHandle, "group", e.ConversationGroupID)
 		}),
 	}
-	cmd.Flags().StringVar(&group, "to-group", "", "the conversation group, a UUID in lower case")
+	cmd.Flags().Var(cmdutil.HandleFlag{To: &group}, "to-group", "the conversation group, a UUID")
 	cmd.Flags().Var(cmdutil.DurationFlag{To: &wait}, "wait", "how long to wait for the conversation group lock")
 	return cmd
 }

@@ -36,9 +36,12 @@ asks for confirmation (or takes --yes) and removes those that no other file defi
 key, or else by its path. Without --allow-rollback, a file never overwrites settings from a higher revision.
 
 Hosts read plugins, webhooks, databases and host: only from their own file. A warning lists what the running hosts lack
-of those until they reload or restart. It is no error with --strict.`,
+of those until they reload or restart. It is no error with --strict, and neither is a setting that nothing uses yet.`,
 		Args: cmdutil.NoArgsButFile,
 		PreRunE: func(*cobra.Command, []string) error {
+			if p.prune && len(p.Settings.DroppedFiles()) > 0 {
+				return cmdutil.Usagef("-f is given twice, and --prune would remove what the other file defines: run one command for each")
+			}
 			if !p.prune || p.dryRun {
 				return nil
 			}
@@ -50,7 +53,7 @@ of those until they reload or restart. It is no error with --strict.`,
 	cmd.Flags().BoolVar(&p.dryRun, "dry-run", false, "print the plan and change nothing")
 	cmd.Flags().BoolVar(&p.prune, "prune", false, "remove entities that this file defined earlier and no longer lists")
 	cmd.Flags().BoolVar(&p.strict, "strict", false, "treat warnings about the file as errors: change nothing and exit with 2")
-	cmd.Flags().BoolVar(&p.checkPlugins, "check-plugins", false, "first load and start every plugin with its secrets, as serve would")
+	cmd.Flags().BoolVar(&p.checkPlugins, "check-plugins", false, "first start each plugin of the file with its secrets, as serve would, and open the stored secrets of templates' plugins")
 	cmd.Flags().BoolVar(&p.allowRollback, "allow-rollback", false, "replace a higher revision of this file, and return plugins to its earlier sources")
 	g.Settings.RegistryFlags(cmd.Flags())
 	p.sure.Flag(cmd)
@@ -115,6 +118,11 @@ func (p *applying) run(cmd *cobra.Command, _ []string) error {
 	defs.Origin.Prune = p.prune
 	if p.allowRollback {
 		defs.Origin.Replaces = math.MaxInt64
+	}
+	if p.prune {
+		if err := f.CheckPrune(&known, func() ([]api.Change, error) { return c.Admin.PreviewApply(cmd.Context(), defs) }); err != nil {
+			return err
+		}
 	}
 	changes, err := p.apply(cmd.Context(), c, defs)
 	if err != nil {

@@ -174,9 +174,9 @@ func (m *moduleFlags) module(ctx context.Context, out *term.Console, registries 
 	case err != nil:
 		return nil, cmdutil.Usagef("there is no %s", m.name())
 	case m.file != "" && info.IsDir():
-		return nil, cmdutil.Usagef("%s is a folder: build it with --dir %s", m.file, m.file)
+		return nil, cmdutil.Usagef("%s is a folder: build it with --dir %s", m.file, english.ShellWord(m.file))
 	case m.dir != "" && !info.IsDir():
-		return nil, cmdutil.Usagef("%s is not a folder: deploy a module with --file %s", m.dir, m.dir)
+		return nil, cmdutil.Usagef("%s is not a folder: deploy a module with --file %s", m.dir, english.ShellWord(m.dir))
 	case m.dir != "" && m.untrusted:
 		return buildModule(ctx, out, m.dir, true)
 	case m.dir != "":

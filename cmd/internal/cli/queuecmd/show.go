@@ -77,7 +77,7 @@ func writeNotes(cmd *cobra.Command, infos []broker.QueueInfo) error {
 		}
 		if n := q.Counts.TransferDeadLetter; n > 0 {
 			path := broker.FormatTransferDeadLetterPath(q.Name)
-			notes = append(notes, fmt.Sprintf("%s: %s; parley deadletter list '%s'", q.Name, english.Plural(n, "transfer dead letter"), path))
+			notes = append(notes, fmt.Sprintf("%s: %s; %s", q.Name, english.Plural(n, "transfer dead letter"), english.Command("deadletter list %s", path)))
 		}
 	}
 	return printNotes(cmd, notes)

@@ -89,6 +89,7 @@ var pluginFeatures = []pluginFeature{{
 	check: func(x *kindRig) {
 		result := x.request(module("2"), api.DeployRequest{})
 		x.require(strings.Contains(result.Incomplete, "parley plugin sign") && strings.HasSuffix(x.history("t-a"), "runs"), result)
+		x.require(!strings.Contains(result.Incomplete, "plugin set"), result)
 	},
 }, {
 	name: "canary",

@@ -15,6 +15,7 @@ import (
 	"parley/host/deploy"
 	"parley/host/guest"
 	"parley/host/postgres"
+	"parley/internal/english"
 	"parley/internal/hostsettings"
 	"parley/internal/templates"
 )
@@ -130,7 +131,8 @@ func (s *Server) checkTakenNames(ctx context.Context, f *config.File) error {
 	for i, p := range f.Plugins {
 		for _, name := range []string{p.Name, p.Queue} {
 			if created.Has(name) {
-				return f.Refuse(fmt.Errorf("%s is a template's plugin, which plugin %s would take over; rename that, or run parley plugin delete %[1]s", name, p.Name), "plugins", i)
+				return f.Refuse(fmt.Errorf("%s is a template's plugin, which plugin %s would take over; rename that, or run %s", name, p.Name,
+					english.Command("plugin delete %s", name)), "plugins", i)
 			}
 		}
 	}

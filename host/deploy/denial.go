@@ -1,6 +1,7 @@
 package deploy
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"slices"
@@ -10,6 +11,7 @@ import (
 	"parley/host/config"
 	"parley/host/guest"
 	"parley/host/manifest"
+	"parley/internal/english"
 	"parley/internal/templates"
 )
 
@@ -68,15 +70,15 @@ func templateRemedy(t *templates.Template, plugin string) func(guest.Capability)
 	return func(denied guest.Capability) string {
 		remedy := "the template " + t.Entry().Name + " must grant it"
 		if strings.HasPrefix(string(denied), string(guest.SecretOf)) {
-			remedy = "set it with parley plugin set " + plugin
+			remedy = "set it with " + english.Command("plugin set %s", plugin)
 		}
 		return remedy + ", and a " + manifest.File + " that lists capabilities must list it"
 	}
 }
 
 func withOwnValuesHint(err error, plugin string) error {
-	if err == nil {
-		return nil
+	if err == nil || errors.Is(err, broker.ErrUntrusted) {
+		return err
 	}
-	return broker.ErrInvalid.With("%s (a config value or secret for this plugin alone is set with parley plugin set %s)", errorText(err), plugin)
+	return broker.ErrInvalid.With("%s (a config value or secret for this plugin alone is set with %s)", errorText(err), english.Command("plugin set %s", plugin))
 }

@@ -149,12 +149,13 @@ func (p *pinnedVersions) warnOfOtherVersions(held []broker.HeldVersion, running 
 		return
 	}
 	log := p.mgr.Log.With(slog.String("plugin", p.plugin.name), slog.String("version", broker.ShortDigest(running)))
-	remedy := "parley job upgrade " + english.ShellWord(p.plugin.queue)
 	if stranded > 0 {
-		log.Warn("unfinished jobs are left on a withdrawn version of the plugin, instead of this one", slog.Int64("jobs", stranded), slog.String("remedy", remedy+" --recover"))
+		log.Warn("unfinished jobs are left on a withdrawn version of the plugin, instead of this one", slog.Int64("jobs", stranded),
+			slog.String("remedy", english.Command("job upgrade %s --recover", p.plugin.queue)))
 		return
 	}
-	log.Info("unfinished jobs are pinned to other versions of the plugin, and go on with that code", slog.Int64("jobs", jobs), slog.String("remedy", remedy))
+	log.Info("unfinished jobs are pinned to other versions of the plugin, and go on with that code", slog.Int64("jobs", jobs),
+		slog.String("remedy", english.Command("job upgrade %s", p.plugin.queue)))
 }
 
 func (mgr *Manager) runningVersions() map[*pinnedVersions]string {

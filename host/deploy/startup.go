@@ -8,6 +8,7 @@ import (
 
 	"parley/broker"
 	"parley/host/deploy/internal/life"
+	"parley/internal/english"
 )
 
 // startupWait is how long a host waits for its plugins before it starts without the rest. Most come from the cache.
@@ -106,9 +107,9 @@ func (mgr *Manager) logOverride(ctx context.Context, v *pluginState, d *broker.D
 	if len(d.OtherSources) > 0 {
 		level = slog.LevelWarn
 	}
-	remedy := "parley plugin deploy " + v.name + ", with the source as --file, --dir or --from"
+	remedy := english.Command("plugin deploy %s", v.name) + ", with the source as --file, --dir or --from"
 	if _, kept := d.Version(v.source.Digest); kept {
-		remedy = "parley plugin rollback " + v.name + " --to " + broker.ShortDigest(v.source.Digest)
+		remedy = english.Command("plugin rollback %s --to %s", v.name, broker.ShortDigest(v.source.Digest))
 	}
 	text := "the deployed version overrides the config file's unchanged source"
 	if known, _ := d.Version(v.source.Digest); known.Aborted {

@@ -52,8 +52,6 @@ func advisedPatterns(t *testing.T) (patterns []string) {
 				return err
 			case slices.Contains([]string{"testdata", "testkit", "brokertest", "node_modules"}, entry.Name()):
 				return filepath.SkipDir
-			case strings.Contains(path, "host/deploy/") || strings.HasSuffix(path, "server/templates.go"):
-				return nil
 			case !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go"):
 				return nil
 			}

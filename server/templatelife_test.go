@@ -266,3 +266,14 @@ func TestAHostWithTemplatesWarnsOfAMissingCache(t *testing.T) {
 		}
 	}
 }
+
+func TestUploadsDoNotFillAHostsDisk(t *testing.T) {
+	t.Parallel()
+	x := newTemplateRig(t, `{host: {cache: cache, cache_size: 1MiB}, plugin_templates: [{name: "t-*"}]}`)
+	for i := range 6 {
+		x.deploy("t-a", module(fmt.Sprint(i))+"\x00\x81\x80\x18\x00"+strings.Repeat("x", 384<<10)) // a custom section
+	}
+	if cached, _ := os.ReadDir(x.dir + "/cache/modules"); len(cached) != 2 {
+		t.Errorf("the cache has %v", cached)
+	}
+}

@@ -47,6 +47,7 @@ type Host struct {
 	Lease     *Duration `yaml:"lease"` // the broker's default when nil
 	Cache     string    `yaml:"cache"` // folder of compiled plugins; "": the user's cache folder
 
+	CacheSize    *Size    `yaml:"cache_size"`    // 8 GiB when nil
 	TrustCache   Switch   `yaml:"trust_cache"`   // use the cache folder whatever its owner and mode
 	MemoryBudget *Size    `yaml:"memory_budget"` // when nil, the cgroup's limit, or else a share of the machine
 	LogStorage   *Size    `yaml:"log_storage"`   // of each plugin; 8 MiB when nil

@@ -124,6 +124,9 @@ func (c *checker) outbound() {
 	if h.MemoryBudget != nil && *h.MemoryBudget < guest.MinBudget {
 		c.bad(fmt.Sprintf("memory_budget must be at least %v", Size(guest.MinBudget)), "host", "memory_budget")
 	}
+	if h.CacheSize != nil && *h.CacheSize < 1<<20 {
+		c.bad("cache_size must be at least 1MiB", "host", "cache_size")
+	}
 	if h.CompileMemory != nil && *h.CompileMemory < guest.MinBudget {
 		c.bad(fmt.Sprintf("compile_memory must be at least %v", Size(guest.MinBudget)), "host", "compile_memory")
 	}

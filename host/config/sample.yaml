@@ -85,6 +85,7 @@ host:
   require_signature: off   # Run only plugins signed by one of trusted_keys (parley plugin sign), whatever their source. Default: off.
   trusted_keys: []         # PEM files with ed25519 or ECDSA P-256 public keys, reloaded on SIGHUP. Required by require_signature.
   cache: ""          # Folder for compiled plugins. Default: parley in the user's cache folder.
+  cache_size: 8GiB   # Beyond this, the least recently used modules and machine code leave the cache. What runs stays. At least 1MiB. Default: 8GiB.
   trust_cache: off   # Use cache although other users could write to it, as for a volume that only hosts mount. Default: off.
   memory_budget: 2GiB   # Memory that the host stays within, by running fewer attempts at once. At least 64MiB. Default: the container's memory limit, or else 75% of the machine's memory.
   compile_memory: 4GiB  # Memory for compiling one module. A container's memory limit applies too. At least 64MiB. Default: 4GiB.

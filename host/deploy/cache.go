@@ -5,43 +5,27 @@ import (
 	"context"
 	"os"
 	"path/filepath"
-	"strings"
 	"sync"
 	"time"
 
 	"github.com/moby/sys/atomicwriter"
 
 	"parley/broker"
-	"parley/host/guest"
+	"parley/internal/diskcache"
 )
 
 // moduleCache keeps modules on disk by digest, so that a restart or rollback needs no download. A damaged file is fetched from Redis again.
 type moduleCache struct {
-	root   string // of the compiled-code cache
-	dir    string // "": nowhere
-	mu     sync.Mutex
-	memory map[string][]byte // modules that could not be written to disk; guarded by mu
-
-	grew chan struct{} // capacity 1: a module was downloaded
-}
-
-// newModuleCache uses a subfolder of the compiled-code cache.
-func newModuleCache(cache string) *moduleCache {
-	m := &moduleCache{root: cache, memory: map[string][]byte{}, grew: make(chan struct{}, 1)}
-	if cache != "" {
-		m.dir = filepath.Join(cache, "modules")
-	}
-	return m
+	root   string   // of the disk cache; "": there is none
+	memory sync.Map // by digest: the modules that could not be written to disk
 }
 
 // put stores a module that Redis may not have, in memory if necessary.
 func (m *moduleCache) put(digest string, code []byte) {
-	if stored, _ := os.ReadFile(m.path(digest)); m.dir != "" && bytes.Equal(stored, code) { // comparing is much faster than hashing
-		m.touch(digest)
-	} else if !m.write(digest, code) {
-		m.mu.Lock()
-		defer m.mu.Unlock()
-		m.memory[digest] = code
+	if stored, err := os.ReadFile(m.path(digest + ".wasm")); err == nil && bytes.Equal(stored, code) { // comparing is much faster than hashing
+		diskcache.MarkUsed(m.path(digest + ".wasm"))
+	} else if !m.write(digest+".wasm", code) {
+		m.memory.Store(digest, code)
 	}
 }
 
@@ -51,88 +35,59 @@ func (m *moduleCache) get(ctx context.Context, d broker.Deployments, digest stri
 		return code, nil
 	}
 	code, err := d.Module(ctx, digest)
-	if err == nil {
-		m.write(digest, code) // on failure it is fetched again next time
-		notify(m.grew)
+	if err == nil && m.write(digest+".wasm", code) { // or else it is fetched again next time
+		diskcache.Added(m.root, int64(len(code)))
 	}
 	return code, err
 }
 
 // read returns nil unless the module is cached and intact.
 func (m *moduleCache) read(digest string) []byte {
-	m.mu.Lock()
-	code := m.memory[digest]
-	m.mu.Unlock()
-	if code != nil || m.dir == "" {
-		return code
+	if code, isInMemory := m.memory.Load(digest); isInMemory {
+		return code.([]byte)
 	}
-	code, err := os.ReadFile(m.path(digest))
+	code, err := os.ReadFile(m.path(digest + ".wasm"))
 	if err != nil || Digest(code) != digest {
 		return nil
 	}
-	m.touch(digest)
+	diskcache.MarkUsed(m.path(digest + ".wasm"))
 	return code
 }
 
-func (m *moduleCache) path(digest string) string { return filepath.Join(m.dir, digest+".wasm") }
+// path is "" without a cache, so that nothing is found there.
+func (m *moduleCache) path(name string) string {
+	if m.root == "" {
+		return ""
+	}
+	return filepath.Join(diskcache.Modules(m.root), name)
+}
 
 // write stores a file atomically, because other hosts may share the folder.
-func (m *moduleCache) write(digest string, code []byte) bool {
-	return m.dir != "" && os.MkdirAll(m.dir, 0o700) == nil && atomicwriter.WriteFile(m.path(digest), code, 0o600) == nil
+func (m *moduleCache) write(name string, content []byte) bool {
+	return m.root != "" && os.MkdirAll(diskcache.Modules(m.root), 0o700) == nil && atomicwriter.WriteFile(m.path(name), content, 0o600) == nil
 }
 
-// Hosts of any namespace may share the folder, so each marks its modules as used through their modification time.
-const (
-	collectEvery = time.Hour
-	collectPause = time.Minute // the least, while the cache grows
-	moduleUnused = 7 * 24 * time.Hour
-)
-
-// touch marks a module as used now, if it is on the disk.
-func (m *moduleCache) touch(digest string) { _ = os.Chtimes(m.path(digest), time.Time{}, time.Now()) }
-
-// collect marks the modules that this host uses and deletes those unused for a week, along with temporary files left by a crash.
-func (m *moduleCache) collect(used []string) {
-	if m.dir == "" {
-		return
+// modulesInUse returns the files of the running versions and of the config file's sources, which Redis may not have.
+func (mgr *Manager) modulesInUse() (paths []string) {
+	mgr.mu.Lock()
+	defer mgr.mu.Unlock()
+	for _, v := range mgr.plugins {
+		paths = append(paths, mgr.cache.path(v.source.Digest+".wasm"), mgr.cache.path(v.status.Running+".wasm"))
 	}
-	for _, digest := range used {
-		m.touch(digest)
-	}
-	entries, _ := os.ReadDir(m.dir) // retried next time
-	for _, entry := range entries {
-		if kind := filepath.Ext(entry.Name()); kind != ".wasm" && kind != ".tmp" && !strings.HasPrefix(entry.Name(), ".tmp-") {
-			continue
-		}
-		if info, err := entry.Info(); err == nil && time.Since(info.ModTime()) > moduleUnused {
-			_ = os.Remove(filepath.Join(m.dir, entry.Name()))
-		}
-	}
+	return paths
 }
 
-// collectModules evicts old modules and compiled code until ctx ends. It keeps running versions and the config file's sources, which Redis may not have.
+// collectModules prunes the cache and the holds every hour until ctx ends. Before the first loads have ended, it is not known what this host needs.
 func (mgr *Manager) collectModules(ctx context.Context) {
+	select {
+	case <-mgr.firstLoadsEnded:
+	case <-ctx.Done():
+	}
 	for ctx.Err() == nil {
-		var used []string
-		mgr.mu.Lock()
-		for _, v := range mgr.plugins {
-			used = append(used, v.source.Digest, digestOf(v.runner))
-		}
-		mgr.mu.Unlock()
-		mgr.cache.collect(used)
+		mgr.tendHolds(ctx)
+		diskcache.Prune(mgr.cache.root)
 		select {
-		case <-mgr.firstLoadsEnded: // until then, it is not known which code this host needs
-			mgr.tendHolds(ctx)
-			guest.PruneCache(mgr.cache.root)
-		case <-ctx.Done():
-		}
-		select {
-		case <-time.After(collectPause):
-		case <-ctx.Done():
-		}
-		select {
-		case <-time.After(collectEvery - collectPause):
-		case <-mgr.cache.grew:
+		case <-time.After(time.Hour):
 		case <-ctx.Done():
 		}
 	}

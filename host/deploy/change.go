@@ -19,8 +19,15 @@ type Change struct {
 // Prepare loads the wanted plugins of f as a starting host would, beside the running ones. provide is as in Options. It waits for each to compile,
 // and for those that replace a running plugin to start.
 func (mgr *Manager) Prepare(ctx context.Context, f *config.File, wanted func(i int) bool, provide func(i int) (func(*guest.Options), error)) (*Change, error) {
-	var sources map[string]string
-	if err := mgr.inFollow(ctx, func() { sources = mgr.settledSources() }); err != nil {
+	sources := map[string]string{}
+	err := mgr.inFollow(ctx, func() {
+		for _, v := range mgr.plugins {
+			if v.registered || !v.sourceChanged { // a changed source that has not reached Redis yet still counts as changed
+				sources[v.name] = v.source.Digest
+			}
+		}
+	})
+	if err != nil {
 		return nil, err
 	}
 	plugins, err := mgr.loadSources(ctx, f, wanted, provide, sources)
@@ -33,17 +40,6 @@ func (mgr *Manager) Prepare(ctx context.Context, f *config.File, wanted func(i i
 		return nil, err
 	}
 	return c, nil
-}
-
-// settledSources returns the digest of each plugin's source, except for a changed one that has not reached Redis yet.
-func (mgr *Manager) settledSources() map[string]string {
-	sources := map[string]string{}
-	for _, v := range mgr.plugins {
-		if v.registered || !v.sourceChanged {
-			sources[v.name] = v.source.Digest
-		}
-	}
-	return sources
 }
 
 // start returns when every plugin has started, or hangs at its start and replaces none. The loads and canaries that it begins outlive ctx.

@@ -31,20 +31,13 @@ type backgroundLoad struct {
 	isSilent bool // a shadow's log lines would pass for the stable version's
 	cancel   context.CancelFunc
 	starting atomic.Pointer[guest.Plugin]
-	ended    chan struct{} // closed once result and took are set
+	ended    context.Context // done once result and took are set
 	result   loadResult
 	took     time.Duration
 	trial    *trial // made of the result, if that is for one
 }
 
-func (l *backgroundLoad) hasEnded() bool {
-	select {
-	case <-l.ended:
-		return true
-	default:
-		return false
-	}
-}
+func (l *backgroundLoad) hasEnded() bool { return l.ended.Err() != nil }
 
 func (l *backgroundLoad) isCompiled() bool {
 	version := l.starting.Load()
@@ -59,33 +52,29 @@ func (mgr *Manager) beginLoad(ctx context.Context, v *pluginState) {
 		digests = v.candidates(v.deployment.Load())
 	}
 	ctx, cancel := context.WithCancel(ctx)
-	load := &backgroundLoad{digest: wanted.Digest, isSilent: wanted.Role == life.Shadow, cancel: cancel, ended: make(chan struct{})}
+	ended, end := context.WithCancel(context.Background())
+	load := &backgroundLoad{digest: wanted.Digest, isSilent: wanted.Role == life.Shadow, cancel: cancel, ended: ended}
 	v.load, v.checked = load, nil
 	go func() {
 		defer cancel()
 		began := time.Now()
 		load.result = mgr.loadFirstOf(ctx, v, load, digests, checked)
 		load.took = time.Since(began)
-		close(load.ended)
+		end()
 		mgr.changes.add(v.name)
 		notify(mgr.loadEnded)
 	}()
 }
 
 // cancelLoad discards the load of v, if any, without waiting for it.
-func (v *pluginState) cancelLoad() {
+func (mgr *Manager) cancelLoad(v *pluginState) {
 	load := v.load
 	if load == nil {
 		return
 	}
 	v.load = nil
 	load.cancel()
-	go func() {
-		<-load.ended
-		if load.result.runner != nil {
-			_ = load.result.runner.Close(context.Background()) // no attempt is running in it
-		}
-	}()
+	context.AfterFunc(load.ended, func() { mgr.closeVersion(context.Background(), v, load.result.runner) })
 }
 
 // loadFirstOf starts the first of some versions that can run here. It owns checked, the validated source, which may be nil.
@@ -97,9 +86,7 @@ func (mgr *Manager) loadFirstOf(ctx context.Context, v *pluginState, load *backg
 		defer mgr.showProgress(v, digests[0], v.source.Bytes)()
 		return load.start(ctx, checked)
 	}
-	if checked != nil {
-		_ = checked.Close(ctx) // no attempt is running in it
-	}
+	mgr.closeVersion(ctx, v, checked)
 	first := mgr.loadVersion(ctx, v, load, digests[0])
 	result := first
 	for i, digest := range digests[1:] {

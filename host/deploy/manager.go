@@ -13,6 +13,7 @@ import (
 	"parley/host/deploy/internal/life"
 	"parley/host/guest"
 	"parley/host/registry"
+	"parley/internal/diskcache"
 )
 
 // Options configures a Manager. File, Log, Redact and Provide are required.
@@ -49,6 +50,7 @@ type Manager struct {
 	firstLoadsEnded chan struct{} // closed when each plugin of the file has started or failed once
 	demand          demand
 	closing         sync.WaitGroup
+	stopKeeping     func()
 
 	// Owned by follow.
 	queue       life.Queue
@@ -64,9 +66,11 @@ type Manager struct {
 // NewManager returns a Manager without plugins.
 func NewManager(o Options) *Manager {
 	mgr := &Manager{
-		Options: o, cache: newModuleCache(CacheDir(o.File.Host.Cache)), loaded: &loadedVersions{ready: map[*loadedVersion]bool{}}, verifier: &verifier{file: o.File},
+		Options: o, cache: &moduleCache{root: CacheDir(o.File.Host.Cache)}, loaded: &loadedVersions{ready: map[*loadedVersion]bool{}}, verifier: &verifier{file: o.File},
 		changes: newChangeSet(), steps: make(chan func()), loadEnded: make(chan struct{}, 1), firstLoadsEnded: make(chan struct{}), queues: map[string]*pluginState{},
 	}
+	diskcache.SetLimit(mgr.cache.root, int64(orZero(o.File.Host.CacheSize)))
+	mgr.stopKeeping = diskcache.Keep(mgr.modulesInUse)
 	mgr.demand.suspects, mgr.demand.announced = newChangeSet(), newChangeSet()
 	mgr.queue.Room = func(wanted int) int { return mgr.demand.served.Load().Budget.RoomToLoad(wanted) }
 	return mgr
@@ -76,6 +80,8 @@ func NewManager(o Options) *Manager {
 func (mgr *Manager) Load(ctx context.Context) error {
 	wanted := func(i int) bool { return !mgr.ManualSources || mgr.File.Plugins[i].Source == "" }
 	plugins, err := mgr.loadSources(ctx, mgr.File, wanted, mgr.Provide, nil)
+	mgr.mu.Lock()
+	defer mgr.mu.Unlock()
 	for _, v := range plugins {
 		mgr.track(v)
 	}
@@ -190,6 +196,7 @@ func (mgr *Manager) running() map[string]string {
 
 // Close frees all versions after the host has stopped. Parts of a compilation cannot be interrupted, so if one is under way, they are freed when it ends.
 func (mgr *Manager) Close(ctx context.Context) {
+	mgr.stopKeeping()
 	mgr.freeAll(ctx, mgr.plugins)
 	mgr.closing.Wait()
 }
@@ -201,14 +208,14 @@ func (mgr *Manager) freeAll(ctx context.Context, plugins []*pluginState) {
 	for _, v := range plugins {
 		if v.load != nil {
 			loads = append(loads, v.load)
-			v.cancelLoad()
+			mgr.cancelLoad(v)
 		}
 	}
 	brief, cancel := context.WithTimeout(ctx, cancelledLoadWait)
 	defer cancel()
 	for _, load := range loads { // so that they rarely write to the cache afterwards
 		select {
-		case <-load.ended:
+		case <-load.ended.Done():
 		case <-brief.Done():
 		}
 	}

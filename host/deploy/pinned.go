@@ -13,6 +13,7 @@ import (
 	"parley/host"
 	"parley/host/guest"
 	"parley/internal/english"
+	"parley/internal/stranded"
 )
 
 const (
@@ -37,12 +38,6 @@ type pinnedVersions struct {
 	closed bool
 }
 
-func newPinnedVersions(mgr *Manager, plugin *pluginState) *pinnedVersions {
-	p := &pinnedVersions{mgr: mgr, plugin: plugin, held: map[string]ownHold{}, loaded: map[string]*loadedVersion{}}
-	p.largeLoads, p.cancelLargeLoads = context.WithCancel(context.Background())
-	return p
-}
-
 // ownHold is a hold that this host has made. A hold keeps a module stored for pinned workflows.
 type ownHold struct {
 	version broker.DeployedVersion
@@ -52,11 +47,7 @@ type ownHold struct {
 // Withdrawn implements host.PinnedVersions. A version is withdrawn if no series of rollbacks leads to it.
 func (p *pinnedVersions) Withdrawn(digest string) bool {
 	d := p.plugin.deployment.Load()
-	if d == nil || d.OnTrial() == digest {
-		return false
-	}
-	_, known := d.Version(digest)
-	return known && !slices.Contains(d.WayBack(), digest)
+	return d != nil && stranded.IsWithdrawn(d, digest)
 }
 
 // Hold implements host.PinnedVersions. A module from the config file reaches Redis here, if no deployment has stored it.

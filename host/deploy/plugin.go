@@ -50,7 +50,8 @@ type description struct {
 // newPlugin returns an idle plugin without a description.
 func (mgr *Manager) newPlugin(name, queue string) *pluginState {
 	v := &pluginState{name: name, queue: broker.ParsePath(queue).String()}
-	v.pinned = newPinnedVersions(mgr, v)
+	v.pinned = &pinnedVersions{mgr: mgr, plugin: v, held: map[string]ownHold{}, loaded: map[string]*loadedVersion{}}
+	v.pinned.largeLoads, v.pinned.cancelLargeLoads = context.WithCancel(context.Background())
 	return v
 }
 

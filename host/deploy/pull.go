@@ -7,9 +7,6 @@ import (
 	"fmt"
 	"log/slog"
 	"os"
-	"path/filepath"
-
-	"github.com/moby/sys/atomicwriter"
 
 	"parley/broker"
 	"parley/host/config"
@@ -59,31 +56,23 @@ func pinnedName(source string) string {
 	return ref.String()
 }
 
-func (m *moduleCache) pullRecordPath(source string) string {
-	return filepath.Join(m.dir, Digest([]byte(source))+".json")
-}
+func pullRecord(source string) string { return Digest([]byte(source)) + ".json" }
 
 // recordPull caches a pulled module under its reference, if there is a cache folder with room.
 func (m *moduleCache) recordPull(source string, got *Module) {
 	digest := Digest(got.Code)
 	m.put(digest, got.Code)
-	if m.dir == "" {
-		return
-	}
 	if text, err := json.Marshal(broker.DeployedVersion{Digest: digest, From: got.From, Signatures: got.Signatures}); err == nil {
-		_ = atomicwriter.WriteFile(m.pullRecordPath(source), text, 0o644)
-		_ = atomicwriter.WriteFile(m.pullRecordPath(pinnedName(got.From)), text, 0o644)
+		m.write(pullRecord(source), text)
+		m.write(pullRecord(pinnedName(got.From)), text)
 	}
 }
 
 // lastPull returns the module last pulled for source, if it is still cached and intact.
 func (m *moduleCache) lastPull(source string) (Module, bool) {
-	if m.dir == "" {
-		return Module{}, false
-	}
-	text, err := os.ReadFile(m.pullRecordPath(source))
+	text, err := os.ReadFile(m.path(pullRecord(source)))
 	if pinned := pinnedName(source); err != nil && pinned != "" { // it may have been pulled by a tag
-		text, err = os.ReadFile(m.pullRecordPath(pinned))
+		text, err = os.ReadFile(m.path(pullRecord(pinned)))
 	}
 	var last broker.DeployedVersion
 	if err != nil || json.Unmarshal(text, &last) != nil {

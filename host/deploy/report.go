@@ -55,10 +55,7 @@ func (mgr *Manager) Monitors() []host.MonitorInfo {
 	mgr.mu.Lock()
 	defer mgr.mu.Unlock()
 	for i := range all {
-		m, v := &all[i], mgr.queues[all[i].Queue]
-		if v == nil {
-			continue
-		}
+		m, v := &all[i], cmp.Or(mgr.queues[all[i].Queue], &pluginState{}) // it may just have been removed
 		m.OnTrial = v.status.OnTrial
 		if v.status.State == life.Failed {
 			m.Fault, m.LastError, m.RetryAt = v.status.Reason, v.status.Reason, v.status.RetryAt

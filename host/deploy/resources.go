@@ -7,7 +7,6 @@ import (
 	"maps"
 	"net/netip"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -17,6 +16,7 @@ import (
 	"parley/host/outbound"
 	"parley/host/postgres"
 	"parley/host/redact"
+	"parley/internal/diskcache"
 	"parley/internal/pemfile"
 )
 
@@ -31,11 +31,8 @@ func CacheDir(configured string) string {
 	if configured != "" {
 		return configured
 	}
-	dir, err := os.UserCacheDir()
-	if err != nil {
-		return ""
-	}
-	if dir = filepath.Join(dir, "parley"); os.MkdirAll(dir, 0o700) != nil { // as in a container with a read-only root
+	dir := diskcache.DefaultDir()
+	if os.MkdirAll(dir, 0o700) != nil { // as in a container with a read-only root
 		return ""
 	}
 	return dir

@@ -34,7 +34,7 @@ func (mgr *Manager) perform(ctx context.Context, v *pluginState, action life.Act
 	case life.BeginLoad:
 		mgr.beginLoad(ctx, v)
 	case life.CancelLoad:
-		v.cancelLoad()
+		mgr.cancelLoad(v)
 	case life.Install:
 		mgr.install(ctx, v, v.load.result.runner)
 	case life.StartTrial:
@@ -178,6 +178,9 @@ func (mgr *Manager) closeLater(ctx context.Context, v *pluginState, old *guest.P
 }
 
 func (mgr *Manager) closeVersion(ctx context.Context, v *pluginState, version *guest.Plugin) {
+	if version == nil {
+		return
+	}
 	if err := version.Close(ctx); err != nil {
 		mgr.Log.Warn("failed to close a plugin version", slog.String("plugin", v.name), slog.Any("error", err))
 	}
@@ -186,14 +189,11 @@ func (mgr *Manager) closeVersion(ctx context.Context, v *pluginState, version *g
 // free frees all that v has. No host runs it any more.
 func (mgr *Manager) free(ctx context.Context, v *pluginState) {
 	v.host = nil
-	v.cancelLoad()
+	mgr.cancelLoad(v)
 	mgr.endTrial(ctx, v)
 	v.pinned.close()
-	for _, version := range []*guest.Plugin{v.checked, v.runner} {
-		if version != nil {
-			mgr.closeVersion(ctx, v, version)
-		}
-	}
+	mgr.closeVersion(ctx, v, v.checked)
+	mgr.closeVersion(ctx, v, v.runner)
 	if v.onDemand != nil && v.onDemand.close != nil {
 		v.onDemand.close()
 	}

@@ -64,10 +64,10 @@ func trustedKeys(f *config.File, i int) ([]signature.Key, error) {
 func (t *verifier) add(digest string, signatures []broker.ModuleSignature) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	if t.known == nil {
+		t.known = map[string][]broker.ModuleSignature{}
+	}
 	for _, s := range signatures {
-		if t.known == nil {
-			t.known = map[string][]broker.ModuleSignature{}
-		}
 		if !slices.ContainsFunc(t.known[digest], func(other broker.ModuleSignature) bool { return reflect.DeepEqual(other, s) }) {
 			t.known[digest] = append(t.known[digest], s)
 		}

@@ -12,6 +12,8 @@ import (
 
 	"github.com/tetratelabs/wazero/api"
 	"github.com/tetratelabs/wazero/experimental"
+
+	"parley/internal/diskcache"
 )
 
 // features is what package meter understands, no more.
@@ -27,7 +29,7 @@ func (c *sharedCode) compileCached(ctx context.Context, o *Options) (cached bool
 	}
 	if folder := c.folder.Load(); folder != nil {
 		dir = *folder
-		markUsed(dir)
+		diskcache.MarkUsed(dir)
 		err := c.loadCached(ctx, dir, o)
 		if err == nil || ctx.Err() != nil || errors.Is(err, ErrCompileLimit) {
 			return err == nil, err
@@ -35,7 +37,7 @@ func (c *sharedCode) compileCached(ctx context.Context, o *Options) (cached bool
 		if b := o.Budget; !errors.Is(err, errNotCached) && b != nil && b.Log != nil && !b.warnedOfCache.Swap(true) {
 			b.Log.Warn("the cache has machine code for a CPU with other features, so this host compiles again; fill it on the same kind of machine", "plugin", o.Name)
 		}
-		pruneCacheIfDue(c.key.cacheDir)
+		diskcache.Added(c.key.cacheDir, c.module.Cost.MachineCode)
 	}
 	return false, c.compileWithinLimits(ctx, dir, o)
 }

@@ -12,6 +12,7 @@ import (
 
 	"parley/host/guest/meter"
 	"parley/internal/buildinfo"
+	"parley/internal/diskcache"
 )
 
 // meteredFile is the only file of a cache entry with the meter's output. It has a line of JSON, and then the module's outline.
@@ -44,7 +45,7 @@ func (s cacheSettings) meterOrLoad(wasm []byte, digest string) (*meteredCode, er
 	key := sha256.Sum256(fmt.Append(nil, buildinfo.Release, " ", meterOptions().CacheKey(), " ", canUseOutlines(), " ", digest))
 	entry := filepath.Join(s.cacheDir, hex.EncodeToString(key[:]))
 	if m := loadMetered(entry, wasm); m != nil {
-		markUsed(entry)
+		diskcache.MarkUsed(entry)
 		return m, nil
 	}
 	m, outlineWithData, err := meterModule(wasm, true)

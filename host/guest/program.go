@@ -15,6 +15,7 @@ import (
 	"parley/host"
 	"parley/host/guest/internal/memfs"
 	"parley/host/internal/packed"
+	"parley/internal/diskcache"
 )
 
 // program is a module: its own data and files, and code that other modules may share. All plugins of a process that run the same module share one.
@@ -167,7 +168,7 @@ func (g *program) compile(ctx context.Context, o *Options) (first bool, err erro
 		return false, err
 	}
 	if g.grewCache { // also if only its data is new
-		pruneCacheIfDue(g.key.cacheDir)
+		diskcache.Added(g.key.cacheDir, 0)
 	}
 	compilation := &host.Compilation{Took: time.Since(start), Cached: cached}
 	if first = g.took.CompareAndSwap(nil, compilation); !cached {

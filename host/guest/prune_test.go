@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"parley/internal/diskcache"
 )
 
 func setAge(t *testing.T, path string, age time.Duration) {
@@ -52,11 +54,10 @@ func TestUnusedCodeLeavesTheCache(t *testing.T) {
 
 	setAge(t, running, 8*day)
 	setAge(t, metered, 8*day)
-	pruneCache(dir, 150, maxCode)
-	wantKept(t, false, older)
-	wantKept(t, true, running, metered, foreign, ofAnotherHost, recent)
-	pruneCache(dir, maxUnusedCode, 0)
-	wantKept(t, false, ofAnotherHost, recent)
+	diskcache.SetLimit(dir, 1)
+	PruneCache(dir)
+	diskcache.SetLimit(dir, 0)
+	wantKept(t, false, ofAnotherHost, recent, older)
 	wantKept(t, true, running, metered, foreign)
 
 	closed(t, p)

@@ -18,6 +18,7 @@ import (
 	"sync"
 
 	"parley/clients"
+	"parley/internal/diskcache"
 	"parley/sdk"
 	"parley/sdk/abi"
 )
@@ -107,10 +108,12 @@ func installToolchain(ctx context.Context, temp string) (string, error) {
 		if err != nil {
 			return "", err
 		}
+		diskcache.MarkUsed(installed)
 		return ensureFolder(installed, sources, func(string) error { return nil })
 	}
-	cache, err := os.UserCacheDir()
-	if cache = filepath.Join(cache, "parley-typescript"); err != nil || os.MkdirAll(cache, 0o700) != nil {
+	root := diskcache.DefaultDir()
+	cache := diskcache.Toolchains(root)
+	if root == "" || os.MkdirAll(cache, 0o700) != nil {
 		return installIn(temp)
 	}
 	toolchain, err := installIn(cache)

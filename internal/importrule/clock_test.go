@@ -82,7 +82,6 @@ var timeOfDay = map[string]string{
 	"host/deploy/startup.go":                           "how long the start of a plugin has taken",
 	"host/jobs.go":                                     "how often progress is written",
 	"host/outage.go":                                   "how long a backoff is watched; the broker checks its end",
-	"host/deploy/cache.go":                             "since when a file on the disk of this host is unused",
 	"api/messageinput.go":                              "the time to live of a line that has only expires_at",
 	"cmd/internal/cli/monitorcmd/monitor.go":           "how old what is shown is",
 	"admin/replay.go":                                  "what time it is for a handler",

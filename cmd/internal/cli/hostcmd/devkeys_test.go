@@ -14,7 +14,7 @@ import (
 var effectiveKeys = strings.Fields(`
 	namespace name revision message_types contracts queues services priorities topics event_notifications schedules webhooks databases plugin_templates
 	host.drain host.lease host.cache host.trust_cache host.memory_budget host.log_storage host.require_signature host.trusted_keys
-	host.compile_memory host.compile_time
+	host.cache_size host.compile_memory host.compile_time
 	host.outbound.ca host.outbound.proxy host.outbound.allow_networks host.outbound.deny_networks host.outbound.proxy_filters_addresses
 	host.api.max_body host.api.max_requests host.api.max_streams host.api.idempotency_window
 	host.console.path host.console.trace_url host.console.allowed_hosts

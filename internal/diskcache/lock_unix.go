@@ -1,6 +1,6 @@
 //go:build unix
 
-package pluginbuild
+package diskcache
 
 import (
 	"errors"
@@ -8,8 +8,8 @@ import (
 	"syscall"
 )
 
-// lockFolder returns a file that locks the folder until it is closed. Otherwise isBusy reports whether another try may succeed.
-func lockFolder(folder string) (held *os.File, isBusy bool) {
+// Lock returns a file that locks the folder until it is closed. Otherwise isBusy reports whether another try may succeed.
+func Lock(folder string) (held *os.File, isBusy bool) {
 	held, err := os.Open(folder)
 	if err != nil {
 		return nil, errors.Is(err, os.ErrNotExist)

@@ -3,6 +3,8 @@ package server
 import (
 	"encoding/binary"
 	"fmt"
+	"net/http"
+	"net/http/httptest"
 	"strings"
 	"testing"
 	"time"
@@ -202,6 +204,32 @@ func TestBusyPluginsGiveWayInAMemoryBudget(t *testing.T) {
 		r.awaitAtMost(n, backlog-1)
 	}
 	r.check()
+}
+
+func TestALargeLoadWaitsForNoAttemptAndBlocksNoPlugin(t *testing.T) {
+	t.Parallel()
+	tier.Slow(t)
+	tier.NoRace(t)
+	called, ended := make(chan struct{}, 1), make(chan struct{})
+	service := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {
+		called <- struct{}{}
+		<-ended
+	}))
+	defer service.Close()
+	defer close(ended)
+	x := newScaleRig(t)
+	x.startProcess(fmt.Sprintf(`{host: {memory_budget: 512MiB, cache: '%s'}, plugin_templates: [
+  {name: "t-*", capabilities: ["http:%s"], limits: {time: 5m, http_time: 5m}}]}`, compiled.Dir(), service.URL))
+	x.deploy("t-slow", tenantModule(t))
+	x.send("t-slow", broker.Outgoing{Body: []byte("call " + service.URL)})
+	<-called
+	for plugin, code := range map[string]string{"t-large": module("1") + section(0, sized("pad")+strings.Repeat("x", 20<<20)), "t-small": module("2")} {
+		x.deploy(plugin, code)
+		x.run(plugin, "")
+	}
+	if counts := x.info("t-slow").Counts; counts.Locked != 1 {
+		t.Errorf("the slow attempt has ended: %+v", counts)
+	}
 }
 
 // BenchmarkPluginsInAMemoryBudget has the figures of docs/operations/sizing.md. Run it with -benchtime 1x.

@@ -36,7 +36,7 @@ func (mgr *Manager) startAll(ctx context.Context, plugins []*pluginState, isAwai
 		mgr.step(ctx, v, life.Wanted{HasWork: true})
 		mgr.deliver(ctx, v, d)
 	}
-	for ctx.Err() == nil {
+	for plugins := slices.Clone(plugins); ctx.Err() == nil; {
 		for _, v := range plugins {
 			if v.status.State != life.Loading || !v.load.hasEnded() {
 				continue
@@ -49,7 +49,8 @@ func (mgr *Manager) startAll(ctx context.Context, plugins []*pluginState, isAwai
 			mgr.finishLoad(ctx, v)
 		}
 		mgr.serveQueue(ctx, &life.Queue{}, plugins)
-		if !slices.ContainsFunc(plugins, func(v *pluginState) bool { return v.isStarting() && isAwaited(v) }) {
+		plugins = slices.DeleteFunc(plugins, func(v *pluginState) bool { return !v.isStarting() })
+		if !slices.ContainsFunc(plugins, isAwaited) {
 			break
 		}
 		select {

@@ -190,10 +190,10 @@ func TestFirstDeploysBeyondMaxPluginsLeaveNoModule(t *testing.T) {
 	x := newTemplateRig(t, `plugin_templates: [{name: "t-*", max_plugins: 1}]`)
 	operator, proxy := x.admin, redistest.NewProxy(t, x.redis.Addr())
 	x.connect(proxy.URL())
-	upload := proxy.HoldReply(func(command []string) bool { return strings.Contains(command[len(command)-1], "late") })
+	upload := proxy.HoldReply(func(command []string) bool { return strings.Contains(command[len(command)-1], "tardy") })
 	var late sync.WaitGroup
 	late.Go(func() {
-		_, err := x.tryDeploy("t-late", module("late"))
+		_, err := x.tryDeploy("t-late", module("tardy"))
 		wantError(t, err, "max_plugins")
 	})
 	<-upload.Hit()

@@ -163,19 +163,17 @@ func isLoadable(d *broker.Deployment) bool { return d.Own != nil && !d.Own.Delet
 // want queues a template's plugin, unless the host has it.
 func (mgr *Manager) want(ctx context.Context, d broker.Deployment, hasWork bool) {
 	v := mgr.queues[d.Plugin]
-	if v != nil {
-		if v.onDemand != nil {
-			mgr.step(ctx, v, life.Wanted{HasWork: hasWork})
-		}
-		return
+	if v != nil && v.onDemand != nil {
+		mgr.step(ctx, v, life.Wanted{HasWork: hasWork})
+	} else if v == nil {
+		v = mgr.newPlugin(d.Plugin, d.Plugin)
+		v.onDemand, v.registered = &onDemand{}, true
+		mgr.step(ctx, v, life.Wanted{HasWork: hasWork})
+		mgr.deliver(ctx, v, d)
+		mgr.mu.Lock()
+		defer mgr.mu.Unlock()
+		mgr.track(v)
 	}
-	v = mgr.newPlugin(d.Plugin, d.Plugin)
-	v.onDemand, v.registered = &onDemand{}, true
-	mgr.step(ctx, v, life.Wanted{HasWork: hasWork})
-	mgr.deliver(ctx, v, d)
-	mgr.mu.Lock()
-	defer mgr.mu.Unlock()
-	mgr.track(v)
 }
 
 // admit describes a queued plugin and gives it to the host. It returns the event that follows.

@@ -164,7 +164,7 @@ func (mgr *Manager) deploymentOf(ctx context.Context, plugin string) (broker.Dep
 		if err != nil {
 			return broker.Deployment{}, err
 		}
-		mgr.useStore(store)
+		mgr.store = store
 	}
 	if mgr.store == nil {
 		return broker.Deployment{}, nil

@@ -107,11 +107,6 @@ func (mgr *Manager) Check(i int, m Module) (*guest.Plugin, error) {
 	return mgr.check(v, m, mgr.Log.Warn)
 }
 
-func (mgr *Manager) useStore(store broker.Deployments) {
-	mgr.workflows, _ = store.(broker.Workflows)
-	mgr.store = store
-}
-
 // Started reports whether every plugin of the config file that has a version to run is running one.
 func (mgr *Manager) Started() bool {
 	mgr.mu.Lock()

@@ -62,6 +62,7 @@ func (w *world) startTenants(actors *sync.WaitGroup) {
 
 func (w *world) runTenant(name string) {
 	d, secretBytes := newDice(w.seed, name), 10
+	mayListUnloadedPlugins := w.has["release"] && w.has["faults"] // after a loss, a host of 0.9 does, and then blocks their deletion
 	w.deployTenant(name, 0)
 	for i := 0; i < 12 && w.sleep(millis(d.between(0, activeMillis/6))); i++ {
 		switch {
@@ -70,7 +71,7 @@ func (w *world) runTenant(name string) {
 		case d.chance(20):
 			secretBytes++
 			w.rotateTenantSecret(name, secretBytes)
-		case name == leavingTenant && d.chance(30):
+		case name == leavingTenant && d.chance(30) && !mayListUnloadedPlugins:
 			w.strandSends(name, i)
 			w.deleteTenant(name)
 			w.deployTenant(name, 0)

@@ -11,6 +11,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/host"
+	"parley/internal/bottleneck"
 	"parley/internal/english"
 	"parley/internal/hostsettings"
 )
@@ -157,6 +158,8 @@ func (hosts pluginHosts) withIdle(d *broker.Deployment, readReports func() ([]ho
 			m.Paused, m.Recess = true, "its deletion is unfinished; run "+english.Command("plugin delete %s", d.Plugin)
 		case d.Digest == "":
 			m.Paused, m.Recess = true, "it waits for its first deploy"
+		case t.LacksRoom:
+			m.WaitsFor = bottleneck.Memory
 		}
 		hosts = append(hosts, pluginHost{name: t.Host, isIdle: true, MonitorReport: m})
 	}
@@ -171,7 +174,7 @@ func (hosts pluginHosts) withForgottenRejections(d *broker.Deployment) pluginHos
 		v, _ := d.Version(digest)
 		for i := range hosts {
 			if h := &hosts[i]; h.isIdle && v.Unstarted {
-				h.Digest, h.Refused, h.Refusal = withoutUnstarted(*d).Digest, digest, "no host has started this version; deploy it again to see why"
+				h.Digest, h.Refused, h.Refusal = withoutUnstarted(*d).Digest, digest, "it was rejected, or has not been tried yet; deploy it again to find out"
 			}
 		}
 	}

@@ -10,6 +10,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/bottleneck"
 	"parley/internal/english"
 )
 
@@ -163,7 +164,7 @@ func (a *Admin) awaitHosts(ctx context.Context, w hostWait) (hosts pluginHosts, 
 			return hosts, "", err
 		}
 		var failures []string
-		slow, switched, compiling := "", 0, 0
+		slow, cause, switched, compiling := "", "", 0, 0
 		for i := range hosts {
 			switch done, failed := w.check(&hosts[i]); {
 			case failed != "":
@@ -172,6 +173,9 @@ func (a *Admin) awaitHosts(ctx context.Context, w hostWait) (hosts pluginHosts, 
 				switched++
 			default:
 				slow = hosts[i].name
+				if hosts[i].isIdle && hosts[i].WaitsFor == bottleneck.Memory {
+					cause = "; host " + slow + " has no room to load it within its memory_budget"
+				}
 				if hosts[i].isIdle && polls%pollsPerReminder == 0 { // it may have tried the version before this wait began
 					a.broker.TemplatePlugins().Announce(ctx, w.plugin)
 				}
@@ -199,7 +203,7 @@ func (a *Admin) awaitHosts(ctx context.Context, w hostWait) (hosts pluginHosts, 
 				when = "after " + w.timeout.String()
 			}
 			late := fmt.Sprintf(cmp.Or(w.late, "the version is deployed, but host %s is not running it %s: check progress with parley plugin list"), slow, when)
-			return hosts, strings.Join(append(failures, late), "; "), nil
+			return hosts, strings.Join(append(failures, late+cause), "; "), nil
 		case <-ctx.Done():
 			return hosts, "", ctx.Err()
 		}

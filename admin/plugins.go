@@ -152,6 +152,9 @@ func (a *Admin) deployment(ctx context.Context, plugin string) (broker.Deploymen
 	if err != nil || d.Revision > 0 {
 		return d, err
 	}
+	if _, isOfTemplate := a.broker.TemplatePlugins().TemplateFor(plugin); isOfTemplate {
+		return d, broker.ErrUnknownEntity.With("plugin %q was never deployed, or has been deleted", plugin)
+	}
 	all, err := a.broker.Deployments(ctx)
 	if err != nil {
 		return d, err

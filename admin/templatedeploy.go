@@ -179,7 +179,10 @@ func (t *templateRollout) withdraw(ctx context.Context, now broker.Deployment) (
 			return "the plugin was not created", err
 		}
 	}
-	to := t.before
+	to, outcome := t.before, "nothing was changed"
+	if t.hasCreated {
+		outcome = "the plugin stays without a version, because it is already in use"
+	}
 	if v, _ := to.Version(digest); v.Unstarted && (to.Digest == digest || to.OnTrial() == digest) { // an earlier deploy of it did not wait
 		if to.OnTrial() == digest {
 			to, _ = to.RollBack("") // it only ends the trial
@@ -187,12 +190,13 @@ func (t *templateRollout) withdraw(ctx context.Context, now broker.Deployment) (
 			to = withoutUnstarted(to)
 		}
 		to.History = slices.DeleteFunc(slices.Clone(to.History), func(v broker.DeployedVersion) bool { return v.Digest == digest })
+		outcome = "the version, which an earlier deploy had left, was withdrawn"
 	}
 	_, err = t.changeDeployment(ctx, now, func(now broker.Deployment) (broker.Deployment, error) {
 		to.Own = now.Own
 		return to, nil
 	})
-	return "nothing was changed", err
+	return outcome, err
 }
 
 // trim drops the versions that exceed module_bytes, and returns the deployment.

@@ -227,6 +227,9 @@ func (d Deployment) RollBack(to string) (Deployment, error) {
 	}
 	if to == "" {
 		now, _ := d.Version(d.Digest)
+		if len(d.History) < 2 && now.Before == "" {
+			return d, ErrUnknownModule.With("plugin %s had no version before %s", d.Plugin, ShortDigest(d.Digest))
+		}
 		if now.Before == "" {
 			return d, ErrUnknownModule.With("plugin %s had no version before %s", d.Plugin, ShortDigest(d.Digest)).WithHint(": name one of %s with --to", english.Command("plugin history %s", d.Plugin))
 		}

@@ -50,7 +50,7 @@ func (s *Server) publishSettings(ctx context.Context, f *config.File) {
 	report.Environment = hostsettings.EnvironmentOf(s.opt.Config)
 	s.settings.mu.Lock()
 	report.Started, report.Peers = cmp.Or(s.settings.report.Started, time.Now()), s.settings.report.Peers
-	report.LostDeploys = s.settings.report.LostDeploys
+	report.LostDeploys, report.AwaitRoom = s.settings.report.LostDeploys, s.settings.report.AwaitRoom
 	s.settings.report = report
 	s.settings.mu.Unlock()
 	s.sendSettings(ctx)

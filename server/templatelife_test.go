@@ -6,6 +6,8 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"os"
+	"path/filepath"
+	"regexp"
 	"strings"
 	"sync"
 	"testing"
@@ -80,6 +82,45 @@ func TestARejectedDeployChangesNothing(t *testing.T) {
 	x.deploy("t-a", needsSecret)
 	if x.modules() != 3 {
 		t.Errorf("an accepted deploy has left %d modules", x.modules())
+	}
+}
+
+func TestTheAdvisedGrantIsAcceptedInATemplate(t *testing.T) {
+	t.Parallel()
+	x := newTemplateRig(t, `plugin_templates: [{name: "t-*"}]`)
+	code := withManifest(module("1"), `{"name":"n","abi":1,"capabilities":["http:https://example.com"]}`)
+	result, err := x.tryDeploy("t-a", code)
+	advice := regexp.MustCompile(`add (capabilities: .*\]) to the template "t-\*", if all`).FindStringSubmatch(result.Incomplete)
+	if err != nil || advice == nil {
+		t.Fatalf("got %q, %v", result.Incomplete, err)
+	}
+	x.must(x.reloadWith(`plugin_templates: [{name: "t-*", ` + advice[1] + `}]`))
+	x.deploy("t-a", code)
+}
+
+func TestARejectedDeploySaysThatItWithdrewAnEarlierOne(t *testing.T) {
+	t.Parallel()
+	x := newTemplateRig(t, `plugin_templates: [{name: "t-*"}]`)
+	x.deploy("t-a", module("1"))
+	was, err := x.broker.Deployment(t.Context(), "t-a")
+	x.must(err)
+	digest, err := x.broker.StoreModule(t.Context(), []byte(brokenModule))
+	x.must(err)
+	_, err = x.broker.ChangeDeployment(t.Context(), was, was.Deploy(broker.DeployedVersion{Digest: digest, Bytes: len(brokenModule), Unstarted: true}))
+	x.must(err)
+	if result, err := x.tryDeploy("t-a", brokenModule); err != nil || !strings.HasSuffix(result.Incomplete, "was withdrawn") || x.history("t-a") != "runs" {
+		t.Errorf("got %q, %v, and the history %s", result.Incomplete, err, x.history("t-a"))
+	}
+}
+
+func TestARunningModuleStaysInACacheThatIsTooSmall(t *testing.T) {
+	t.Parallel()
+	cache := filepath.Join(t.TempDir(), "cache")
+	x := newTemplateRig(t, fmt.Sprintf(`{host: {cache: '%s', cache_size: 1MiB}, plugin_templates: [{name: "t-*"}]}`, cache))
+	code := module("1") + "\x00\x80\x80\x80\x01" + strings.Repeat("\x00", 2<<20) // a custom section of 2 MiB
+	x.deploy("t-a", code)
+	if _, err := os.Stat(filepath.Join(cache, "modules", sha256Of(code)+".wasm")); err != nil {
+		t.Error(err)
 	}
 }
 

@@ -52,9 +52,30 @@ func (s *Server) startTemplates(context.Context) error {
 		Open: s.openTemplatePlugin, FlushLogs: s.recorder.Flush, Changed: s.deploys.noteChange,
 	}
 	s.resealNow = make(chan struct{}, 1)
-	s.tasks = append(s.tasks, s.tendSecrets)
+	s.tasks = append(s.tasks, s.tendSecrets, s.reportLackOfRoom)
 	s.serveTemplates(*s.templates.Load())
 	return nil
+}
+
+// reportLackOfRoom publishes which plugins wait for memory, at most once a second, until ctx ends.
+func (s *Server) reportLackOfRoom(ctx context.Context) {
+	tick := time.NewTicker(time.Second)
+	defer tick.Stop()
+	for {
+		select {
+		case <-tick.C:
+		case <-ctx.Done():
+			return
+		}
+		names := stated(s.templateHost.AwaitRoom.Load())
+		s.settings.mu.Lock()
+		hasChanged := !slices.Equal(names, s.settings.report.AwaitRoom)
+		s.settings.report.AwaitRoom = names
+		s.settings.mu.Unlock()
+		if hasChanged {
+			s.sendSettings(ctx)
+		}
+	}
 }
 
 // reloadTemplates follows the reload of the config file, and reads the secrets and keys again even if that has failed.

@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -230,6 +231,39 @@ func TestALargeLoadWaitsForNoAttemptAndBlocksNoPlugin(t *testing.T) {
 	if counts := x.info("t-slow").Counts; counts.Locked != 1 {
 		t.Errorf("the slow attempt has ended: %+v", counts)
 	}
+}
+
+func TestAPluginThatWaitsForRoomSaysSo(t *testing.T) {
+	t.Parallel()
+	tier.Slow(t)
+	tier.NoRace(t)
+	called, ended := make(chan struct{}, 1), make(chan struct{})
+	service := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {
+		called <- struct{}{}
+		<-ended
+	}))
+	defer service.Close()
+	endCall := sync.OnceFunc(func() { close(ended) })
+	defer endCall()
+	x := newScaleRig(t)
+	x.startProcess(fmt.Sprintf(`{host: {memory_budget: 96MiB, cache: '%s'}, plugin_templates: [
+  {name: "t-*", capabilities: ["http:%s"], limits: {memory: 32MiB, time: 5m, http_time: 5m}}]}`, compiled.Dir(), service.URL))
+	padding := section(0, sized("pad")+strings.Repeat("x", 16<<20))
+	x.deploy("t-slow", tenantModule(t)+padding)
+	x.send("t-slow", broker.Outgoing{Body: []byte("call " + service.URL)})
+	<-called
+	x.create(0, 1, func(int) string { return module("1") + padding })
+	x.send("t-0", broker.Outgoing{})
+	redistest.Eventually(t, "the cause", func() bool {
+		q, err := x.admin.Queue(t.Context(), "t-0")
+		return err == nil && q.HeldBack != nil && q.HeldBack.Setting == "memory_budget"
+	})
+	result, err := x.admin.DeployPlugin(t.Context(), api.DeployRequest{Plugin: "t-0", Module: []byte(module("1") + padding), Wait: time.Millisecond}, nil)
+	if err != nil || !strings.Contains(result.Incomplete, "no room to load it") {
+		t.Errorf("got %q, %v", result.Incomplete, err)
+	}
+	endCall()
+	x.awaitDrained("t-0")
 }
 
 // BenchmarkPluginsInAMemoryBudget has the figures of docs/operations/sizing.md. Run it with -benchtime 1x.

@@ -209,6 +209,7 @@ type Plugin struct {
 	Capabilities   []string          `yaml:"capabilities" ifblank:"the plugin is not confined to a list"` // what it may do; see guest.Capability
 	Secrets        map[string]Secret `yaml:"secrets"`                                                     // where to find each secret that it reads
 	Confined       bool              // limited to Capabilities; false if that key is absent, and then its manifest decides
+	Template       string            // the name of the template that ForPlugin has made it of, or ""
 
 	Push                *Push     `yaml:"push"`                 // in place of Source; nil: it runs a module
 	OnUnavailable       string    `yaml:"on_unavailable"`       // postpone (the default) or fail

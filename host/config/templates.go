@@ -61,7 +61,7 @@ func (t *PluginTemplate) definition() broker.PluginTemplate {
 func (f *File) ForPlugin(i int, name string) *File {
 	t, one := &f.PluginTemplates[i], *f
 	p := t.Plugin
-	p.Name, p.Queue = name, name
+	p.Name, p.Queue, p.Template = name, name, t.Name
 	p.Limits.Memory, p.Limits.Time = cmp.Or(p.Limits.Memory, new(Size(defaultMemory))), cmp.Or(p.Limits.Time, new(Duration(defaultTime)))
 	for _, own := range []guest.Capability{guest.State, guest.Clock, guest.Random, guest.ToQueue + guest.Capability(name), guest.ToSignal + guest.Capability(name)} {
 		if !slices.Contains(p.Capabilities, string(own)) {

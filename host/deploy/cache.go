@@ -73,6 +73,9 @@ func (mgr *Manager) modulesInUse() (paths []string) {
 	defer mgr.mu.Unlock()
 	for _, v := range mgr.plugins {
 		paths = append(paths, mgr.cache.path(v.source.Digest+".wasm"), mgr.cache.path(v.status.Running+".wasm"))
+		if d := v.deployment.Load(); d != nil { // they may still be loading
+			paths = append(paths, mgr.cache.path(d.Digest+".wasm"), mgr.cache.path(d.OnTrial()+".wasm"))
+		}
 	}
 	return paths
 }

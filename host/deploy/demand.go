@@ -25,6 +25,8 @@ const (
 	idleQueuesPerPoll = 500
 )
 
+const reportedWaits = 200 // the longest
+
 // demand finds out which of the templates' plugins have work. One that is not loaded is nothing but a name in the catalog.
 type demand struct {
 	served    atomic.Pointer[servedTemplates] // nil: none
@@ -221,6 +223,19 @@ func (mgr *Manager) observe(ctx context.Context) {
 		if !v.onDemand.template.Equal(mgr.demand.templateFor(v.name)) {
 			mgr.step(ctx, v, life.Dismissed{})
 		}
+	}
+}
+
+// noteLackOfRoom names the plugins that wait for memory, since no heartbeat has them yet.
+func (mgr *Manager) noteLackOfRoom(now time.Time) {
+	var names []string
+	for _, v := range mgr.plugins {
+		if len(names) < reportedWaits && mgr.queue.AwaitsRoom(now, &v.life) {
+			names = append(names, v.name)
+		}
+	}
+	if served := mgr.demand.served.Load(); served != nil {
+		served.AwaitRoom.Store(&names)
 	}
 }
 

@@ -98,6 +98,7 @@ func (mgr *Manager) tend(ctx context.Context) time.Duration {
 		mgr.observe(ctx)
 	}
 	mgr.serveQueue(ctx, &mgr.queue, slices.Clone(mgr.plugins))
+	mgr.noteLackOfRoom(time.Now())
 	switch {
 	case slices.ContainsFunc(mgr.plugins, func(v *pluginState) bool { return v.status.State == life.Queued || v.status.State == life.Leaving }):
 		return busyTendInterval

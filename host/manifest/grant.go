@@ -32,7 +32,7 @@ func (m *Manifest) Grant(f *config.File, i int) (p config.Plugin, spare []string
 	}
 	spare = m.spareSecrets(&p)
 	if missing, lines := m.missing(&p); len(missing) > 0 {
-		return p, nil, f.Refuse(fmt.Errorf("plugin %s asks for %s, which the config file does not grant; add %s", p.Name, strings.Join(missing, ", "), strings.Join(lines, ", ")), "plugins", i)
+		return p, nil, f.Refuse(fmt.Errorf("plugin %s asks for %s, which the config file does not grant%s", p.Name, strings.Join(missing, ", "), grantAdvice(&p, lines)), "plugins", i)
 	}
 	all, unread, key, err := m.configure(p.Config)
 	for _, key := range unread {
@@ -51,6 +51,16 @@ func (m *Manifest) Grant(f *config.File, i int) (p config.Plugin, spare []string
 		p.Capabilities, p.Confined = m.capabilitiesWith(p.Capabilities), true
 	}
 	return p, spare, nil
+}
+
+func grantAdvice(p *config.Plugin, lines []string) string {
+	switch {
+	case len(lines) == 0:
+		return ""
+	case p.Template != "":
+		return fmt.Sprintf("; add %s to the template %q, if all its plugins may have that", strings.Join(lines, ", "), p.Template)
+	}
+	return "; add " + strings.Join(lines, ", ")
 }
 
 // spareSecrets returns warnings about secrets that p grants but the plugin does not request.
@@ -95,9 +105,12 @@ func (m *Manifest) missing(p *config.Plugin) (missing, lines []string) {
 		missing = append(missing, c)
 	}
 	if len(granted) > len(p.Capabilities) {
+		granted = slices.DeleteFunc(granted, func(c string) bool { // a template must not list what each of its plugins has for itself
+			return p.Template != "" && (c == string(guest.ToQueue)+p.Name || c == string(guest.ToSignal)+p.Name)
+		})
 		lines = append(lines, "capabilities: ["+strings.Join(granted, ", ")+"]")
 	}
-	if len(secrets) > len(p.Secrets) {
+	if len(secrets) > len(p.Secrets) && p.Template == "" { // there, every plugin would get it
 		lines = append(lines, "secrets: {"+joined(secrets)+"}")
 	}
 	more := fit(&m.Limits, &p.Limits)

@@ -31,7 +31,8 @@ type Report struct {
 	Peers       []string  `json:"peers,omitempty"`        // the hosts that were alive after it started, and so were not replaced by it
 	ExportFails bool      `json:"export_fails,omitempty"` // its latest request to the OTLP collector has failed
 
-	Templates []Template `json:"templates,omitempty"` // only from a running host
+	Templates []Template `json:"templates,omitempty"`  // only from a running host
+	AwaitRoom []string   `json:"await_room,omitempty"` // templates' plugins that its memory budget keeps from loading
 
 	LostDeploys LostDeploys `json:"lost_deploys,omitzero"`
 

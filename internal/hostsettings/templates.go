@@ -10,6 +10,7 @@ import (
 // Template is what a host publishes of a plugin template. A plugin that it has not loaded is in no heartbeat, so this stands in for it.
 type Template struct {
 	Host         string               `json:"-"`
+	LacksRoom    bool                 `json:"-"` // for the plugin that TemplatesFor was asked about
 	Name         string               `json:"name"`
 	MaxReaders   int                  `json:"max_readers"`
 	Limits       broker.AttemptLimits `json:"limits"`                 // of time and memory
@@ -22,7 +23,7 @@ func TemplatesFor(hosts []Report, plugin string) (found []Template) {
 	for i := range hosts {
 		for _, t := range hosts[i].Templates {
 			if (broker.PluginTemplate{Name: t.Name}).Matches(plugin) {
-				t.Host = hosts[i].Host
+				t.Host, t.LacksRoom = hosts[i].Host, slices.Contains(hosts[i].AwaitRoom, plugin)
 				found = append(found, t)
 			}
 		}

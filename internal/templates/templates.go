@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"reflect"
+	"sync/atomic"
 
 	"parley/broker"
 	"parley/host"
@@ -95,6 +96,9 @@ type Host struct {
 	Changed func(plugin string)
 	// FlushLogs returns when the logs and statistics of a plugin's ended attempts are stored.
 	FlushLogs func(ctx context.Context, plugin string)
+
+	// AwaitRoom has the plugins that the memory budget keeps from loading.
+	AwaitRoom atomic.Pointer[[]string]
 }
 
 // Resources is what one loaded plugin has of its host.

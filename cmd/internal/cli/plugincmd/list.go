@@ -60,7 +60,9 @@ func (g commands) printPlugins(cmd *cobra.Command, plugins []api.Plugin, empty s
 	for _, plugin := range plugins {
 		rejection := ""
 		for _, h := range plugin.Hosts {
-			if h.Refused != "" {
+			if h.Refused != "" && h.Idle {
+				rejection = cmp.Or(rejection, "no host has started "+broker.ShortDigest(h.Refused)+": "+h.Refusal)
+			} else if h.Refused != "" {
 				rejection = h.Host + " cannot run " + broker.ShortDigest(h.Refused) + ": " + h.Refusal
 			}
 		}

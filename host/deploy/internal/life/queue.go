@@ -22,7 +22,13 @@ type Queue struct {
 	// Room returns how much more can be loaded, which may be negative. It collects garbage if that is less than wanted.
 	Room func(wanted int) int
 
-	capacity int // the room without any plugin that can be unloaded
+	capacity  int // the room without any plugin that can be unloaded
+	lacksRoom bool
+}
+
+// AwaitsRoom reports whether p has been queued for a while, and the last call of Next found no room for any plugin.
+func (q *Queue) AwaitsRoom(now time.Time, p *Plugin) bool {
+	return q.lacksRoom && p.status.State == Queued && !p.IsPermanent && now.Sub(p.since) > slowAfter
 }
 
 // Next returns the index of one of plugins and its event, Admitted or Dismissed, or no event. plugins are in the order of their arrival.
@@ -55,6 +61,7 @@ func (q *Queue) Next(now time.Time, plugins []*Plugin) (int, Event) {
 
 func (q *Queue) nextOnDemand(now time.Time, queued, loaded []*Plugin) (*Plugin, Event) {
 	c := q.count(now, loaded)
+	q.lacksRoom = false
 	switch {
 	case len(queued) == 0 && c.idle.first != nil && c.leaving.bytes == 0 && q.Room(0) < 0:
 		return c.idle.first, Dismissed{}
@@ -89,6 +96,7 @@ func (q *Queue) nextOnDemand(now time.Time, queued, loaded []*Plugin) (*Plugin, 
 			break
 		}
 	}
+	q.lacksRoom = true
 	if victim == nil || c.leaving.bytes > 0 { // what one frees is measured before the next goes
 		return nil, nil
 	}

@@ -108,6 +108,8 @@ func lostDeployIncidents(hosts []hostsettings.Report) (list incidentList) {
 			steps = append(steps, "deploy "+l.Plugin+" and set its values")
 		case l.HasVersion:
 			steps = append(steps, "deploy version "+broker.ShortDigest(l.Digest)+" of "+l.Plugin)
+		case l.HasRollback:
+			steps = append(steps, "end the trial of "+l.Plugin)
 		}
 		if l.HasValues {
 			steps = append(steps, "set the values of "+l.Plugin)

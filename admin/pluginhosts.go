@@ -20,7 +20,9 @@ const hostPollInterval = 100 * time.Millisecond
 // pollsPerReminder is after how many of them an idle host is asked again to try a version.
 const pollsPerReminder = 10
 
-// extendableWait is the wait that begins again while a host compiles. Tests shorten it.
+const longestStart = 10 * time.Minute // on a busy machine, even a small module can take longer than a deploy waits
+
+// extendableWait is the wait that begins again while a host compiles, or starts a template's plugin. Tests shorten it.
 var extendableWait = api.DefaultRolloutWait
 
 // pluginHost is one host's monitor of a plugin.
@@ -164,7 +166,7 @@ func (a *Admin) awaitHosts(ctx context.Context, w hostWait) (hosts pluginHosts, 
 			return hosts, "", err
 		}
 		var failures []string
-		slow, cause, switched, compiling := "", "", 0, 0
+		slow, cause, switched, compiling, isStarting := "", "", 0, 0, false
 		for i := range hosts {
 			switch done, failed := w.check(&hosts[i]); {
 			case failed != "":
@@ -179,6 +181,8 @@ func (a *Admin) awaitHosts(ctx context.Context, w hostWait) (hosts pluginHosts, 
 				if hosts[i].isIdle && polls%pollsPerReminder == 0 { // it may have tried the version before this wait began
 					a.broker.TemplatePlugins().Announce(ctx, w.plugin)
 				}
+				// A start that hangs takes as long as the default wait, and only a deploy that sees it fail withdraws the version.
+				isStarting = isStarting || hosts[i].Stamp != "" && !hosts[i].isIdle && time.Duration(polls)*hostPollInterval < longestStart
 				if hosts[i].Compiling {
 					compiling++
 				}
@@ -191,8 +195,8 @@ func (a *Admin) awaitHosts(ctx context.Context, w hostWait) (hosts pluginHosts, 
 			return hosts, strings.Join(failures, "; "), nil
 		}
 		expired := deadline.C
-		if compiling > 0 && w.timeout == extendableWait {
-			deadline.Reset(w.timeout) // the host's compile limits end this
+		if (compiling > 0 || isStarting) && w.timeout == extendableWait {
+			deadline.Reset(w.timeout) // the host's limits end this
 			expired = nil
 		}
 		select {

@@ -19,16 +19,17 @@ func TestOnlyTheDefaultWaitOutlastsACompilation(t *testing.T) {
 	for _, c := range []struct {
 		wait                 time.Duration
 		compiling, completes bool
-	}{{extendableWait, true, true}, {extendableWait, false, false}, {hostPollInterval, true, false}} {
+		stamp                string // of a template's plugin, whose start counts too
+	}{{extendableWait, true, true, ""}, {extendableWait, false, false, ""}, {hostPollInterval, true, false, ""}, {extendableWait, false, true, "s"}} {
 		publish := func(digest string) {
-			monitor := broker.MonitorReport{Queue: "q", Plugin: "p", Digest: digest, Compiling: c.compiling}
+			monitor := broker.MonitorReport{Queue: "q", Plugin: "p", Digest: digest, Compiling: c.compiling, Stamp: c.stamp}
 			must(t, a.broker.PublishHost(t.Context(), broker.HostReport{Name: "h", Monitors: []broker.MonitorReport{monitor}}, time.Hour))
 		}
 		publish("old")
 		polls := 0
 		result, err := a.awaitDeployed(t.Context(), api.Deployed{Plugin: "p", SHA256: "new"}, c.wait, func(p api.RolloutProgress) {
 			polls++
-			if c.completes && p.Compiling == 1 && polls == 6 || polls == 50 {
+			if c.completes && (p.Compiling == 1) == c.compiling && polls == 6 || polls == 50 {
 				publish("new")
 			}
 		})

@@ -110,7 +110,17 @@ func (t *templateRollout) run(ctx context.Context) (result api.Rollout, err erro
 }
 
 // store is the storeFunc. It keeps all earlier versions until hosts have accepted the new one.
-func (t *templateRollout) store(ctx context.Context, current broker.Deployment, change func(broker.Deployment) broker.Deployment) error {
+func (t *templateRollout) store(ctx context.Context, current broker.Deployment, apply func(broker.Deployment) broker.Deployment) error {
+	change := func(from broker.Deployment) broker.Deployment {
+		if !t.req.Shadow && t.req.Canary == 0 { // so that the version to fall back to, which module_bytes spares, is one that has run
+			from = withoutUnstarted(from)
+		}
+		to := apply(from)
+		if digest := t.version.Digest; from.Digest != digest && from.OnTrial() != digest {
+			to.History[0].Unstarted = true // idle hosts try only such a version, and one that ran once may lack a value now
+		}
+		return to
+	}
 	if _, _, excess, err := t.withinModuleBytes(ctx, change(current)); err != nil || excess > 0 {
 		return cmp.Or[error](err, caller.OwnLimit{Err: broker.ErrQuota.With("plugin %s would store %s of modules: this one, and those that a rollback or workflows need. "+
 			"Its template allows %s; make the module smaller, or raise module_bytes", t.req.Plugin,

@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"errors"
 	"slices"
-	"time"
 	"unicode/utf8"
 
 	"parley/api"
@@ -185,7 +184,6 @@ func (a *Admin) holdOnceStored(ctx context.Context, plugin, queue, digest string
 		stored, _ := isStored(h)
 		return stored || !h.Paused || h.Recess != "", ""
 	}
-	const longestStart = 10 * time.Minute // on a busy machine, even a small module can take longer than a deploy waits
 	for _, wait := range []hostWait{{plugin: plugin, timeout: longestStart, check: hasStarted}, {plugin: plugin, timeout: extendableWait, check: isStored}} {
 		if _, _, err := a.awaitHosts(ctx, wait); err != nil {
 			return err

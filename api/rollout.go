@@ -7,7 +7,7 @@ import (
 )
 
 // DefaultRolloutWait is a suitable time to wait for hosts to switch versions. With this value, the wait begins again while a host compiles
-// a large module. Any other value is a fixed limit.
+// a large module, or starts a template's plugin. Any other value is a fixed limit.
 const DefaultRolloutWait = 30 * time.Second
 
 // DeployRequest deploys a version of a plugin, or puts it on trial.

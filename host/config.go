@@ -1,6 +1,7 @@
 package host
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -117,6 +118,8 @@ type PluginConfig struct {
 	Database Database
 	// Pinned has the earlier versions that workflows are pinned to. Without it, every workflow gets the current code.
 	Pinned PinnedVersions
+	// MayRun is asked before each attempt, if it is not nil. On false the unit is released uncounted, so the caller must soon pause the plugin.
+	MayRun func(context.Context) bool
 }
 
 func (c Config) withDefaults() Config {

@@ -33,6 +33,8 @@ type deployMemory struct {
 type seenDeploy struct {
 	revision int64
 	digest   string
+	started  string // the digest that a rejected deploy leaves running
+	trial    string // the digest on trial
 	values   string // the stamp of its own values, if it has any
 }
 
@@ -53,13 +55,19 @@ func (m *deployMemory) noteChange(plugin string) {
 
 // see compares a plugin's deployment with the last one. A loss ends when somebody has changed what was lost.
 func (m *deployMemory) see(d *broker.Deployment, isDeleted bool) {
-	was, now, lost := m.seen[d.Plugin], seenDeploy{revision: d.Revision, digest: d.Digest}, m.lost[d.Plugin]
+	was, now, lost := m.seen[d.Plugin], seenDeploy{revision: d.Revision, digest: d.Digest, started: d.Digest, trial: d.OnTrial()}, m.lost[d.Plugin]
+	if stable, _ := d.Version(d.Digest); stable.Unstarted {
+		now.started = stable.Before
+	}
 	if d.Own != nil && len(d.Own.Config)+len(d.Own.Secrets) > 0 {
 		now.values = d.Own.Stamp
 	}
 	isBack, isUnknown := now.revision < was.revision, was == seenDeploy{revision: 1}
-	if now.digest != was.digest || isUnknown {
+	if isBack && now.digest != was.digest || now.started != was.started || isUnknown {
 		lost.HasVersion, lost.Digest = isBack, was.digest
+	}
+	if now.trial != was.trial {
+		lost.HasRollback = isBack && now.trial != ""
 	}
 	if now.values != was.values {
 		lost.HasValues = isBack
@@ -69,7 +77,7 @@ func (m *deployMemory) see(d *broker.Deployment, isDeleted bool) {
 	if isDeleted {
 		delete(m.seen, d.Plugin)
 	}
-	if isDeleted || !lost.HasVersion && !lost.HasValues {
+	if isDeleted || !lost.HasVersion && !lost.HasValues && !lost.HasRollback {
 		delete(m.lost, d.Plugin)
 	}
 }

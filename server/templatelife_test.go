@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -122,6 +123,57 @@ func TestARunningModuleStaysInACacheThatIsTooSmall(t *testing.T) {
 	if _, err := os.Stat(filepath.Join(cache, "modules", sha256Of(code)+".wasm")); err != nil {
 		t.Error(err)
 	}
+}
+
+func TestAHostThatMissedAChangeOfOwnerRunsNoOldCode(t *testing.T) {
+	t.Parallel()
+	x := newTemplateRig(t, `plugin_templates: [{name: "t-*"}]`)
+	x.deploy("t-a", module("1"))
+	x.run("t-a", "")
+	confirmedBy := time.Now()
+	redistest.Eventually(t, "the host's last check to be a second old", func() bool { return time.Since(confirmedBy) > time.Second })
+	d, err := x.broker.Deployment(t.Context(), "t-a")
+	x.must(err)
+	redis := x.redis.Client(t)
+	key := redis.Keys(t.Context(), "*template_plugins").Val()[0]
+	successor := strings.NewReplacer(d.Own.Stamp, "another", `"digest":"`+d.Digest, `"digest":"`).Replace(redis.HGet(t.Context(), key, "t-a").Val())
+	x.must(redis.HSet(t.Context(), key, "t-a", successor).Err()) // no host is told
+	x.send("t-a", broker.Outgoing{})
+	redistest.Eventually(t, "the unload", func() bool { return len(x.plugins.Monitors()) == 0 })
+	if left := x.list("t-a"); len(left) != 1 || left[0].DeliveryCount != 0 {
+		t.Errorf("the queue has %+v", left)
+	}
+}
+
+func TestDeploysThatNoHostTriedKeepTheVersionThatRan(t *testing.T) {
+	t.Parallel()
+	x := newTemplateRig(t, fmt.Sprintf(`plugin_templates: [{name: "t-*", module_bytes: %d}]`, 2*len(module("1"))))
+	x.deploy("t-a", module("1"))
+	x.stop()
+	for _, version := range []string{"2", "3", "4"} {
+		_, err := x.admin.DeployPlugin(t.Context(), api.DeployRequest{Plugin: "t-a", Module: []byte(module(version))}, nil)
+		x.must(err)
+	}
+	d, err := x.admin.Client().Broker().Deployment(t.Context(), "t-a")
+	if want := []string{sha256Of(module("4")), sha256Of(module("1"))}; err != nil || !slices.Equal(d.WayBack(), want) || x.modules() != 2 {
+		t.Errorf("got %v with %d modules, %v", d.WayBack(), x.modules(), err)
+	}
+}
+
+func TestIdleHostsTryAnEarlierVersionThatIsDeployedAgain(t *testing.T) {
+	t.Parallel()
+	needsSecret := withManifest(module("1"), `{"name":"n","abi":1,"capabilities":["secret:TOKEN"]}`)
+	x := newTemplateRig(t, `plugin_templates: [{name: "t-*", secret_key: "env:FIRST"}]`)
+	x.setSecret("t-a", "it is there")
+	x.deploy("t-a", needsSecret)
+	x.deploy("t-a", module("2"))
+	_, err := x.trySet("t-a", nil, map[string]*string{"TOKEN": nil})
+	x.must(err)
+	redistest.Eventually(t, "the unload", func() bool { return len(x.plugins.Monitors()) == 0 })
+	if result, err := x.tryDeploy("t-a", needsSecret); err != nil || !strings.HasSuffix(result.Incomplete, "nothing was changed") || x.history("t-a") != "runs refused" {
+		t.Fatalf("got %q, %v, and the history %s", result.Incomplete, err, x.history("t-a"))
+	}
+	x.run("t-a", "")
 }
 
 func TestAWebhookWaitsForItsPlugin(t *testing.T) {
@@ -282,8 +334,23 @@ func TestALostDeployIsAnIncidentUntilItIsRepeated(t *testing.T) {
 	x.redis.Lose(t, written)
 	good := broker.ShortDigest(sha256Of(module("good")))
 	x.awaitLossAdvice("deploy version " + good + " of p, set the values of t-a again")
-	x.deploy("p", module("good"))
+	_, err = x.tryDeploy("p", brokenModule)
+	x.must(err)
 	setValue()
+	x.awaitLossAdvice("deploy version " + good + " of p again")
+	x.deploy("p", module("good"))
+	x.awaitLossAdvice("")
+
+	_, err = x.admin.DeployPlugin(t.Context(), api.DeployRequest{Plugin: "p", Module: []byte(module("canary")), Canary: 0.5, Wait: time.Minute}, nil)
+	x.must(err)
+	written = x.redis.Written(t)
+	for _, isLost := range []bool{true, false} {
+		_, err = x.admin.RollBackPlugin(t.Context(), api.RollbackRequest{Plugin: "p", Wait: time.Minute}, nil)
+		if x.must(err); isLost {
+			x.redis.Lose(t, written)
+			x.awaitLossAdvice("end the trial of p again")
+		}
+	}
 	x.awaitLossAdvice("")
 
 	x.stop()

@@ -52,6 +52,8 @@ type LostDeploy struct {
 	HasVersion bool   `json:"has_version"`
 	Digest     string `json:"digest"` // of that version; "" if the host has not read it
 	HasValues  bool   `json:"has_values"`
+
+	HasRollback bool `json:"has_rollback"` // so a canary or shadow that had ended is back
 }
 
 // Section maps dotted keys to their values. Free text may hold a credential, so it is hashed.

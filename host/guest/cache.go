@@ -34,7 +34,7 @@ func (c *sharedCode) compileCached(ctx context.Context, o *Options) (cached bool
 		if err == nil || ctx.Err() != nil || errors.Is(err, ErrCompileLimit) {
 			return err == nil, err
 		}
-		if b := o.Budget; !errors.Is(err, errNotCached) && b != nil && b.Log != nil && !b.warnedOfCache.Swap(true) {
+		if b := o.Budget; errors.Is(err, errForOtherCPU) && b != nil && b.Log != nil && !b.warnedOfCache.Swap(true) {
 			b.Log.Warn("the cache has machine code for a CPU with other features, so this host compiles again; fill it on the same kind of machine", "plugin", o.Name)
 		}
 		diskcache.Added(c.key.cacheDir, c.module.Cost.MachineCode)
@@ -62,7 +62,10 @@ func hasRoom(dir string, size int64) bool {
 	return errors.Join(err, probe.Close()) == nil
 }
 
-var errNotCached = errors.New("it is not in the compile cache")
+var (
+	errNotCached   = errors.New("it is not in the compile cache")
+	errForOtherCPU = fmt.Errorf("%w for this CPU", errNotCached)
+)
 
 // largeLoads is held while a large module is decoded or read from the cache, so that each sees the memory that the one before has taken.
 var largeLoads sync.Mutex
@@ -81,6 +84,9 @@ func (c *sharedCode) loadCached(ctx context.Context, dir string, o *Options) err
 	}
 	err := c.compileIn(withoutCompiling(ctx), c.outline, dir, minWorkers) // the entry may be for another CPU or version of wazero
 	c.isStored = err == nil
+	if errors.Is(err, errNotCached) {
+		return errForOtherCPU
+	}
 	return err
 }
 

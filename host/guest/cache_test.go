@@ -3,6 +3,7 @@ package guest
 import (
 	"errors"
 	"io/fs"
+	"log/slog"
 	"os"
 	"path/filepath"
 	"strings"
@@ -178,5 +179,27 @@ func TestCompilationTellsOfTheCache(t *testing.T) {
 		if err := p.Close(t.Context()); err != nil {
 			t.Fatal(err)
 		}
+	}
+}
+
+func TestACacheForAnotherCPUGetsAWarning(t *testing.T) {
+	dir := t.TempDir()
+	var logged strings.Builder
+	budget := NewBudget(1 << 40)
+	budget.Log = slog.New(slog.NewTextHandler(&logged, nil))
+	loadOnce := func() { closed(t, load(t, wat(t, "empty"), Options{CacheDir: dir, Budget: budget})) }
+	loadOnce()
+	loadOnce()
+	if logged.Len() > 0 {
+		t.Errorf("an empty cache or a hit logs %s", &logged)
+	}
+	file := cacheFiles(t, dir)[0] // wazero derives its name from the CPU's features too
+	folder, otherName := filepath.Dir(file), strings.Repeat("0", 64)
+	if err := errors.Join(appendSeal(file, filepath.Dir(folder), otherName), os.Rename(file, filepath.Join(folder, otherName))); err != nil {
+		t.Fatal(err)
+	}
+	loadOnce()
+	if !strings.Contains(logged.String(), "a CPU with other features") {
+		t.Errorf("it logs %q", &logged)
 	}
 }

@@ -18,7 +18,7 @@ import (
 func moduleOf(revision int) []byte { return append(slices.Clone(handler), 0, 2, 1, byte('0'+revision)) }
 
 // releaseRevision installs a config file whose module and max_delivery_count tell its revision.
-func (c cluster) releaseRevision(revision int) {
+func (c cluster) releaseRevision(revision int, flags ...string) {
 	c.Helper()
 	values := filepath.Join(c.TempDir(), "values.yaml")
 	put(c.T, values, fmt.Appendf(nil, `image: {repository: r, tag: t}
@@ -30,7 +30,7 @@ config: |
   queues: [{name: q, max_delivery_count: 7%[2]d}]
   plugins: [{name: p, queue: q, source: m.wasm}]
 `, base64.StdEncoding.EncodeToString(moduleOf(revision)), revision), 0o600)
-	_, err := c.helm("upgrade", "--install", "shop", "helm/parley", "--values="+values)
+	_, err := c.helm(append([]string{"upgrade", "--install", "shop", "helm/parley", "--values=" + values}, flags...)...)
 	c.must(err)
 }
 
@@ -51,6 +51,20 @@ func (p *pod) awaitRevision(revision int) {
 		plugins, queue := p.c.run(p.command(0, "plugin", "list", "-o=json")), p.c.run(p.command(0, "queue", "show", "q", "-o=json"))
 		return strings.Contains(plugins, fmt.Sprintf(`"sha256":"%x"`, sha256.Sum256(moduleOf(revision)))) &&
 			strings.Contains(queue, fmt.Sprint(`"max_delivery_count":7`, revision))
+	})
+}
+
+func TestChartHasACacheByDefault(t *testing.T) {
+	inSandbox(t, func(s sandbox) {
+		c := s.startCluster()
+		s.start(exec.Command("redis-server", "--save", ""))
+		s.awaitPort(6379)
+		c.releaseRevision(1, "--set=cache=null")
+		host := c.podOf(deployment)
+		defer host.serve()()
+		if cached, _ := filepath.Glob(host.root.path(".cache/parley/*/wazero-*/*")); len(cached) != 1 {
+			s.Errorf("the cache has the machine code %v", cached)
+		}
 	})
 }
 

@@ -249,6 +249,9 @@ func (g *gauges) measure(ctx context.Context) reading {
 	limited, cancel := context.WithTimeout(ctx, measureLimit)
 	defer cancel()
 	known, err := g.t.opt.Measure(limited)
+	if err != nil && errors.Is(ctx.Err(), context.Canceled) { // that says nothing of Redis, and the last export of a shutdown follows at once
+		return g.known
+	}
 	g.stale = now.Add(freshFor(time.Since(now), known.Hosts))
 	unanswered := errors.Is(err, broker.ErrUnreachable) || errors.Is(err, context.DeadlineExceeded)
 	g.known = reading{Measures: known, partial: err != nil, up: !(unanswered && len(known.Queues) == 0) && g.check(ctx)}

@@ -300,6 +300,27 @@ func TestHistogramCountsUpToItsBounds(t *testing.T) {
 	}
 }
 
+// A shutdown cancels the collection that is under way, and then makes the last one.
+func TestACancelledCollectionSpoilsNoLaterOne(t *testing.T) {
+	tel, err := Setup(t.Context(), Options{Prometheus: "127.0.0.1:0", Measure: func(ctx context.Context) (broker.Measures, error) {
+		if ctx.Err() != nil {
+			return broker.Measures{}, ctx.Err()
+		}
+		return broker.Measures{Queues: make([]broker.QueueMeasures, 1)}, nil
+	}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer tel.Shutdown(t.Context())
+	g := &gauges{t: tel, m: tel.metrics}
+	cancelled, cancel := context.WithCancel(t.Context())
+	cancel()
+	g.measure(cancelled)
+	if got := g.measure(t.Context()); got.partial || len(got.Queues) != 1 {
+		t.Errorf("got %+v", got)
+	}
+}
+
 func TestManyQueuesAreMeasuredLessOften(t *testing.T) {
 	for _, tc := range []struct {
 		took  time.Duration

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
+	"strings"
 	"unicode/utf8"
 
 	"parley/api"
@@ -67,13 +69,17 @@ func (a *Admin) ClearSessionState(ctx context.Context, queue, session string, ke
 		keys = slices.Collect(maps.Keys(state))
 	}
 	if len(keys) == 0 {
-		cleared.Warnings = []string{fmt.Sprintf("session %q has no state, so nothing was cleared; check its id", session)}
+		cleared.Warning = fmt.Sprintf("session %q has no state, so nothing was cleared; check its id", session)
 	}
+	var missing []string
 	for _, key := range keys {
 		if _, exists := state[key]; !exists { // no error, so that a repeat succeeds
-			cleared.Warnings = append(cleared.Warnings, fmt.Sprintf("session %q has no state %q, so that was not cleared; check the key", session, key))
+			missing = append(missing, strconv.Quote(key))
 		}
 		change[key] = nil
+	}
+	if len(missing) > 0 {
+		cleared.Warning = fmt.Sprintf("session %q has no state %s, so that was not cleared; check the spelling", session, strings.Join(missing, " or "))
 	}
 	return cleared, a.broker.SetSessionState(ctx, queue, session, change)
 }

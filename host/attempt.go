@@ -24,7 +24,7 @@ type attempts struct {
 	jobs      *runningJobs
 	pinned    PinnedVersions
 	workflows workflow.Engine
-	mayRun    func(context.Context) bool // may be nil
+	gate      Gate // may be nil
 
 	outages        outagePolicy
 	throttle       throttle
@@ -77,7 +77,7 @@ func (s *attemptSlot) ranVersion() *broker.Ran {
 // run makes one attempt at u. ctx ends it: at the end of the drain, or when the reader loses its lease.
 func (a *attempts) run(ctx context.Context, own *attemptSlot, u *broker.Unit) finished {
 	before := a.breaker.state()
-	if before != 0 && a.breaker.open() || a.mayRun != nil && !a.mayRun(ctx) {
+	if before != 0 && a.breaker.open() || a.gate != nil && !a.gate.MayRun(ctx) {
 		return released(u)
 	}
 	throttled, admitted := a.throttle.admit(ctx, own.retired)

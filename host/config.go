@@ -118,8 +118,14 @@ type PluginConfig struct {
 	Database Database
 	// Pinned has the earlier versions that workflows are pinned to. Without it, every workflow gets the current code.
 	Pinned PinnedVersions
-	// MayRun is asked before each attempt, if it is not nil. On false the unit is released uncounted, so the caller must soon pause the plugin.
-	MayRun func(context.Context) bool
+	// Gate is asked before each attempt. Defaults to none.
+	Gate Gate
+}
+
+// Gate keeps a plugin from running when it may be out of date.
+type Gate interface {
+	// MayRun returns false to have a unit released uncounted. It would be fetched again, so the Gate's owner must soon pause the plugin.
+	MayRun(context.Context) bool
 }
 
 func (c Config) withDefaults() Config {

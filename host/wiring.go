@@ -82,7 +82,7 @@ func (h *Host) wireAttempts(m *monitor, p *PluginConfig, recorder Recorder) {
 	journals, _ := h.cfg.Readers.(journal.Store)
 	m.attempts = attempts{
 		name: p.Name, plugin: &m.plugin, observer: h.cfg.Observer, recorder: recorder, database: p.Database, pinned: p.Pinned,
-		breaker: &m.breaker, streak: &m.streak, running: &m.count.running, mayRun: p.MayRun,
+		breaker: &m.breaker, streak: &m.streak, running: &m.count.running, gate: p.Gate,
 
 		template:       Invocation{Queue: p.Queue, Now: h.cfg.Now, Effects: h.cfg.Readers, Namespace: h.cfg.Namespace, Recorder: recorder, TracePaths: p.TracePaths},
 		workflows:      workflow.Engine{Store: journals, Warn: h.cfg.Log.Warn},

@@ -192,7 +192,7 @@ func (mgr *Manager) admit(ctx context.Context, v *pluginState) (life.Event, erro
 	*v.onDemand = onDemand{template: template, stamp: d.Own.Stamp, close: resources.Close}
 	mgr.describe(v, f, 0, resources.Provide)
 	granted := v.options
-	v.activation.Database, v.activation.MayRun = resources.Database, mgr.stampCheck(v.name, d.Own.Stamp)
+	v.activation.Database, v.activation.Gate = resources.Database, &stampCheck{mgr: mgr, plugin: v.name, stamp: d.Own.Stamp}
 	v.options = func(module []byte, _ func(string, ...any)) (guest.Options, error) {
 		if unreadable != nil {
 			return guest.Options{}, unreadable

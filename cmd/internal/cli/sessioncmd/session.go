@@ -78,8 +78,8 @@ func (g commands) clear() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			for _, warning := range changed.Warnings {
-				g.Out.Warn(warning)
+			if changed.Warning != "" {
+				g.Out.Warn(changed.Warning)
 			}
 			return g.Out.Object(cmd, changed, "session", changed.Session, "outcome", changed.Outcome)
 		}),

@@ -249,7 +249,8 @@ var padding = regexp.MustCompile(` +`)
 
 func (h *remoteHost) masked(r result) []string {
 	text := strings.NewReplacer(h.dir, "DIR", h.ns, "NS").Replace(r.out + "-- stderr\n" + r.err)
-	return strings.Split(padding.ReplaceAllString(volatile.ReplaceAllString(text, "…"), " "), "\n")
+	text = padding.ReplaceAllString(volatile.ReplaceAllString(text, "…"), " ")
+	return strings.Split(strings.ReplaceAll(text, "attempt 1 … - ", "attempt 1 … … "), "\n") // a wait below a millisecond is shown as a dash
 }
 
 // row runs a row of the table.

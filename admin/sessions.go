@@ -69,7 +69,7 @@ func (a *Admin) ClearSessionState(ctx context.Context, queue, session string, ke
 		keys = slices.Collect(maps.Keys(state))
 	}
 	if len(keys) == 0 {
-		cleared.Warning = fmt.Sprintf("session %q has no state, so nothing was cleared; check its id", session)
+		cleared.Advice = fmt.Sprintf("session %q has no state, so nothing was cleared; check its id", session)
 	}
 	var missing []string
 	for _, key := range keys {
@@ -79,7 +79,7 @@ func (a *Admin) ClearSessionState(ctx context.Context, queue, session string, ke
 		change[key] = nil
 	}
 	if len(missing) > 0 {
-		cleared.Warning = fmt.Sprintf("session %q has no state %s, so that was not cleared; check the spelling", session, strings.Join(missing, " or "))
+		cleared.Advice = fmt.Sprintf("session %q has no state %s, so that was not cleared; check the spelling", session, strings.Join(missing, " or "))
 	}
 	return cleared, a.broker.SetSessionState(ctx, queue, session, change)
 }

@@ -24,5 +24,5 @@ type SessionStateChanged struct {
 	Session string `json:"session_id"`
 	Outcome string `json:"outcome"` // set or cleared
 
-	Warning string `json:"warning,omitempty"` // names the keys or the session that had no state to clear
+	Advice string `json:"advice,omitempty"` // names the keys or the session that had no state to clear
 }

@@ -78,8 +78,8 @@ func (g commands) clear() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if changed.Warning != "" {
-				g.Out.Warn(changed.Warning)
+			if changed.Advice != "" {
+				g.Out.Warn(changed.Advice)
 			}
 			return g.Out.Object(cmd, changed, "session", changed.Session, "outcome", changed.Outcome)
 		}),

@@ -31,6 +31,9 @@ func TestNoBlankOrRepeatedValueChangesAnything(t *testing.T) {
 	x.want(201, "POST /v1/queues/shop-jobs/jobs", "", "Parley-Message-Id: j")
 	rdb := redistest.Shared(t).Client(t)
 	dump := func() string { return redistest.Dump(t, rdb, "{"+x.client.Namespace()+"/*") }
+	for _, key := range rdb.Keys(t.Context(), "{"+x.client.Namespace()+"/*").Val() { // so that none expires during a slow run
+		must(t, rdb.Persist(t.Context(), key).Err())
+	}
 	before := dump()
 	for _, op := range parseSpec(t, []byte(x.want(200, "GET /openapi.json", "").text)).operations() {
 		if strings.HasPrefix(op.line, "GET") || strings.Contains(op.line, "/hooks/") {

@@ -124,6 +124,9 @@ func TestNoBlankOrRepeatedValueChangesAnything(t *testing.T) {
 	s.must("job", "start", "jobs", "--id", "j", "--body", "x")
 	s.must("session", "state", "set", "q", "s", "k", "v")
 	rdb := redistest.Shared(t).Client(t)
+	for _, key := range rdb.Keys(t.Context(), "*"+s.ns+"*").Val() { // so that none expires during a slow run
+		rdb.Persist(t.Context(), key)
+	}
 	before := redistest.Dump(t, rdb, "*"+s.ns+"*")
 	eachCommand(rootCommand((&app{getenv: os.Getenv}).deps()), func(name string, cmd *cobra.Command) {
 		at := slices.IndexFunc(changingCommands, func(row [4]string) bool { return row[0] == name })

@@ -34,7 +34,7 @@ type ServerOptions struct {
 	// FreshDatabases is for tests. In place of each database of the config, the server creates an empty one with Parley's schema, and drops it
 	// when it stops. Server.DatabaseURL names it.
 	FreshDatabases bool
-	// Name identifies the host to operators, and must be unique in the namespace. Defaults to HOSTNAME:PID.
+	// Name identifies the host to operators. It gets a random suffix if a live host has it. Defaults to HOSTNAME-RANDOM:PID.
 	Name string
 	// Logger defaults to slog.Default().
 	Logger *slog.Logger

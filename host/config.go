@@ -5,10 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"os"
 	"time"
 
 	"parley/broker"
+	"parley/internal/workernote"
 )
 
 // Defaults of Config and PluginConfig.
@@ -74,7 +74,7 @@ type Config struct {
 	Restore RestoreFunc
 	// Log receives state changes and trouble. Defaults to slog.Default().
 	Log *slog.Logger
-	// Name identifies the host in Redis and to operators. Defaults to the hostname and the process id.
+	// Name identifies the host in Redis and to operators, and must be unique in the namespace. Defaults to HOSTNAME-RANDOM:PID.
 	Name string
 	// Namespace is part of idempotency keys, so all hosts of a queue must agree on it. Defaults to that of Readers, if it has a method Namespace.
 	Namespace string
@@ -141,11 +141,7 @@ func (c Config) withDefaults() Config {
 		c.Log = slog.Default()
 	}
 	if c.Name == "" {
-		name, err := os.Hostname()
-		if err != nil {
-			name = "host"
-		}
-		c.Name = fmt.Sprintf("%s:%d", name, os.Getpid())
+		c.Name = workernote.NewHostName()
 	}
 	if named, ok := c.Readers.(interface{ Namespace() string }); ok && c.Namespace == "" {
 		c.Namespace = named.Namespace()

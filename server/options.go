@@ -2,10 +2,8 @@ package server
 
 import (
 	"cmp"
-	"fmt"
 	"log/slog"
 	"os"
-	"sync/atomic"
 	"time"
 
 	"parley/client"
@@ -43,7 +41,7 @@ type Options struct {
 	// Registries pulls oci:// sources.
 	Registries registry.Client
 
-	// Name identifies the host to operators, and must be unique in the namespace. Defaults to ProcessName, with a number from the second server on.
+	// Name identifies the host to operators. It gets a random suffix if a live host has it. Defaults to ProcessName, with a number from the second server on.
 	Name string
 	// Description names the namespace and the Redis server in the first log line.
 	Description string
@@ -86,24 +84,9 @@ type Handler struct {
 
 func (h *Handler) name() string { return cmp.Or(h.Name, h.Queue) }
 
-// ProcessName returns HOSTNAME:PID.
-func ProcessName() string {
-	name, err := os.Hostname()
-	if err != nil {
-		name = "host"
-	}
-	return fmt.Sprintf("%s:%d", name, os.Getpid())
-}
-
-// unnamed counts servers with a default name. Two with one name would overwrite each other's heartbeat.
-var unnamed atomic.Int64
-
 func (o Options) withDefaults() Options {
 	if o.Name == "" {
-		o.Name = ProcessName()
-		if n := unnamed.Add(1); n > 1 {
-			o.Name += fmt.Sprintf("-%d", n)
-		}
+		o.Name = defaultName()
 	}
 	if o.Getenv == nil {
 		o.Getenv = os.Getenv

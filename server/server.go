@@ -88,8 +88,8 @@ func Open(ctx context.Context, opt Options) (*Server, error) {
 	defer context.AfterFunc(ctx, s.endLife)()
 	s.mayConnect = true
 	for _, step := range []func(context.Context) error{
-		s.prepareReloads, s.listen, s.listenAPI, s.load, s.connect, s.checkEnvironment, s.checkQueues, s.openDatabases, s.compile, s.startTelemetry,
-		s.newHost, s.startTemplates, s.newAPI, s.apply, s.announce,
+		s.prepareReloads, s.listen, s.listenAPI, s.load, s.connect, s.checkEnvironment, s.checkQueues, s.openDatabases, s.compile, s.claimName,
+		s.startTelemetry, s.newHost, s.startTemplates, s.newAPI, s.apply, s.announce,
 	} {
 		if err := step(ctx); err != nil {
 			s.Close()
@@ -180,11 +180,6 @@ func (s *Server) announce(ctx context.Context) error {
 	s.callRoll()
 	s.tasks = append(s.tasks, s.renewSettings)
 	s.host.Heartbeat(ctx)
-	s.onClose(func(ctx context.Context) {
-		if !s.ran.Swap(true) { // otherwise the host has done this
-			_ = s.broker.ForgetHost(ctx, s.opt.Name) // the entry expires if this fails
-		}
-	})
 	if s.plugins.Started() {
 		s.probes.Meet(health.Compiled)
 	}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/broker/redisbroker/internal/hosts"
 	"parley/broker/redisbroker/internal/turn"
 )
 
@@ -63,6 +64,9 @@ func (b *Broker) HostSettings(ctx context.Context) (map[string]string, error) {
 func (b *Broker) RollCall(ctx context.Context, host string) (heard func() []string) {
 	return b.hub.RollCall(ctx, host)
 }
+
+// Fleet returns what hosts use to divide their work. It is part of Parley's implementation: use package server.
+func (b *Broker) Fleet() hosts.Fleet { return b.hosts.Fleet() }
 
 // ForgetHost implements broker.Hosts.
 func (b *Broker) ForgetHost(ctx context.Context, name string) error {

@@ -68,7 +68,7 @@ var layers = append([]layer{
 	{"client", uses([]string{"broker/redisbroker", "internal/caller", "internal/consume", "internal/optionnames", "internal/workernote"}), "a producer links neither wazero nor cobra"},
 	{"admin", uses(hostParts(), []string{"broker/redisbroker", "client", "internal/activity", "internal/bottleneck", "internal/caller", "internal/hostsettings", "internal/jobcase", "internal/ineffective", "internal/numbering", "internal/optionnames", "internal/origin", "internal/stranded", "internal/templates"}), "use cases know no front end"},
 	{"host/redact", []string{"host/internal"}, "it only edits text"},
-	{"server", uses(hostParts(), []string{"admin", "broker/redisbroker", "client", "internal/activity", "internal/cgroup", "internal/hostsettings", "internal/stranded", "internal/templates", "server/console", "server/health", "server/httpapi", "tracing"}), "one start-up wires the parts of a host"},
+	{"server", uses(hostParts(), []string{"admin", "broker/redisbroker", "client", "internal/activity", "internal/cgroup", "internal/hostsettings", "internal/stranded", "internal/templates", "internal/workernote", "server/console", "server/health", "server/httpapi", "tracing"}), "one start-up wires the parts of a host"},
 	{".", []string{"broker", "client", "host/config", "host/native", "host/postgres", "internal/optionnames", "sdk", "server", "tracing"}, "the library's entry point only simplifies client and server"},
 	{"internal/consume", uses(), "the client and the command line receive and settle alike"},
 	{"internal/caller", uses(), "it is only context values"},

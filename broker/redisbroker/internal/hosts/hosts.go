@@ -156,7 +156,7 @@ return 1`
 // ForgetHost implements broker.Hosts.
 func (hs *Hosts) ForgetHost(ctx context.Context, name string) error {
 	_, err := hs.conn.Redis().Pipelined(ctx, func(pipe redis.Pipeliner) error {
-		pipe.Del(ctx, hs.hostKey(name), hs.settingsKey(name))
+		pipe.Del(ctx, hs.hostKey(name), hs.settingsKey(name), hs.claimKey(name))
 		pipe.SRem(ctx, hs.conn.Keys().Key("hosts"), name)
 		pipe.ZRem(ctx, hs.pluginlessKey(), name)
 		return nil

@@ -158,6 +158,8 @@ func (msg *modelMessage) promote() error {
 // come lets msg arrive if it has not yet.
 func (msg *modelMessage) come() error {
 	switch {
+	case msg.fate == flying && msg.delay > 0 && msg.due.After(msg.queue.m.now):
+		return msg.promote() // which reports that it is early
 	case msg.fate == flying, msg.fate == dropped && msg.raced:
 		return msg.arrive()
 	case msg.fate == scheduled:

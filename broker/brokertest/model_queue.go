@@ -67,6 +67,9 @@ func (q *modelQueue) send(from *modelQueue, out broker.Outgoing) {
 	case from != nil && q.refuses():
 		msg.refuse()
 	case older, from != nil && !q.status.CanSend():
+		if msg.delay > 0 { // it counts from the commit
+			msg.due = m.now.Add(msg.delay)
+		}
 	case msg.delay > 0:
 		msg.schedule(m.now.Add(msg.delay))
 	default:
@@ -133,8 +136,8 @@ func (q *modelQueue) scheduled(row broker.StoredMessage) (*modelMessage, error) 
 	if msg == nil || msg.queue != q {
 		return nil, fmt.Errorf("it was never sent to %s", q.Name)
 	}
-	if msg.fate == flying && msg.delay > 0 { // the delay begins when the queue has it
-		msg.schedule(row.ScheduledAt)
+	if msg.fate == flying && msg.delay > 0 {
+		msg.schedule(msg.due)
 	}
 	if msg.fate != scheduled || !row.ScheduledAt.Equal(msg.due) {
 		return nil, fmt.Errorf("scheduled for %v; %v, want %v", row.ScheduledAt, msg, msg.due)

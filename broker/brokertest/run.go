@@ -29,6 +29,7 @@ var dialogSubjects = []subject{
 	{"duplicates", duplicateRules},
 	{"quota", quotaRules},
 	{"backpressure", backpressureRules},
+	{"backpressure on routes", routedBackpressureRules},
 	{"status", statusRules},
 	{"receiving", receivingRules},
 	{"order", orderRules},

@@ -33,7 +33,7 @@ local function anything()
       if dropped[i] then
         places = places .. ',' .. int(i - 1)
       else
-        transmit_later(c, now, 'queue:' .. c.name, '', {'k', 'Q', 'to', c.name, 'owner', owner, 'ttl', ttl, 'delay', delay, 'rest', rest, 'body', body})
+        transmit_message(c, now, c.name, '', {owner = owner, ttl = ttl, delay = delay, rest = rest, body = body})
         numbers[i] = '0'
       end
     end

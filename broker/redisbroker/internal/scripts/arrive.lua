@@ -3,9 +3,9 @@
 -- KEYS 1: meta of the target queue.
 -- ARGV 1: now in ms, '' for the server's  2: source (its prefix and stream)  3: number of the queue that is meant, '' any: one deleted and made
 --   anew since is another, and refuses  4: era (see txhead)  5: flags: 1 the first has waited since a gap was found, so what is missing will not come;
---   w the source has on_full_target: wait; m the source is on this server, so the move needs no memory and a full Redis allows it; after a |, the name that this server had in txhead
+--   w the entries wait for room; m the source is on this server, so the move needs no memory and a full Redis allows it; after a |, the name that this server had in txhead
 --   then for each entry: id, digest, kind, and ten fields with the code of an invalid body, '' for a valid one, behind them. Kind Q, for a queue: owner, ttl, delay,
---   to, four empty ones, rest, body. A dialog kind: the sender's handle, its role, its service, to, handle here when the sender is the target, contract, expires,
+--   to, when the delay began, three empty ones, rest, body. A dialog kind: the sender's handle, its role, its service, to, handle here when the sender is the target, contract, expires,
 --   conversation seq, rest, body. No kind: it is not wanted any more and only tells what the source still has.
 -- RETURNS of how many of the first entries the answer is, and then: stored, known, dropped: they are through; skipped, with the reason and
 --   the description of their dead letters: they never will be; or of the first alone: anew; stale; fenced (lazy/recovery.lua); refused, full or gap and a status text; lost and code and text of an Error; bounce, with these when it is not for the body; behind:
@@ -22,10 +22,20 @@ local flags, read_on_server = string.match(ARGV[5], '^([^|]*)|?(.*)$')
 if read_on_server ~= '' and read_on_server ~= server() then return {'1', 'stale'} end
 local P, src, FIRST, FIELDS = c.P, ARGV[2], 6, 14
 
--- message is the entry for a queue that begins at ARGV[i].
+local may_wait, is_own = find(flags, 'w', 1, true), sub(src, 1, #P) == P
+local is_relayed = may_wait and (c.topic or c.gate and c.fwd)
+
+local function claim_of(i)
+  if is_own then return first_claim() end
+  return may_wait and {source = src, since = tonumber(string.match(ARGV[i], '^%d+'))}
+end
+
+-- message is the entry for a queue that begins at ARGV[i]. A delay that is over is negative, which keeps the order of those that are due.
 local function message(i)
-  return {owner = ARGV[i + 3], ttl = ARGV[i + 4], delay = ARGV[i + 5], rest = ARGV[i + 11], body = ARGV[i + 12],
-    forwarded = find(ARGV[i + 11], '&parley.hops=', 1, true)}
+  local delay = ARGV[i + 5]
+  if delay ~= '' then delay = int(tonumber(delay) - math.max(now - tonumber(ARGV[i + 7]), 0)) end
+  return {owner = ARGV[i + 3], ttl = ARGV[i + 4], delay = delay, rest = ARGV[i + 11], body = ARGV[i + 12],
+    forwarded = find(ARGV[i + 11], '&parley.hops=', 1, true), is_relayed = is_relayed, claim = c.room and claim_of(i)}
 end
 
 local function needs_no_room(i) return c.jobs and (ARGV[i + 2] ~= 'Q' or helps_job_end(c, message(i))) end
@@ -68,22 +78,27 @@ if at > FIRST then
 elseif ARGV[FIRST + 2] == 'Q' then
   reason, text = refusal(c, c.name, now, message(FIRST))
 end
-local function awaits_room(i) return find(flags, 'w', 1, true) and can_await_room(c, message(i), reason) end
-if reason and awaits_room(FIRST) then return {'1', 'full', 'the queue ' .. c.name .. ' is full'} end
+local function awaits_room(i, rejection) return may_wait and can_await_room(c, message(i), rejection) end
+local function reserve(i) reserve_room(c, claim_of(i), bytes_of(ARGV[i + 11], ARGV[i + 12])) end
+if reason and awaits_room(FIRST, reason) then
+  reserve(FIRST)
+  flush()
+  return {'1', 'full', 'the queue ' .. c.name .. ' is full'}
+end
 local how, why, what
 if at > FIRST then how = 'known' else first = ARGV[FIRST] end
 if reason then
   repeat
     high, digest = ARGV[at], ARGV[at + 1]
     at = at + FIELDS
-  until at > #ARGV or ARGV[at + 2] == '' or refusal(c, c.name, now, message(at)) ~= reason or awaits_room(at)
+  until at > #ARGV or ARGV[at + 2] == '' or refusal(c, c.name, now, message(at)) ~= reason or awaits_room(at, reason)
   passed()
   call('HSET', P .. 'skip', name, high .. '|' .. reason .. '|' .. text)
   return {int((at - FIRST) / FIELDS), 'skipped', reason, text}
 end
 
 -- A queue sends its own dead letters to itself again, with their uids.
-local drops_repeats = c.jobs and sub(src, 1, #P) ~= P
+local drops_repeats = c.jobs and not is_own
 
 -- take stores the entry that begins at ARGV[i].
 local function take(i)
@@ -93,15 +108,17 @@ local function take(i)
       code = ARGV[i + 13] ~= '' and ARGV[i + 13] or nil, anyway = find(flags, '1', 1, true)})
   end
   local m = message(i)
-  if i > FIRST and refusal(c, c.name, now, m) or not takes_now(c, m) then return 'refused', 'the queue ' .. c.name .. ' is ' .. c.status end
+  local rejection = i > FIRST and refusal(c, c.name, now, m)
+  if rejection and awaits_room(i, rejection) then return 'full' end
+  if rejection or not takes_now(c, m) then return 'refused', 'the queue ' .. c.name .. ' is ' .. c.status end
   if c.jobs and c.swept then c.jobs.transmitted_at = string.match(ARGV[i], '^%d+') end
   if not (drops_repeats and has_arrived_before(c, m.rest)) then deliver(c, now, m) end
   return 'stored'
 end
 
+local is
 while at < #ARGV and ARGV[at + 2] ~= '' do
   if is_despite_full and at > FIRST and not needs_no_room(at) then break end
-  local is
   is, why, what = take(at)
   if is ~= 'stored' and is ~= 'known' and is ~= 'dropped' then
     if at == FIRST then return {'1', is, why, what} end
@@ -109,6 +126,11 @@ while at < #ARGV and ARGV[at + 2] ~= '' do
   end
   how, high, digest = is, ARGV[at], ARGV[at + 1]
   at = at + FIELDS
+end
+if is == 'full' then
+  reserve(at)
+elseif may_wait and c.room then
+  cancel_reservation(c, src)
 end
 if drops_repeats then trim_arrivals(c) end
 passed()

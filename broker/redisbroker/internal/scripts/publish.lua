@@ -26,16 +26,18 @@ if last then
 end
 if not can_send(c) then return {'OFF', c.status} end
 if call('HGET', KEYS[1], 'rules') ~= ARGV[5] then return {'STALE'} end
+-- The messages wait for room behind a subscription that forwards too, if the first does (lazy/room.lua).
+local may_wait = producer == '' and c.room and waits_in_relay(c, string.match(ARGV[8 + ARGV[7]], '^%d+'))
 local subs, at, bounded = {[0] = c}, 8, false
 for i = 1, tonumber(ARGV[7]) do
   subs[i] = open(P .. 's/' .. ARGV[at] .. ':')
   if not subs[i] then return {'STALE'} end -- it was deleted just now
   subs[i].stream = subs[i].P .. 's:5'
-  bounded = bounded or subs[i].gate and find(subs[i].gate, 'q', 1, true)
+  bounded = bounded or subs[i].gate and find(subs[i].gate, may_wait and '[qf]' or 'q')
   at = at + 1
 end
 
--- full says which subscription has no room for its copies (max_size), and how many bytes these have; nothing when all have room.
+-- full returns the answer and the subscription that has no room for its copies; nothing when all have room.
 local function full()
   local sizes, i, to = {}, at, nil
   local function add(rest, body)
@@ -57,13 +59,22 @@ local function full()
   end
   for k, s in ipairs(subs) do
     local why = sizes[k] and no_room(s, now, sizes[k])
-    if why then return {'FULL', why, int(sizes[k])} end
+    local is_relayed = may_wait and sizes[k] and s.gate and s.fwd
+    if is_relayed and is_relay_full(s, sizes[k]) then why = s.name .. ' is full' end
+    if why then return {'FULL', why, int(sizes[k])}, s end
   end
 end
-local refused = bounded and full()
+local refused, full_subscription
+if bounded then refused, full_subscription = full() end
 if producer == '' then
   call('HDEL', P .. 'meta', '_') -- accepted messages reach their subscribers on a full Redis too
-  if refused and n == 1 then block(c, 'fan-out', refused[2] .. '; receive from it or raise its max_size') end
+  if refused and n == 1 then
+    local limit = full_subscription.maxsize
+    local is_backpressure = may_wait and (limit == 0 or tonumber(refused[3]) <= limit)
+    if not is_backpressure then block(c, 'fan-out', refused[2] .. '; receive from it or raise its max_size') end
+    if c.room then hold_topic(c, full_subscription) end
+  end
+  if c.held and not refused then lift_drained(c) end
   if refused then flush() else unblock(c, 'fan-out') end
 end
 if refused then return refused end
@@ -115,6 +126,7 @@ local function copy(to, owner, rest, ttl, body)
   for i = 1, #list do
     local s = list[i]
     if ttl ~= '' or s.ttl > 0 or s.tops or s.lanes ~= '5' or s.gate and (s.fwd or s.fair) then
+      if may_wait and s.gate and s.fwd then expect_waiting_send(s) end
       append_plain(s, now, owner, ttl, rest, body)
     else
       head = head or owner .. (starts[#body] or start_of(#body)) .. '||' .. the_time_text .. '|S|' .. rest

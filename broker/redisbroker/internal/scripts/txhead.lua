@@ -10,6 +10,8 @@
 -- A server that lost its last writes may have an entry that it had sent before, or give an id again. The target then has seen what comes
 -- later; it calls the entry behind. If that is still the head, a new era begins: a name of its own for this stream at the target. What is
 -- moved in it may come twice, so an event tells. A run that has grown is first tried again, because another transmitter may have delivered the longer one.
+-- A queue that is held back gets short runs, since its target takes only a few entries. After a behind, the run is whole again.
+local RUN_BYTES, SHORT_RUN_BYTES = 1000000, 65536
 local now = clock(ARGV[1])
 local c = open(sub(KEYS[1], 1, -5))
 if not c then return {'EMPTY'} end
@@ -25,22 +27,25 @@ local function add(id, f, bare)
   for i = 1, bare and 0 or #f do out[#out + 1] = f[i] end
   return mark
 end
+local function field_of(entry, name)
+  for i = 1, #entry, 2 do
+    if entry[i] == name then return entry[i + 1] end
+  end
+end
 -- dropped is up to where what waits of the conversation of an entry is not wanted, or nil.
 local any_dropped = call('EXISTS', P .. 'txd') == 1
 local function dropped(f)
-  if not any_dropped then return nil end
-  for i = 1, #f, 2 do
-    if f[i] == 'from' then return call('HGET', P .. 'txd', f[i + 1]) or nil, f[i + 1] end
-  end
+  local from = any_dropped and field_of(f, 'from')
+  if from then return call('HGET', P .. 'txd', from) or nil, from end
 end
 -- more adds what follows id.
-local function more(id, n)
+local function more(id, n, most_bytes)
   local bare = false
-  while n > 0 and bytes < 1000000 do
+  while n > 0 and bytes < most_bytes do
     local count = math.min(n, 8, page_size(bytes))
     local r = call('XRANGE', P .. 'tx:' .. target, '(' .. id, '+', 'COUNT', int(count))
     for i = 1, #r do
-      if bytes >= 1000000 then return end
+      if bytes >= most_bytes then return end
       id = r[i][1]
       local upto = not bare and dropped(r[i][2])
       bare = bare or upto and not id_after(id, upto)
@@ -86,7 +91,9 @@ while not exhausted() do
   if not upto or id_after(id, upto) then
     out[2], out[3] = '', ''
     local era, mark = call('HGET', P .. 'txe', target) or '', add(id, f)
-    more(id, (tonumber(ARGV[9]) or 1) - 1)
+    local may_wait = waits_for_room(c, target, field_of(f, 'number'))
+    local is_short_of_room = may_wait and c.held and ARGV[5] == ''
+    more(id, (tonumber(ARGV[9]) or 1) - 1, is_short_of_room and SHORT_RUN_BYTES or RUN_BYTES)
     local was_behind = ARGV[5] == id and ARGV[6] == mark and ARGV[7] == era
     local has_grown = run_length > (tonumber(ARGV[10]) or 1)
     if was_behind and not has_grown then
@@ -94,7 +101,7 @@ while not exhausted() do
       call('HSET', P .. 'txe', target, era)
       event(c, now, 'transmission_repeats', 'target', target)
     end
-    out[2], out[3] = era, (waited and not id_after(id, waited) and '1' or '0') .. (waits_for_room(c, target) and 'w' or '') .. server_suffix
+    out[2], out[3] = era, (waited and not id_after(id, waited) and '1' or '0') .. (may_wait and 'w' or '') .. server_suffix
     flush()
     return out
   end

@@ -1,6 +1,7 @@
 package transmit
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -107,10 +108,19 @@ func (t *Transmitter) arriveArgs(ctx context.Context, source, queue string, run 
 		m := run[i].Fields
 		args = append(args, run[i].ID, run[i].Digest, m["k"])
 		if m["k"] == "Q" {
-			args = append(args, m["owner"], m["ttl"], m["delay"], m["to"], "", "", "", "", m["rest"], m["body"], "")
+			args = append(args, m["owner"], m["ttl"], m["delay"], m["to"], run[i].delayedAt(), "", "", "", m["rest"], m["body"], "")
 		} else {
 			args = append(args, m["from"], m["role"], m["svc"], m["to"], m["toh"], m["contract"], m["expires"], m["seq"], m["rest"], m["body"], m["code"])
 		}
 	}
 	return args
+}
+
+// delayedAt returns when the delay of an entry began, in ms, or "" if it has none. Older releases record that only in the entry's id.
+func (e *Transmission) delayedAt() string {
+	if e.Fields["delay"] == "" {
+		return ""
+	}
+	stored, _, _ := strings.Cut(e.ID, "-")
+	return cmp.Or(e.Fields["at"], stored)
 }

@@ -154,7 +154,7 @@ end
 function family_refusal(t, q, now, m)
   if not t.jobs then return 'NotAJobQueue', 'the queue ' .. q .. ' has no jobs' end
   local what, _, _, child = parse(m.rest)
-  local full = (what == 'start' or what == 'wait') and t.status ~= 'off' and not job_with_id(t, child) and overfills(t, now, m.rest, m.body)
+  local full = (what == 'start' or what == 'wait') and t.status ~= 'off' and not job_with_id(t, child) and overfills(t, now, m.rest, m.body, first_claim())
   if full then return 'ForwardDestinationQuotaExceeded', 'the queue ' .. full end
 end
 

@@ -80,7 +80,7 @@ function signal_refusal(t, q, now, m)
   end
   if t.status == 'off' or m.resubmitted_from == t then return end
   local size = signal_quota_needed(t, m)
-  local full = size > 0 and no_room(t, now, size)
+  local full = size > 0 and no_room(t, now, size, m.claim)
   if full then return 'ForwardDestinationQuotaExceeded', 'the queue ' .. full end
 end
 

@@ -342,7 +342,9 @@ function apply.q(c, X, q, rest, body)
     X.target = queue_at(c, X.ns, X.direct, q)
   end
   local t = X.target
-  if t and t.status == 'active' and not t.gate and c.tx == 0 then
+  local waits_in_topic = t and t.topic and waits_for_room(c, 'queue:' .. q)
+  if t and t.status == 'active' and not t.gate and c.tx == 0 and not (waits_in_topic and is_relay_full(t, #body)) then
+    if waits_in_topic then expect_waiting_send(t) end
     append_plain(t, X.now, '', '', rest, body)
   else
     apply.Q(c, X, q, '', '', '', rest, body)

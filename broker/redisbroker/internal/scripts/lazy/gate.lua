@@ -3,7 +3,7 @@
 -- d, duplicate detection. dd: message id → when the first message with it was accepted. For ddw ms from then
 -- on others with it are dropped, whatever became of the first (DD-3). An id that has a comma behind it was not the sender's, or is that of a
 -- resubmitted message: it is neither looked for nor remembered.
--- lib: jobstart signalquota
+-- lib: jobstart signalquota room
 local SLACK = 10000 -- ms that ids are kept longer, so that many go at once
 
 -- duplicates says which messages are some: place → true. rests is what stands behind the kind in their headers. It only reads.
@@ -57,12 +57,13 @@ function bytes_of(rest, body) return size_of('||||||' .. rest, body) end
 
 function quota_used(c)
   local messages = c.bytes + open(c.P .. 'd:').bytes + open(c.P .. 't:').bytes + tonumber(call('HGET', c.P .. 'meta', 'schb') or 0)
+  if c.held and c.fwd then messages = messages + relayed_bytes(c) end -- sends from outside line up behind those that wait
   return messages + (c.jobs and signal_bytes(c) or 0)
 end
 
 -- no_room says why a queue cannot take so many bytes more; it returns nothing when it can. Whoever may be refused for another reason asks that first.
--- The name in the text stays escaped, because the text can become a field of a dead letter's header.
-function no_room(c, now, size)
+-- The name in the text stays escaped, because the text can become a field of a dead letter's header. See lazy/room.lua for claim.
+function no_room(c, now, size, claim)
   if not c.gate or not find(c.gate, 'q', 1, true) then return end
   local has = quota_used(c)
   if c.jobs and has + size > c.maxsize then
@@ -70,6 +71,10 @@ function no_room(c, now, size)
     has = quota_used(c)
   end
   if has + size > c.maxsize then return fmt('%s is full: it has %d of %d bytes', c.name, has, c.maxsize) end
+  local reserved = c.room and reserved_bytes(c, claim, c.maxsize - open(c.P .. 'd:').bytes - open(c.P .. 't:').bytes) or 0
+  if has + reserved + size > c.maxsize then
+    return fmt('%s is full: it has %d of %d bytes, and %d are reserved for sends that wait', c.name, has, c.maxsize, reserved)
+  end
   local nearly = NEARLY * c.maxsize
   if has < nearly and has + size >= nearly and not c.told then
     c.told = true -- who asks twice in a call hears it once
@@ -92,7 +97,10 @@ function unschedule_bytes(c, rest, body)
 end
 
 -- overfills is no_room for one message.
-function overfills(c, now, rest, body) return no_room(c, now, bytes_of(rest, body)) end
+function overfills(c, now, rest, body, claim) return no_room(c, now, bytes_of(rest, body), claim) end
+
+-- first_claim is ahead of all reservations. It is for what a queue's own work sends to it: that cannot wait, and the queue may need it to drain.
+function first_claim() return {source = '', since = 0} end
 
 -- no_room_for_dialog is overfills for a dialog's message, which only its sender's max_message_size has limited. One that exceeds the whole
 -- quota would wait for ever, with all later ones to its service, so it needs only a queue that is not full.

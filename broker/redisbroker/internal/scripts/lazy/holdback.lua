@@ -5,8 +5,10 @@
 --   transfer_dead_letters  the target rejects sends, and these exceed the queue's max_size; until they do not
 --   redis_full             its commits add more than they free; until they do not, or Redis has room
 -- Under the last two, a client probes the targets, which may be on other nodes, and admits one unit at a time (package promote).
+-- A relay (lazy/room.lua) is held back from taking waiting sends instead, with full_target, until it passes something on.
 -- meta.held is window|next review|pause between reviews|round|growth|holds. The window is how many messages may be locked, and is empty for any
 -- number. When the last hold ends it grows from 1 with each commit, so that readers do not fill the target with a whole prefetch again.
+-- lib: room
 local STREAM_ENTRIES, STREAM_BYTES = 1000, 2097152 -- above either, a stream is long
 local MOST_HOLDS = 16
 local SHORTEST_PAUSE, LONGEST_PAUSE = 10, 1000 -- ms between two reviews. The window is lifted after the longest
@@ -103,7 +105,9 @@ end
 
 -- Sending
 
-function waits_for_room(queue, target)
+-- waits_for_room is for a handler's send, or for the forwarded message that has that number in queue.
+function waits_for_room(queue, target, number)
+  if number then return queue.room and waits_in_relay(queue, number) end
   if rawget(queue, 'waits') == nil then queue.waits = call('HGET', queue.P .. 'meta', 'waits') == '1' end
   return queue.waits and sub(target, 1, 6) == 'queue:' and sub(target, 7) ~= queue.name
 end
@@ -119,14 +123,23 @@ function limit_stream(queue, target, size)
 end
 
 local function has_drained(queue, hold)
+  if queue.topic and hold.reason == 'full_target' then return queue.ready <= 0 end
   if hold.reason == 'full_target' then return stream_length(queue, hold.target) == 0 end
   return hold.reason == 'transmission' and stream_length(queue, hold.target) <= tonumber(call('HGET', queue.P .. 'meta', 'short_stream') or 0)
 end
 
--- lift_drained is for a queue whose transmission has advanced.
+-- lift_drained is for a queue whose transmission has advanced, or a topic whose fan-out has.
 function lift_drained(queue)
-  lift_holds(queue, function(hold) return has_drained(queue, hold) end)
+  lift_holds(queue, function(hold) return hold.reason == 'full_target' and (queue.topic or queue.fwd) or has_drained(queue, hold) end)
   save_holds(queue)
+end
+
+-- hold_topic leaves a topic held back for that subscription alone.
+function hold_topic(topic, subscription)
+  local target = 'queue:' .. subscription.name
+  hold_back(topic, 'full_target', target)
+  lift_holds(topic, function(hold) return hold.target ~= target end)
+  save_holds(topic)
 end
 
 local function has_excess_dead_letters(queue) return queue.maxsize > 0 and open(queue.P .. 't:').bytes > queue.maxsize end
@@ -190,7 +203,8 @@ function review_holds(queue, is_redis_full)
   local is_due = state.review_at <= the_time or state.review_at > the_time + LONGEST_PAUSE -- a later time is from before the clock was set back
   if is_due and state.holds[1] then
     local awaits_admission = state.window == 0 and IS_PROBED[state.holds[1].reason]
-    state.pause = awaits_admission and math.min(math.max(2 * state.pause, SHORTEST_PAUSE), LONGEST_PAUSE) or LONGEST_PAUSE
+    local is_polled = awaits_admission or queue.topic -- each call of due is followed by a fan-out
+    state.pause = is_polled and math.min(math.max(2 * state.pause, SHORTEST_PAUSE), LONGEST_PAUSE) or LONGEST_PAUSE
     state.review_at = the_time + state.pause
     review = (is_quiet(queue, state) and state.round or '') .. '|' .. holds_text(state)
   elseif is_due and state.window then

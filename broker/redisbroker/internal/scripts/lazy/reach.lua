@@ -1,7 +1,7 @@
 -- link: lazy
 -- reach: a message of no conversation from one queue to another: straight into it when this script reaches it and nothing older of theirs waits,
 -- else into the transmission stream for it; and what becomes of one that the other queue does not take.
--- lib: jobstart recovery holdback
+-- lib: jobstart recovery holdback room
 local REJECTIONS = {ForwardDestinationQuotaExceeded = true, ForwardDestinationDisabled = true, ForwardDestinationNotFound = true} -- of any message
 
 -- queue_at finds a queue by its name: nil when it is out of reach of this script, false when there is none. A subscription is found by itself only: what
@@ -42,6 +42,7 @@ function awaits_receipts(t) return t.jobs and t.swept and lacks_receipts(t) end
 function takes_now(t, m) return can_send(t) or t.jobs and is_family(m) and lazy.cancels_child(t, m) end
 
 -- refusal is what closed is for one message, m, for which there may be no room. One that is forwarded may lack a session: no sender has looked at that.
+-- m.is_relayed is set if t is a relay and m waits for room; see lazy/room.lua for that and for m.claim.
 function refusal(t, q, now, m)
   local reason, text = closed(t, q)
   if reason and not (t and takes_now(t, m)) then return reason, text end
@@ -51,8 +52,10 @@ function refusal(t, q, now, m)
   local forbidden = t.jobs and job_refusal(m)
   if forbidden then return 'NotAllowedForJobs', 'the job queue ' .. q .. ' takes no message with ' .. forbidden end
   local is_counted_already = m.resubmitted_from == t -- a queue's transfer dead letters are part of its quota
-  if not t.gate or t.status == 'off' or is_counted_already or duplicates(t, now, {m.rest})[1] then return end
-  local full = overfills(t, now, m.rest, m.body)
+  if t.status == 'off' or is_counted_already then return end
+  if m.is_relayed and is_relay_full(t, #m.body, m.claim) then return 'ForwardDestinationQuotaExceeded', 'the queue ' .. q .. ' is full' end
+  if not t.gate or duplicates(t, now, {m.rest})[1] then return end
+  local full = overfills(t, now, m.rest, m.body, m.claim)
   if full then return 'ForwardDestinationQuotaExceeded', 'the queue ' .. full end
 end
 
@@ -78,7 +81,8 @@ end
 
 -- can_await_room reports whether message, which target rejects for that reason, would fit later. A workflow repeats the start of a child by itself.
 function can_await_room(target, message, reason)
-  return reason == 'ForwardDestinationQuotaExceeded' and not is_family(message) and bytes_of(message.rest, message.body) <= target.maxsize
+  if reason ~= 'ForwardDestinationQuotaExceeded' or is_family(message) then return false end
+  return target.maxsize == 0 or bytes_of(message.rest, message.body) <= target.maxsize
 end
 
 -- note_dropped_start is for a handler's start and signal, which are two messages.
@@ -99,8 +103,20 @@ function deliver(t, now, m)
     return
   end
   if t.jobs then return start_job(t, now, m.delay ~= '' and now + tonumber(m.delay), m.rest, m.body) end
+  if m.is_relayed then expect_waiting_send(t) end
   if m.delay ~= '' then return append_scheduled(t, now + tonumber(m.delay), m.owner, m.ttl, m.rest, m.body) end
   return append_plain(t, now, m.owner, m.ttl, m.rest, m.body)
+end
+
+-- transmit_message puts m into the transmission stream for queue q. Its delay counts from now, however long it stays there.
+function transmit_message(c, now, q, status, m)
+  local entry = {'k', 'Q', 'to', q, 'owner', m.owner, 'ttl', m.ttl, 'delay', m.delay, 'rest', m.rest, 'body', m.body}
+  if m.number or m.delay ~= '' then -- a forwarded message has no delay
+    table.insert(entry, 13, m.number and 'number' or 'at')
+    table.insert(entry, 14, m.number or int(now))
+  end
+  if m.number and c.room then count_relayed(c, m, 1) end
+  transmit_later(c, now, 'queue:' .. q, status, entry)
 end
 
 -- send_to sends m from c to queue q, and returns its number there when it has one already.
@@ -109,18 +125,15 @@ function send_to(c, now, ns, direct, q, m)
   if c.jobs and c.jobs.draining and lazy.take_back(c, m) then return end
   local t = queue_at(c, ns, direct, q)
   if t and t.swept and awaits_receipts(t) then t = nil end -- as if it were out of reach
+  if t == c then m.claim = first_claim() end
+  if t and (t.topic or t.gate and t.fwd) then m.is_relayed = waits_for_room(c, 'queue:' .. q, m.number) end
   local reason, text
   if t ~= nil then reason, text = refusal(t, q, now, m) end
-  local awaits_room = reason and can_await_room(t, m, reason) and waits_for_room(c, 'queue:' .. q)
+  local awaits_room = reason and can_await_room(t, m, reason) and waits_for_room(c, 'queue:' .. q, m.number)
   if reason and not awaits_room then return nil, undelivered(c, now, q, m, reason, text) end
   local on = t and takes_now(t, m)
   if on and not awaits_room and (c.tx == 0 or m.may_overtake or not behind_others(c, 'queue:' .. q)) then return deliver(t, now, m) end
-  local entry = {'k', 'Q', 'to', q, 'owner', m.owner, 'ttl', m.ttl, 'delay', m.delay, 'rest', m.rest, 'body', m.body}
-  if m.number then
-    table.insert(entry, 13, 'number')
-    table.insert(entry, 14, m.number)
-  end
-  transmit_later(c, now, 'queue:' .. q, t and not on and 'the queue ' .. q .. ' is off' or '', entry)
+  transmit_message(c, now, q, t and not on and 'the queue ' .. q .. ' is off' or '', m)
   if awaits_room then hold_back(c, 'full_target', 'queue:' .. q) else limit_stream(c, 'queue:' .. q, #m.body) end
 end
 

@@ -56,7 +56,9 @@ func (a *Admin) describeQueues(ctx context.Context, infos, all []broker.QueueInf
 		*q = api.NewQueue(&infos[i])
 		q.QueueState = api.NewQueueState(q.Info, serving)
 		q.Workers = workers[q.Name]
-		q.HeldBack = (*api.HeldBack)(bottleneck.Find(q.Info, monitors[q.Name], len(q.Workers) > 0))
+		heldBack := bottleneck.Find(q.Info, monitors[q.Name], len(q.Workers) > 0)
+		heldBack.Follow(all, cycles[q.Name])
+		q.HeldBack = (*api.HeldBack)(heldBack)
 		for _, target := range append([]string{queueTarget + q.Name}, q.Services...) {
 			q.Inbound += inbound[target]
 		}

@@ -155,8 +155,8 @@ func fullness(q *broker.QueueInfo) (list incidentList) {
 // backpressure returns the incident of a queue whose sends have no room. That of a cycle is the same for all its queues.
 func backpressure(q *api.Queue, cycle []string) (list incidentList) {
 	if cycle != nil {
-		list.add(api.HealthBlocked, runbookHeldBack, "Queues wait for each other: "+strings.Join(slices.Concat(cycle, cycle[:1]), " → "),
-			"Each is held back until the next has room for its sends, so none drains", asManager+"raise the max_size of one, or maxmemory if Redis is full, or purge one")
+		list.add(api.HealthBlocked, runbookHeldBack, "Queues wait for each other: "+bottleneck.FormatCycle(cycle),
+			"Each is held back until the next has room for its sends, so none drains", asManager+bottleneck.CycleRemedy)
 		return list
 	}
 	if q.HeldBack == nil || q.HeldBack.Target == "" {

@@ -188,7 +188,8 @@ func TestACycleOfFullQueuesIsNamedAndEndsWithMoreRoom(t *testing.T) {
 	}
 	startServer(t, s)
 	redistest.Eventually(t, "the cycle to be named", func() bool {
-		return hasIncident(must(admin.New(c).Queue(ctx, "b")), "Queues wait for each other: a → b → a")
+		b := must(admin.New(c).Queue(ctx, "b"))
+		return hasIncident(b, "Queues wait for each other: a → b → a") && b.HeldBack != nil && strings.Contains(b.HeldBack.Detail, "a → b → a; raise the max_size")
 	})
 	openSmallRedis(t, c.Broker().URL(), fmt.Sprintf(queues, 100_000))
 	redistest.Eventually(t, "both to drain", func() bool {

@@ -17,5 +17,9 @@ func TestMain(m *testing.M) {
 		runFanOutHost(url)
 		return
 	}
+	if description := os.Getenv(routeHostVariable); description != "" {
+		runRouteHost(description)
+		return
+	}
 	redistest.Main(m)
 }

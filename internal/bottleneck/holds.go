@@ -3,6 +3,7 @@ package bottleneck
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"parley/broker"
 	"parley/internal/english"
@@ -25,8 +26,7 @@ func lackOfRoom(q *broker.QueueInfo) *Bottleneck {
 	found := &Bottleneck{Limit: hold.Reason, Target: hold.Target}
 	switch hold.Reason {
 	case FullTarget:
-		found.Setting = "max_size"
-		found.Detail = fmt.Sprintf("its sends wait for room in %[1]s; have %[1]s consumed faster, or raise its max_size", hold.Target)
+		found.Setting, found.Detail = "max_size", awaitedRoom(hold.Target, "")
 	case Transmission:
 		found.Detail = fmt.Sprintf("many of its sends are still in transmission to %[1]s; check that %[1]s is on, and that a host runs", hold.Target)
 	case TransferDeadLetters:
@@ -42,6 +42,42 @@ func lackOfRoom(q *broker.QueueInfo) *Bottleneck {
 		}
 	}
 	return found
+}
+
+func awaitedRoom(queue, behind string) string {
+	return fmt.Sprintf("its sends wait for room in %[1]s%[2]s; have %[1]s consumed faster, or raise its max_size", queue, behind)
+}
+
+// Follow corrects a hold by what the other queues show. It names the cycle that the queue is in, or else the full queue behind forwards and topics.
+func (b *Bottleneck) Follow(queues []broker.QueueInfo, cycle []string) {
+	if b == nil || b.Target == "" {
+		return
+	}
+	if cycle != nil {
+		b.Detail = "it is in a cycle of queues that wait for each other, " + FormatCycle(cycle) + "; " + CycleRemedy
+		return
+	}
+	for passed := []string{}; b.Limit == FullTarget && !slices.Contains(passed, b.Target); {
+		at := slices.IndexFunc(queues, func(q broker.QueueInfo) bool { return q.Name == b.Target })
+		if at < 0 || queues[at].ForwardTo == "" && queues[at].Topic == nil {
+			return
+		}
+		relay := &queues[at]
+		if len(relay.Holds) == 0 {
+			b.Setting, b.Detail = "", fmt.Sprintf("its sends wait until %[1]s has passed on what it holds; check that a host runs, and the incidents of %[1]s", relay.Name)
+			return
+		}
+		passed, b.Target = append(passed, relay.Name), relay.Holds[0].Target
+		b.Detail = awaitedRoom(b.Target, ", behind "+passed[0])
+	}
+}
+
+// CycleRemedy is the advice for queues that wait for each other.
+const CycleRemedy = "raise the max_size of one, or maxmemory if Redis is full, or purge one"
+
+// FormatCycle writes a cycle as "a → b → a".
+func FormatCycle(cycle []string) string {
+	return strings.Join(slices.Concat(cycle, cycle[:1]), " → ")
 }
 
 // Cycles returns, by queue, the cycle in which it waits for itself. Each begins with the least name.

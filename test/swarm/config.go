@@ -73,6 +73,9 @@ func (p *plan) config(at site) []byte {
 	if p.has["resubmit-to"] {
 		p.addMisdirectedQueues(sections)
 	}
+	if p.has["routes"] {
+		p.addRoute(sections)
+	}
 	if p.has["outage"] {
 		sections["queues"] = append(sections["queues"], map[string]any{"name": bystander})
 	}

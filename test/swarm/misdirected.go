@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -16,6 +17,7 @@ import (
 const (
 	wrongQueue = "misdirected"
 	rightQueue = "redirected"
+	rightInlet = "redirected-inlet"
 	voidQueue  = "void" // it forwards to a topic without subscriptions, so a move to it must be rejected
 
 	misdirect verb = "misdirect"
@@ -24,13 +26,24 @@ const (
 	misdirectedPerOperator = 12
 )
 
+// redirection returns the queue to which the operators move dead letters, and the one that keeps them.
+func (p *plan) redirection() (first, last string) {
+	if !p.has["resubmit-route"] {
+		return rightQueue, rightQueue
+	}
+	return rightInlet, pick(newDice(p.seed, "redirection"), rightQueue, rightQueue+subscriptions+"all")
+}
+
 func (p *plan) addMisdirectedQueues(sections map[string][]any) {
-	for _, name := range []string{wrongQueue, rightQueue} {
-		queue := map[string]any{"name": name}
-		if p.has["durable-failover"] {
-			queue["durable"] = 1
-		}
-		sections["queues"] = append(sections["queues"], queue)
+	first, last := p.redirection()
+	p.addDefinitions(sections, "queues", map[string]any{"name": wrongQueue})
+	if first == rightInlet {
+		p.addDefinitions(sections, "queues", map[string]any{"name": rightInlet, "forward_to": rightQueue})
+	}
+	if last == rightQueue {
+		p.addDefinitions(sections, "queues", map[string]any{"name": rightQueue})
+	} else {
+		p.addDefinitions(sections, "topics", map[string]any{"name": rightQueue, "subscriptions": []any{map[string]any{"name": "all"}}})
 	}
 	sections["queues"] = append(sections["queues"], map[string]any{"name": voidQueue, "forward_to": voidQueue + "-topic"})
 	sections["topics"] = append(sections["topics"], map[string]any{"name": voidQueue + "-topic"})
@@ -46,7 +59,7 @@ func (w *world) startRedirecting(actors *sync.WaitGroup, senders broker.Sender) 
 			for i := 0; i < misdirectedPerOperator && w.sleep(millis(d.between(0, activeMillis/6))); i++ {
 				id := fmt.Sprint(operator, " ", i)
 				_ = w.record(misdirect, func() error {
-					_, err := senders.Send(w.ctx, wrongQueue, broker.Outgoing{MessageID: id, Body: []byte(id)})
+					_, err := senders.Send(w.ctx, wrongQueue, broker.Outgoing{MessageID: id, Body: w.misdirectedBody(id)})
 					return err
 				}, id)
 				interruptAfter := pick(d, w.patience, time.Duration(d.between(200, 3000))*time.Microsecond)
@@ -56,10 +69,15 @@ func (w *world) startRedirecting(actors *sync.WaitGroup, senders broker.Sender) 
 	}
 }
 
+func (p *plan) misdirectedBody(id string) []byte {
+	return fmt.Appendf(nil, "%-*s", pick(newDice(p.seed, id), 0, 0, 2000, 100_000), id)
+}
+
 // redirectAll dead-letters what waits in the wrong queue, and moves each dead letter.
 func (w *world) redirectAll(interruptAfter time.Duration) error {
 	waiting, peekErr := w.broker.Peek(w.ctx, wrongQueue, 0, 100)
 	errs := []error{peekErr}
+	target, _ := w.redirection()
 	for _, m := range waiting {
 		_, err := w.admin().DeadLetterMessage(w.ctx, api.DeadLetterMessageRequest{Path: wrongQueue, SequenceNumber: m.SequenceNumber})
 		errs = append(errs, err)
@@ -72,7 +90,7 @@ func (w *world) redirectAll(interruptAfter time.Duration) error {
 		errs = append(errs, w.record(redirect, func() error {
 			ctx, cancel := context.WithTimeout(broker.WithMessageIDs(w.ctx, map[int64]string{m.SequenceNumber: m.MessageID}), interruptAfter)
 			defer cancel()
-			results, err := w.admin().Resubmit(ctx, api.ResubmitRequest{Path: wrongQueue, To: rightQueue, SequenceNumbers: []int64{m.SequenceNumber}})
+			results, err := w.admin().Resubmit(ctx, api.ResubmitRequest{Path: wrongQueue, To: target, SequenceNumbers: []int64{m.SequenceNumber}})
 			if err != nil {
 				return err
 			}
@@ -91,20 +109,29 @@ func (w *world) checkRedirected() (problems []string) {
 	if left, err := w.broker.Queue(w.ctx, wrongQueue); err != nil || left.Counts != (broker.Counts{}) {
 		problems = append(problems, fmt.Sprintf("rule 5: after all moves %q counts %+v (%v)", wrongQueue, left.Counts, err))
 	}
-	arrived, err := w.broker.Peek(w.ctx, rightQueue, 0, 250)
-	w.must(err)
-	copies := map[string]int{}
-	for _, m := range arrived {
-		if copies[m.MessageID]++; string(m.Body) != m.MessageID {
-			problems = append(problems, fmt.Sprintf("rule 1: the moved message %q has the body %q", m.MessageID, m.Body))
-		}
+	first, last := w.redirection()
+	for _, queue := range []string{first, rightQueue} {
+		w.insist("wait until "+queue+" has passed all on", func() error {
+			info, err := w.broker.Queue(w.ctx, queue)
+			if err == nil && queue != last && info.Counts != (broker.Counts{}) {
+				err = fmt.Errorf("it counts %+v", info.Counts)
+			}
+			return err
+		})
 	}
+	copies := map[string]int{}
+	w.must(w.eachMessage(&entity{name: last}, func(m *broker.Message) {
+		copies[m.MessageID]++
+		if !bytes.Equal(m.Body, w.misdirectedBody(m.MessageID)) {
+			problems = append(problems, fmt.Sprintf("rule 1: the moved message %q has the body %.100q", m.MessageID, m.Body))
+		}
+	}))
 	for _, sent := range w.every(misdirect) {
 		if n := copies[sent.subject]; n > 1 || n == 0 && sent.answer != rejected && !w.excused(w.lossOfMisdirected(&sent), sent.subject) {
 			problems = append(problems, fmt.Sprintf("rule 1: the send of %q was %s, and its move has left %d copies", sent.subject, sent.answer, n))
 		}
 	}
-	w.mustPurge(rightQueue)
+	w.mustPurge(last)
 	return problems
 }
 

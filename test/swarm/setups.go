@@ -42,6 +42,10 @@ var setupFeatures = []feature{
 
 	// See runTenant. A tenant and the queue of its answers must go back to the same moment.
 	{name: "templates", percent: 60, needs: needs("plugin"), excludes: []string{"node-rewind"}},
+
+	// See route. Its queues must go back to the same moment.
+	{name: "routes", percent: 40, excludes: []string{"node-rewind"}},
+	{name: "resubmit-route", percent: 70, needs: needs("resubmit-to"), excludes: []string{"node-rewind"}}, // see redirection
 }
 
 // fitSetup changes the drawn queues and programs as the set-up requires.
@@ -61,4 +65,4 @@ const lastRelease = "41a1c996"
 
 // notWithRelease are the features whose rules lastRelease does not keep, and one-host, because it runs beside this build.
 // With a small budget, it can write the statistics of an evicted plugin after that was deleted.
-var notWithRelease = []string{"one-host", "small-budget"}
+var notWithRelease = []string{"one-host", "small-budget", "routes"}

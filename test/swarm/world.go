@@ -58,7 +58,8 @@ type world struct {
 	processMu  sync.Mutex                  // a fault and a move must not restart the same processes at once
 	configMu   sync.Mutex                  // guards the settings of the entities, and the config file
 
-	rotatedSecret atomic.Value // the latest secret of the API's token, once the operator has rotated it
+	rotatedSecret  atomic.Value // the latest secret of the API's token, once the operator has rotated it
+	isRouteChecked atomic.Bool
 }
 
 // guard runs f, and aborts the run if it fails.
@@ -307,6 +308,7 @@ func (w *world) play() {
 	w.startScenes(&actors, senders)
 	w.startTenants(&actors)
 	w.startRedirecting(&actors, senders)
+	w.startRoute(&actors, senders)
 	if w.has["archive"] {
 		w.spawn(&actors, func() { w.runAuditedDialogs(senders) })
 	}
@@ -332,5 +334,5 @@ func (w *world) run() []string {
 	if problems := slices.Concat(w.checkOutput(), w.checkReruns(), w.checkDialogs(), w.checkReplacedVersions(), w.eventually(w.checkDeployments)); len(problems) > 0 {
 		return problems
 	}
-	return slices.Concat(w.checkCrashes(), w.checkTenants(), w.checkRedirected(), w.loadBackups(stopBackups()), w.checkTurns(), w.checkLeftovers())
+	return slices.Concat(w.checkRoute(), w.checkCrashes(), w.checkTenants(), w.checkRedirected(), w.loadBackups(stopBackups()), w.checkTurns(), w.checkLeftovers())
 }

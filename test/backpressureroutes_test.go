@@ -134,6 +134,7 @@ type sourceProgress struct {
 
 func TestTenTimesRedisArrivesAlongAnyRouteThroughAKill(t *testing.T) {
 	tier.Matrix(t)
+	tier.NoRace(t)
 	seed := rand.Uint64N(1_000_000)
 	if given, err := strconv.ParseUint(os.Getenv("SEED"), 10, 64); err == nil {
 		seed = given

@@ -99,7 +99,7 @@ if can_send(c) then
       promote_job(c, now, id)
     else
       local owner, ttl, rest, body = take_scheduled(c, id)
-      if c.room and waits_in_relay(c, id) then expect_waiting_send(c) end
+      if tonumber(id) <= c.last_waiting then expect_waiting_send(c) end
       if owner then append_plain(c, now, owner, ttl, rest, body) end
     end
     promoted = promoted + 1

@@ -26,14 +26,14 @@ if last then
 end
 if not can_send(c) then return {'OFF', c.status} end
 if call('HGET', KEYS[1], 'rules') ~= ARGV[5] then return {'STALE'} end
--- The messages wait for room behind a subscription that forwards too, if the first does (lazy/room.lua).
-local may_wait = producer == '' and c.room and waits_in_relay(c, string.match(ARGV[8 + ARGV[7]], '^%d+'))
+-- The messages wait for room behind a subscription that forwards too, if the first does (lazy/relay.lua).
+local may_wait = producer == '' and tonumber(string.match(ARGV[8 + ARGV[7]], '^%d+')) <= c.last_waiting
 local subs, at, bounded = {[0] = c}, 8, false
 for i = 1, tonumber(ARGV[7]) do
   subs[i] = open(P .. 's/' .. ARGV[at] .. ':')
   if not subs[i] then return {'STALE'} end -- it was deleted just now
   subs[i].stream = subs[i].P .. 's:5'
-  bounded = bounded or subs[i].gate and find(subs[i].gate, may_wait and '[qf]' or 'q')
+  bounded = bounded or subs[i].gate and (find(subs[i].gate, 'q', 1, true) or may_wait and (subs[i].held or subs[i].room))
   at = at + 1
 end
 
@@ -72,7 +72,7 @@ if producer == '' then
     local limit = full_subscription.maxsize
     local is_backpressure = may_wait and (limit == 0 or tonumber(refused[3]) <= limit)
     if not is_backpressure then block(c, 'fan-out', refused[2] .. '; receive from it or raise its max_size') end
-    if c.room then hold_topic(c, full_subscription) end
+    if c.last_waiting > 0 or c.room then hold_topic(c, full_subscription) end
   end
   if c.held and not refused then lift_drained(c) end
   if refused then flush() else unblock(c, 'fan-out') end

@@ -37,7 +37,7 @@ local function done(id)
   end
   c.tx = c.tx - 1
   c.dirty = true
-  if m.number and c.room then count_relayed(c, m, -1) end
+  if m.number and c.last_waiting > 0 then count_relayed(c, m, -1) end
   local conv = m.from and conv_get(c, m.from)
   if conv then
     conv.txn = math.max(0, conv.txn - 1)

@@ -340,9 +340,9 @@ function apply.q(c, X, q, rest, body)
   if X.target_name ~= q then
     X.target_name = q
     X.target = queue_at(c, X.ns, X.direct, q)
+    X.waits_in_topic = X.target and X.target.topic and waits_for_others(c)
   end
-  local t = X.target
-  local waits_in_topic = t and t.topic and waits_for_room(c, 'queue:' .. q)
+  local t, waits_in_topic = X.target, X.waits_in_topic
   if t and t.status == 'active' and not t.gate and c.tx == 0 and not (waits_in_topic and is_relay_full(t, #body)) then
     if waits_in_topic then expect_waiting_send(t) end
     append_plain(t, X.now, '', '', rest, body)

@@ -57,7 +57,7 @@ function bytes_of(rest, body) return size_of('||||||' .. rest, body) end
 
 function quota_used(c)
   local messages = c.bytes + open(c.P .. 'd:').bytes + open(c.P .. 't:').bytes + tonumber(call('HGET', c.P .. 'meta', 'schb') or 0)
-  if c.held and c.fwd then messages = messages + relayed_bytes(c) end -- sends from outside line up behind those that wait
+  if c.held and c.fwd then messages = messages + bytes_in_transmission(c) end -- sends from outside line up behind those that wait
   return messages + (c.jobs and signal_bytes(c) or 0)
 end
 

@@ -5,10 +5,9 @@
 --   transfer_dead_letters  the target rejects sends, and these exceed the queue's max_size; until they do not
 --   redis_full             its commits add more than they free; until they do not, or Redis has room
 -- Under the last two, a client probes the targets, which may be on other nodes, and admits one unit at a time (package promote).
--- A relay (lazy/room.lua) is held back from taking waiting sends instead, with full_target, until it passes something on.
+-- A relay (lazy/relay.lua) is held back from taking waiting sends instead, with full_target, until it passes something on.
 -- meta.held is window|next review|pause between reviews|round|growth|holds. The window is how many messages may be locked, and is empty for any
 -- number. When the last hold ends it grows from 1 with each commit, so that readers do not fill the target with a whole prefetch again.
--- lib: room
 local STREAM_ENTRIES, STREAM_BYTES = 1000, 2097152 -- above either, a stream is long
 local MOST_HOLDS = 16
 local SHORTEST_PAUSE, LONGEST_PAUSE = 10, 1000 -- ms between two reviews. The window is lifted after the longest
@@ -105,11 +104,15 @@ end
 
 -- Sending
 
--- waits_for_room is for a handler's send, or for the forwarded message that has that number in queue.
-function waits_for_room(queue, target, number)
-  if number then return queue.room and waits_in_relay(queue, number) end
+-- waits_for_others reports whether a handler's send to another queue waits for room, or else the forwarded message that has that number in queue.
+function waits_for_others(queue, number)
+  if number then return tonumber(number) <= queue.last_waiting end
   if rawget(queue, 'waits') == nil then queue.waits = call('HGET', queue.P .. 'meta', 'waits') == '1' end
-  return queue.waits and sub(target, 1, 6) == 'queue:' and sub(target, 7) ~= queue.name
+  return queue.waits
+end
+
+function waits_for_room(queue, target, number)
+  return waits_for_others(queue, number) and sub(target, 1, 6) == 'queue:' and sub(target, 7) ~= queue.name
 end
 
 local function stream_length(queue, target) return call('XLEN', queue.P .. 'tx:' .. target) end

@@ -1,7 +1,7 @@
 -- link: lazy
 -- reach: a message of no conversation from one queue to another: straight into it when this script reaches it and nothing older of theirs waits,
 -- else into the transmission stream for it; and what becomes of one that the other queue does not take.
--- lib: jobstart recovery holdback room
+-- lib: jobstart recovery holdback relay
 local REJECTIONS = {ForwardDestinationQuotaExceeded = true, ForwardDestinationDisabled = true, ForwardDestinationNotFound = true} -- of any message
 
 -- queue_at finds a queue by its name: nil when it is out of reach of this script, false when there is none. A subscription is found by itself only: what
@@ -42,7 +42,7 @@ function awaits_receipts(t) return t.jobs and t.swept and lacks_receipts(t) end
 function takes_now(t, m) return can_send(t) or t.jobs and is_family(m) and lazy.cancels_child(t, m) end
 
 -- refusal is what closed is for one message, m, for which there may be no room. One that is forwarded may lack a session: no sender has looked at that.
--- m.is_relayed is set if t is a relay and m waits for room; see lazy/room.lua for that and for m.claim.
+-- m.is_relayed is set if t is a relay (lazy/relay.lua) and m waits for room. See lazy/room.lua for m.claim.
 function refusal(t, q, now, m)
   local reason, text = closed(t, q)
   if reason and not (t and takes_now(t, m)) then return reason, text end
@@ -115,7 +115,7 @@ function transmit_message(c, now, q, status, m)
     table.insert(entry, 13, m.number and 'number' or 'at')
     table.insert(entry, 14, m.number or int(now))
   end
-  if m.number and c.room then count_relayed(c, m, 1) end
+  if m.number and c.last_waiting > 0 then count_relayed(c, m, 1) end
   transmit_later(c, now, 'queue:' .. q, status, entry)
 end
 
@@ -125,8 +125,11 @@ function send_to(c, now, ns, direct, q, m)
   if c.jobs and c.jobs.draining and lazy.take_back(c, m) then return end
   local t = queue_at(c, ns, direct, q)
   if t and t.swept and awaits_receipts(t) then t = nil end -- as if it were out of reach
-  if t == c then m.claim = first_claim() end
-  if t and (t.topic or t.gate and t.fwd) then m.is_relayed = waits_for_room(c, 'queue:' .. q, m.number) end
+  if t == c then
+    m.claim = first_claim()
+  elseif t and (t.topic or t.gate and t.fwd) then
+    m.is_relayed = waits_for_others(c, m.number)
+  end
   local reason, text
   if t ~= nil then reason, text = refusal(t, q, now, m) end
   local awaits_room = reason and can_await_room(t, m, reason) and waits_for_room(c, 'queue:' .. q, m.number)

@@ -1,21 +1,17 @@
 -- link: lazy
 -- room: how a queue shares its room among the sends that wait for it (on_full_target: wait).
 -- The first waiting send of each source reserves its size, and no later send may take that. Its source renews the reservation with each try.
--- A relay is a topic or a queue with forward_to. What it has taken from a waiting sender waits in it for the next queue, and so do the messages in
--- front of that. A relay is full for such senders while it is held back, or has RELAY_BYTES to pass on. So the wait reaches back along any route.
--- meta.room is the relay's number of its last waiting send|the bytes that it has in transmission|reservations, oldest first.
+-- meta.room is the bytes that a relay (lazy/relay.lua) has in transmission|the reservations, oldest first. Most queues have neither, and no field.
 -- A claim is what a send in transmission asks for room with: its source, and since when it waits. A send without one is the latest.
-local RELAY_BYTES = 1048576
-local RELAY_OVERHEAD = 128 -- bytes for each message, so that empty ones count
 local MOST_RESERVATIONS = 16 -- a later one is added once it is among the oldest
 local RESERVED_FOR = 5000 -- ms without a try, after which the source may be gone
 
 local function room_of(queue)
   local room = rawget(queue, 'parsed_room')
   if room then return room end
-  local last_waiting, in_transmission, reservations = string.match(queue.room or '0|0|', '^(%d+)|(%d+)|(.*)$')
+  local in_transmission, reservations = string.match(queue.room or '0|', '^(%d+)|(.*)$')
   -- Hosts of 0.9 transmit without counting, so the count starts again with an empty stream.
-  room = {last_waiting = tonumber(last_waiting), in_transmission = queue.tx_was > 0 and tonumber(in_transmission) or 0, reservations = {}}
+  room = {in_transmission = queue.tx_was > 0 and tonumber(in_transmission) or 0, reservations = {}}
   for source, since, size, tried_at, round in string.gmatch(reservations, '([^ ,]+) (%d+) (%d+) (%d+) (%d+)') do
     if math.abs(the_time - tonumber(tried_at)) <= RESERVED_FOR then
       table.insert(room.reservations, {source = source, since = tonumber(since), size = tonumber(size), tried_at = tried_at, round = round})
@@ -34,8 +30,8 @@ local function change_room(queue)
     local texts = {}
     for i, held in ipairs(room.reservations) do texts[i] = fmt('%s %d %d %s %s', held.source, held.since, held.size, held.tried_at, held.round) end
     room.is_changed = false
-    if room.last_waiting == 0 and not texts[1] then return call('HDEL', queue.P .. 'meta', 'room') end
-    call('HSET', queue.P .. 'meta', 'room', fmt('%d|%d|%s', room.last_waiting, room.in_transmission, table.concat(texts, ',')))
+    if room.in_transmission == 0 and not texts[1] then return call('HDEL', queue.P .. 'meta', 'room') end
+    call('HSET', queue.P .. 'meta', 'room', fmt('%d|%s', room.in_transmission, table.concat(texts, ',')))
   end)
   return room
 end
@@ -75,31 +71,16 @@ end
 
 -- Relays
 
--- waits_in_relay reports whether the message with that number waits for room in the next queue.
-function waits_in_relay(relay, number) return tonumber(number) <= room_of(relay).last_waiting end
-
--- expect_waiting_send is called before a relay stores or forwards one.
-function expect_waiting_send(relay) change_room(relay).last_waiting = relay.seq + 1 end
-
--- count_relayed is for a forwarded message that enters transmission (sign 1) or leaves it (-1).
-function count_relayed(relay, message, sign)
+function count_in_transmission(relay, bytes)
   local room = change_room(relay)
-  room.in_transmission = math.max(room.in_transmission + sign * (#message.rest + #message.body + RELAY_OVERHEAD), 0)
+  room.in_transmission = math.max(room.in_transmission + bytes, 0)
 end
 
-function relayed_bytes(relay) return relay.topic and relay.bytes + relay.ready * RELAY_OVERHEAD or room_of(relay).in_transmission end
+function bytes_in_transmission(relay) return room_of(relay).in_transmission end
 
 -- has_turn reports whether a relay has passed something on since it last rejected the source of claim. A relay with a slow target is held back
 -- again at once, so without this only the source that asks first would get in.
-local function has_turn(relay, claim)
+function has_turn(relay, claim)
   local held = claim and reservation_of(relay, claim.source)
   return held and held.round ~= hold_state(relay).round
-end
-
--- is_relay_full is for a waiting send of that size. An empty relay takes one of any size.
-function is_relay_full(relay, size, claim)
-  if relay.held and is_held_back(relay) and not has_turn(relay, claim) then return true end
-  local taken = relayed_bytes(relay)
-  if room_of(relay).reservations[1] then taken = taken + reserved_bytes(relay, claim, math.huge) end
-  return taken > 0 and taken + size > RELAY_BYTES
 end

@@ -38,7 +38,7 @@ local function int(n) return n == 1 and '1' or n == 0 and '0' or n == 2 and '2' 
 -- What few calls need of meta, read when the first of these is asked for.
 local rest_of = {__index = function(c, field)
   local v = call('HMGET', c.P .. 'meta', 'epoch', 'retrying', 'scheduled', 'retained', 'maxdel', 'poison', 'pscope', 'ri', 'rm', 'rx',
-    'rj', 'dttl', 'qn', 'lost', 'odl', 'name', 'archive', 'notify', 'parked', 'act', 'actq', 'ddw', 'maxsize', 'keep', 'fwd', 'ndl', 'throttled', 'room')
+    'rj', 'dttl', 'qn', 'lost', 'odl', 'name', 'archive', 'notify', 'parked', 'act', 'actq', 'ddw', 'maxsize', 'keep', 'fwd', 'ndl', 'throttled')
   local retrying, scheduled, retained = tonumber(v[2] or 0), tonumber(v[3] or 0), tonumber(v[4] or 0)
   c.was = {retrying = retrying, scheduled = scheduled, retained = retained}
   -- They are a table of their own, made in one step: in c they would have that grow, which costs more than reading them.
@@ -47,7 +47,7 @@ local rest_of = {__index = function(c, field)
     ri = tonumber(v[8] or 0), rm = tonumber(v[9] or 0), rx = tonumber(v[10] or 2), rj = tonumber(v[11] or 0), lost = tonumber(v[14] or 0),
     archive = v[17] == '1', notify = v[18], parked = v[19] and tonumber(v[19]), act = v[20], actq = v[21] ~= '' and v[21],
     ddw = tonumber(v[22] or 0), maxsize = tonumber(v[23] or 0), keep = tonumber(v[24] or 0), fwd = (v[25] or '') ~= '' and v[25],
-    ndl = (v[26] or '') ~= '' and v[26], throttled = tonumber(v[27] or 0), room = v[28]}
+    ndl = (v[26] or '') ~= '' and v[26], throttled = tonumber(v[27] or 0)}
   setmetatable(c, {__index = rest})
   return rest[field]
 end}
@@ -62,7 +62,7 @@ local function open(P)
   if c ~= nil then return c end
   local v = call('HMGET', P .. 'meta', 'status', 'seq', 'ready', 'locked', 'bytes', 'nextdue', 'chg', 'asleep', 'ttlf', 'hasstate', 'shared',
     'lanes', 'kind', 'pcount', 'ttl', 'age', 'retention', 'gate', 'plain', 'tx', 'tops', 'minexp', 'deferred', 'largest', 'state', 'swept', JOB_META.inbox,
-    'to_file', 'next_peek', 'held', 'rules')
+    'to_file', 'next_peek', 'held', 'rules', 'room', 'last_waiting')
   if not (v[1] or v[25]) then
     ctxs[P] = false
     return false
@@ -76,7 +76,8 @@ local function open(P)
     deferred = deferred, deferred_was = deferred, asleep = v[8] == '1', ttlf = v[9] == '1', hasstate = v[10] == '1', shared = v[11] == '1', lanes = v[12] or '5', kind = v[13] or 'q',
     pcount = tonumber(v[14] or 0), ttl = tonumber(v[15] or 0), age = tonumber(v[16] or 0), retention = v[17] == '1', gate = v[18] ~= '' and v[18],
     minexp = v[9] == '1' and 1 or minexp, minexp_was = minexp, expiries = false, plain = v[19] == '1', tops = v[21] ~= '' and v[21], top = false, tops_moved = false, parking = false, passing = false, short = 0,
-    largest = v[24] and math.min(tonumber(v[24]), bytes) or 0, largest_was = v[24] and tonumber(v[24]) or 0, to_file = v[28], next_peek = v[29], held = v[30], topic = v[31],
+    largest = v[24] and math.min(tonumber(v[24]), bytes) or 0, largest_was = v[24] and tonumber(v[24]) or 0, to_file = v[28], next_peek = v[29], held = v[30],
+    topic = v[31], room = v[32], last_waiting = v[33] and tonumber(v[33]) or 0, has_new_waiting = false,
     lock = {}, lockd = {}, nlockd = 0, cv = {}, cvd = {}, eps = {}, endpoints = false, dirty = false, direct = false, limited = false, fair = false, jobs = false, swept = v[27] and v[26]}
   if c.gate then
     c.limited, c.fair = find(c.gate, 'r', 1, true) ~= nil, find(c.gate, 'k', 1, true) ~= nil
@@ -255,6 +256,7 @@ local function flush_counters(c)
   add('deferred', c.deferred, c.deferred_was)
   add('minexp', c.minexp, c.minexp_was)
   add('largest', c.largest > SMALL and c.largest or 0, c.largest_was)
+  if c.has_new_waiting then add('last_waiting', c.last_waiting) end
   if c.tops_moved then
     t[n + 1] = 'tops'; t[n + 2] = c.tops or ''
     n = n + 2

@@ -199,10 +199,10 @@ func (w *world) checkRoute() (problems []string) {
 			return slices.Concat(problems, w.missingRows(r, booked), w.untimelyRows(booked)), err
 		})
 		if len(problems) == 0 {
-			w.mustPurge(routeLedger)
-			return nil
+			break
 		}
 	}
+	w.mustPurge(routeLedger)
 	return problems
 }
 

@@ -108,9 +108,9 @@ func (c *call) targets(subs []int, from, to int) string {
 	return out.String()
 }
 
-// arguments returns the publish script's arguments. producer is "" for messages that waited at the topic; caughtUp is the number up to which
-// those were fanned out first.
-func (c *call) arguments(now, producer string, counter, caughtUp int64) []any {
+// arguments returns the publish script's arguments. producer is "" for messages that waited at the topic; caughtUp is the number or the id up to which
+// the entries there need not be fanned out first.
+func (c *call) arguments(now, producer string, counter int64, caughtUp string) []any {
 	args := make([]any, 0, 7+len(c.names)+len(c.parts))
 	args = append(args, now, producer, counter, c.n, c.topic.version, caughtUp, len(c.names))
 	return append(append(args, c.names...), c.parts...)

@@ -9,7 +9,6 @@ import (
 	"parley/broker"
 	"parley/broker/redisbroker/internal/catalog"
 	"parley/broker/redisbroker/internal/conn"
-	"parley/broker/redisbroker/internal/record"
 	"parley/broker/redisbroker/internal/server"
 )
 
@@ -70,7 +69,7 @@ func (p *Publisher) Now(ctx context.Context, name string) (time.Time, error) {
 // deduplicated; maybe is as for conn.Known. Messages that wait at the topic are fanned out first; if they are many or blocked, these wait behind them.
 func (p *Publisher) Send(ctx context.Context, maybe *bool, name string, counter int64, msgs []*Message) ([]string, error) {
 	key := p.conn.Keys().Prefix(name) + "meta"
-	send := func(caughtUp int64) ([]string, error) {
+	send := func(caughtUp string) ([]string, error) {
 		return p.store(ctx, name, func(t *topic) ([]string, error) {
 			c := t.newCall()
 			c.parts = make([]any, 0, 3*len(msgs)+9) // enough when all are alike
@@ -81,12 +80,12 @@ func (p *Publisher) Send(ctx context.Context, maybe *bool, name string, counter 
 			return conn.ToStrings(v), err
 		})
 	}
-	a, err := send(0)
+	a, err := send("0")
 	if err != nil || a[0] != "BEHIND" {
 		return a, err
 	}
 	if _, done, err := p.fanOut(ctx, name, a[1], catchUpPages); done && err == nil {
-		return send(record.Int(a[1]))
+		return send(a[1])
 	}
 	v, err := p.conn.Known(ctx, maybe, "append", key, p.appendArguments(counter, msgs))
 	return conn.ToStrings(v), err

@@ -24,6 +24,7 @@ type Message struct {
 	number int64  // at the topic; 0 when it does not wait there
 	ref    string // where it waits at the topic; "" when it does not
 	header string // of its entry there
+	after  string // the last entry before it that is left to maintenance; "0" none
 	done   string // the last subscription that has its copy already; "" none
 
 	shared *sharing // routing result under the latest known rules; nil: not evaluated yet

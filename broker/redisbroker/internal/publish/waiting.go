@@ -26,7 +26,7 @@ func (p *Publisher) Waiting(ctx context.Context, name string) (int, error) {
 
 // fanOut is Waiting for the messages up to the number last, in at most pages reads. done says that none of them is left.
 func (p *Publisher) fanOut(ctx context.Context, name, last string, pages int) (n int, done bool, err error) {
-	key, from := p.conn.Keys().Prefix(name), "-"
+	key, from, skipped := p.conn.Keys().Prefix(name), "-", "0"
 	for range pages {
 		size, err := p.conn.EntrySize(ctx, key)
 		if err != nil {
@@ -36,7 +36,7 @@ func (p *Publisher) fanOut(ctx context.Context, name, last string, pages int) (n
 		if err != nil || len(list) == 0 {
 			return n, err == nil, p.conn.Fault("publish what waits at topic "+name, err)
 		}
-		msgs, err := p.waiting(ctx, name, list)
+		msgs, err := p.waiting(ctx, name, list, &skipped)
 		if err != nil {
 			return n, false, err
 		}
@@ -68,8 +68,8 @@ func (p *Publisher) storeWaiting(ctx context.Context, name string, msgs []*Messa
 	return stored, nil
 }
 
-// waiting decodes a topic's stream entries. It leaves foreign and expired entries to maintenance.
-func (p *Publisher) waiting(ctx context.Context, name string, list []redis.XMessage) ([]*Message, error) {
+// waiting decodes a topic's stream entries. It leaves foreign and expired entries to maintenance, and notes the last of them in skipped.
+func (p *Publisher) waiting(ctx context.Context, name string, list []redis.XMessage, skipped *string) ([]*Message, error) {
 	now, err := p.Now(ctx, name)
 	if err != nil {
 		return nil, err
@@ -84,6 +84,7 @@ func (p *Publisher) waiting(ctx context.Context, name string, list []redis.XMess
 		var m broker.Message
 		stored, ok := record.DecodeStored(&m, x.ID, head, body)
 		if !ok || !m.ExpiresAt.IsZero() && !m.ExpiresAt.After(now) {
+			*skipped = x.ID
 			continue
 		}
 		out, omitted := outgoing(&m), 0
@@ -97,7 +98,7 @@ func (p *Publisher) waiting(ctx context.Context, name string, list []redis.XMess
 			out.TTL = max(m.ExpiresAt.Sub(now), time.Millisecond)
 		}
 		header, _ := record.ParseHeader(head)
-		msgs = append(msgs, &Message{Outgoing: out, Stored: stored, omitted: omitted, at: m.EnqueuedAt, Unnamed: header.Again != "", UID: m.UID(name), number: m.SequenceNumber, ref: x.ID, header: head})
+		msgs = append(msgs, &Message{Outgoing: out, Stored: stored, omitted: omitted, at: m.EnqueuedAt, Unnamed: header.Again != "", UID: m.UID(name), number: m.SequenceNumber, ref: x.ID, header: head, after: *skipped})
 	}
 	return msgs, p.progress(ctx, name, msgs)
 }
@@ -143,7 +144,7 @@ func (p *Publisher) some(ctx context.Context, name string, msgs []*Message) (ans
 			}
 			rest = rest[1:]
 		}
-		return p.conn.RepeatStrings(ctx, "publish", p.conn.Keys().Prefix(name)+"meta", c.arguments(p.conn.Now(), "", 0, 0)...)
+		return p.conn.RepeatStrings(ctx, "publish", p.conn.Keys().Prefix(name)+"meta", c.arguments(p.conn.Now(), "", 0, msgs[0].after)...)
 	})
 	if err != nil {
 		return "", nil, err

@@ -3,7 +3,8 @@
 -- lib: names base entry lock producers stored scheduled foreign waits notify park giveback dialog transmit reach gate fairindex
 -- KEYS 1: meta of the topic; its subscriptions are in the same slot.
 -- ARGV 1: now in ms, '' for the server's  2: producer name, '' when the messages waited at the topic  3: counter of the call  4: number of messages
---   5: version of the rules  6: number up to which the caller has fanned out what waited at the topic, 0 none  7: number of subscriptions, then the name of each; then for each message:
+--   5: version of the rules  6: number up to which the caller has fanned out what waited at the topic, 0 none; if these
+--   waited, the id of the last entry before them that it leaves to maintenance, 0 none  7: number of subscriptions, then the name of each; then for each message:
 --   where it waited (its reference, a colon and the SHA-1 of its header) or '', the last subscription that had its copy or '',
 --   the one that has it after this call or '' when all have, 1 when no subscription wanted it, body, number of
 --   forms; for each form: owner ('' or s:<session>), rest, ttl ms or '', reason of a dead letter or '', its description, and the places in the list
@@ -26,8 +27,11 @@ if last then
 end
 if not can_send(c) then return {'OFF', c.status} end
 if call('HGET', KEYS[1], 'rules') ~= ARGV[5] then return {'STALE'} end
+local first_waiting = producer == '' and string.match(ARGV[8 + ARGV[7]], '^(.*):')
+-- Since the caller read these, a failover may have brought back earlier ones.
+if first_waiting and call('XRANGE', P .. 's:5', '(' .. ARGV[6], '(' .. first_waiting, 'COUNT', '1')[1] then return {'BEHIND', int(c.seq)} end
 -- The messages wait for room behind a subscription that forwards too, if the first does (lazy/relay.lua).
-local may_wait = producer == '' and tonumber(string.match(ARGV[8 + ARGV[7]], '^%d+')) <= c.last_waiting
+local may_wait = first_waiting and tonumber(string.match(first_waiting, '^%d+')) <= c.last_waiting
 local subs, at, bounded = {[0] = c}, 8, false
 for i = 1, tonumber(ARGV[7]) do
   subs[i] = open(P .. 's/' .. ARGV[at] .. ':')

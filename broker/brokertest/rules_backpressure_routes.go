@@ -126,6 +126,25 @@ var routedBackpressureRules = slices.Concat(
 			e.forwarded("old")
 			e.equal("dead", messageIDs(e.dead("old")), "[outside]")
 		}},
+		{"a send arrives once if its transmitter dies and its queue is then held back (FC-7)", func(e *env) {
+			e.setWait(plainQueue)
+			faultyCalls(e, func(k int, keep func()) {
+				e.send(plainQueue, numbered(fmt.Sprint(k, "m"), 2)...)
+				commits := e.tokenConsumer(plainQueue)(2)
+				e.status(sinkQueue, broker.QueueOff)
+				commits[0](slices.Repeat([]broker.Effect{largeSend(sinkQueue)}, 3)...)
+				e.status(sinkQueue, broker.QueueActive)
+				e.h.LoseCall(k, 100)
+				keep()
+				e.quota(sinkQueue, largeSize)
+				commits[1](slices.Repeat([]broker.Effect{largeSend(sinkQueue)}, 2)...)
+				e.keepFor(6 * time.Second)
+				e.quota(sinkQueue, 0)
+				e.transmitAll(plainQueue)
+				e.equal(fmt.Sprint("after a death at call ", k), len(e.drainAll(sinkQueue)), 5)
+				e.keepFor(2 * time.Second)
+			})
+		}},
 		{"a delay counts from the commit, however long its send waits (FC-12)", func(e *env) {
 			e.setWait(plainQueue)
 			e.quota(sinkQueue, rowSize*2)

@@ -153,9 +153,7 @@ func (d *rollout) run(ctx context.Context, store storeFunc) (api.Rollout, error)
 	switch {
 	case current.Revision == 0 && d.hosts.allRun(before): // from the hosts' config files
 	case current.Digest == before:
-		if _, err = d.broker.Module(ctx, before); err != nil { // the stored copy is damaged, and this repairs it
-			_, err = d.broker.StoreModule(ctx, d.req.Module)
-		}
+		err = d.repairModule(ctx, &current)
 	default:
 		before = d.hosts.effective(current).Digest
 		err = store(ctx, current, func(current broker.Deployment) broker.Deployment { return d.hosts.effective(current).Deploy(d.version) })
@@ -164,6 +162,17 @@ func (d *rollout) run(ctx context.Context, store storeFunc) (api.Rollout, error)
 		return api.Rollout{}, err
 	}
 	return d.awaitStable(ctx, before)
+}
+
+// repairModule stores the deployed version again if hosts cannot read it.
+func (d *rollout) repairModule(ctx context.Context, current *broker.Deployment) (err error) {
+	if current.Own != nil {
+		return d.broker.TemplatePlugins().RepairModule(ctx, d.req.Module, d.hasOlderHosts(ctx))
+	}
+	if _, err = d.broker.Module(ctx, current.Digest); err != nil {
+		_, err = d.broker.StoreModule(ctx, d.req.Module)
+	}
+	return err
 }
 
 // storeAndChange is the storeFunc for a plugin of a config file.

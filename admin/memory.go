@@ -109,17 +109,27 @@ func (a *Admin) addPluginMemory(ctx context.Context, byQueue map[string]*api.Que
 	plugins, _, pluginsErr := a.pluginEntries(ctx, api.PluginQuery{})
 	held, heldErr := a.broker.HeldVersions(ctx)
 	uploads, uploadsErr := a.broker.UploadBytes(ctx)
-	if err := cmp.Or(pluginsErr, heldErr, uploadsErr); err != nil {
+	payloads, payloadsErr := a.broker.TemplatePlugins().PayloadBytes(ctx)
+	if err := cmp.Or(pluginsErr, heldErr, uploadsErr, payloadsErr); err != nil {
 		return err
 	}
 	byQueue[""].ModuleBytes += uploads
 	owner := func(queue string) *api.QueueMemory { return cmp.Or(byQueue[queue], byQueue[""]) }
 	logOwners, counted := map[string]*api.QueueMemory{}, map[string]bool{}
-	addModule := func(queue string, version *broker.DeployedVersion) {
-		if !counted[version.Digest] {
-			counted[version.Digest] = true
-			owner(queue).ModuleBytes += int64(version.Bytes)
+	addParts := func(queue string, parts map[string]int64) {
+		for name, bytes := range parts {
+			if !counted[name] {
+				counted[name] = true
+				owner(queue).ModuleBytes += bytes
+			}
 		}
+	}
+	addModule := func(queue string, version *broker.DeployedVersion) {
+		parts, isPacked := payloads[version.Digest]
+		if !isPacked {
+			parts = map[string]int64{version.Digest: int64(version.Bytes)}
+		}
+		addParts(queue, parts)
 	}
 	for _, p := range plugins {
 		logOwners[activity.OutputLog(p.Plugin)] = owner(p.queue())
@@ -129,6 +139,9 @@ func (a *Admin) addPluginMemory(ctx context.Context, byQueue map[string]*api.Que
 	}
 	for i := range held {
 		addModule(held[i].Queue, &held[i].DeployedVersion)
+	}
+	for _, parts := range payloads {
+		addParts("", parts)
 	}
 	for name, q := range byQueue {
 		for _, logName := range activity.AttemptLogs(name) {

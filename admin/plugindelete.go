@@ -39,6 +39,7 @@ func (a *Admin) PlanDeletePlugin(ctx context.Context, plugin string) (api.Plugin
 		"its logs, failures, statistics and bulk actions")
 	plan.Remains = []string{
 		"what it has sent to other queues or written to a database",
+		"a module that another plugin has deployed too, and an earlier one against which that is compressed",
 		"its name in the namespace's events, traffic history and list of removed definitions",
 		"exported traces and logs, and each host's cache of modules until that expires",
 		"tokens and webhooks that name it, which a later plugin of its name gets",

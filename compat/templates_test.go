@@ -4,6 +4,10 @@ package compat
 
 import (
 	"fmt"
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
 	"testing"
 )
 
@@ -71,6 +75,58 @@ func TestTemplatesPluginsOfTheRelease(t *testing.T) {
 		defer old.serve(config)()
 		old.wantValues("t-a", "TOKEN", "gold second")
 		old.wantValues("t-b", "TOKEN", "free third")
+		old.run("audit")
+	})
+}
+
+// TestTemplatesPluginsThroughARoll deploys and sends at each stage of an upgrade and a downgrade.
+func TestTemplatesPluginsThroughARoll(t *testing.T) {
+	eachOf(t, since(ninth), func(t *testing.T, release *build) {
+		const batch = 100
+		old, now := pair(t, release)
+		config, sent := tenants(t, release, "lease: 1m", ""), 0
+		deploy := func(plugin string, version byte) {
+			now.run("plugin deploy --wait 2m --file", withAnotherDigest(t, need(t, release.tenantPlugin), version), plugin)
+		}
+		send := func() {
+			old.run(fmt.Sprintf("send t-a --count %d --body none", batch))
+			now.run(fmt.Sprintf("send t-b --count %d --body none", batch))
+			sent += 2 * batch
+		}
+		wantPayloads := func(stage string, want int) {
+			t.Helper()
+			if found := old.server.Client(t).Keys(t.Context(), "{"+old.namespace+"/=*").Val(); len(found) != want {
+				t.Errorf("%s: the payloads are %v, want %d", stage, found, want)
+			}
+		}
+		stopOld := old.serve(config)
+		old.run("plugin deploy t-a --wait 2m --file", need(t, release.tenantPlugin))
+		deploy("t-b", 'b')
+		send()
+		stopNew := now.serve(config)
+		send()
+		deploy("t-b", 'c')
+		wantPayloads("beside the old host", 0)
+		send()
+		stopOld()
+		send()
+		deploy("t-b", 'd')
+		wantPayloads("after the upgrade", 1)
+		send()
+
+		check(t, os.Remove(filepath.Join(release.codeCache(t), "modules", now.run("plugin history t-b").get("sha256")[:64]+".wasm")))
+		defer old.serve(config)()
+		send()
+		stopNew()
+		now.await("queue show t-a", "counts.total", "0")
+		send()
+		eventually(t, "the old host to miss the module", func() bool { return strings.Contains(old.run("plugin list").get("hosts.refusal"), "deploy it again") })
+		_ = now.command("plugin deploy t-b --file", withAnotherDigest(t, need(t, release.tenantPlugin), 'd')).Run() // the host may still report the rejection
+		wantPayloads("after deploying it again", 0)
+		for _, plugin := range []string{"t-a", "t-b"} {
+			now.await("queue show "+plugin, "counts.total", "0")
+		}
+		now.want("queue show out", "counts.ready", strconv.Itoa(sent))
 		old.run("audit")
 	})
 }

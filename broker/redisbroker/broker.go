@@ -3,6 +3,7 @@ package redisbroker
 import (
 	"context"
 
+	"parley/broker"
 	"parley/broker/redisbroker/internal/access"
 	"parley/broker/redisbroker/internal/archive"
 	"parley/broker/redisbroker/internal/audit"
@@ -139,6 +140,7 @@ func (b *Broker) administer() {
 	b.maintainer.SetNamespaceTasks(map[string]maintain.NamespaceTask{
 		"reconcile": reconciler, "migrate": b.migrator, "schedule changes": schedule.NewCompleter(b.registry),
 		"drop empty nodes": maintain.NewEmptyNodes(b.conn, b.dir), "evict finished jobs": reclaimer, "maintain archives": b.archive,
+		"remove unused modules": deployment.NewCollector(b.deployments, func() bool { return len(b.dir.Now().PluginsOf(broker.PluginTemplate{})) > 0 }),
 	})
 	b.readers.OnPublished(b.maintainer.Published)
 	b.sweeper = maintain.NewSweeper(b.conn)

@@ -285,7 +285,7 @@ plugin_templates:
     capabilities: ["queue:reports"] # Besides its own queue and state, the clock and random numbers. Default: none.
     limits: {time: 10s}            # Defaults that differ from a plugin's: time 30s, memory 128MiB.
     max_plugins: 5000              # Default: 1000.
-    module_bytes: 32MiB            # Of all stored versions of one plugin; the oldest give way. Default: 32MiB.
+    module_bytes: 32MiB            # Of all stored versions of one plugin, before compression; the oldest give way. Default: 32MiB.
     # The settings of each plugin's queue. Defaults that differ from a queue's: max_size 8MiB, max_state_size 1MiB, on_full_target wait,
     # and with jobs, max_finished_bytes 8MiB.
     queue: {max_delivery_count: 5}

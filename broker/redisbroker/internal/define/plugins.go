@@ -170,6 +170,7 @@ func (ps *Plugins) Remove(ctx context.Context, was broker.Deployment, withMessag
 		return err
 	}
 	ps.deployments.Announce(ctx, was.Plugin)
+	ps.deployments.FreePayloads(ctx)
 	if err := df.carryOut(ctx, p, []string{}); err != nil {
 		return err
 	}
@@ -187,7 +188,22 @@ func (ps *Plugins) rejectWaitingSends(ctx context.Context, name string) error {
 	})
 }
 
-// DiscardUpload removes a module that was stored for a plugin which could not be created, unless something uses it.
+// StoreModule stores a version of a plugin, packed unless an older host is live. current is the digest of the plugin's version, or "".
+func (ps *Plugins) StoreModule(ctx context.Context, code []byte, current string, hasOlderHosts bool) error {
+	return ps.deployments.StorePacked(ctx, code, deployment.Packing{Current: current, HasOlderHosts: hasOlderHosts})
+}
+
+// RepairModule stores a plugin's current version again if it is damaged, or if a live host cannot read its layout.
+func (ps *Plugins) RepairModule(ctx context.Context, code []byte, hasOlderHosts bool) error {
+	return ps.deployments.Repair(ctx, code, deployment.Packing{HasOlderHosts: hasOlderHosts})
+}
+
+// PayloadBytes returns what Redis stores for each packed module, by its digest and then by payload. Versions can share a payload.
+func (ps *Plugins) PayloadBytes(ctx context.Context) (map[string]map[string]int64, error) {
+	return ps.deployments.PayloadBytes(ctx)
+}
+
+// DiscardUpload ends an upload: it removes the module, unless something uses it.
 func (ps *Plugins) DiscardUpload(ctx context.Context, digest string) {
 	ps.deployments.DiscardUpload(ctx, digest)
 }

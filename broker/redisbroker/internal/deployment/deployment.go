@@ -115,6 +115,9 @@ func (ds *Deployments) ChangeDeployment(ctx context.Context, was, to broker.Depl
 	if err != nil {
 		return was, err
 	}
+	if was.Own != nil && slices.ContainsFunc(was.Modules(), func(digest string) bool { return !slices.Contains(to.Modules(), digest) }) {
+		ds.FreePayloads(ctx)
+	}
 	to.Revision = was.Revision + 1
 	return to, nil
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/broker/redisbroker/internal/conn"
 	"parley/broker/redisbroker/internal/record"
 	"parley/broker/redisbroker/internal/server"
 	"parley/internal/english"
@@ -22,71 +23,120 @@ const cleanupTimeout = 2 * time.Second
 
 // StoreModule implements broker.Deployments. It evicts nothing, and removes what it has written if it fails.
 func (ds *Deployments) StoreModule(ctx context.Context, code []byte) (digest string, err error) {
-	sum := sha256.Sum256(code)
-	u := upload{ds, hex.EncodeToString(sum[:]), code}
-	if err = u.store(ctx); err != nil {
-		cleanup, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
-		defer cancel()
-		_, _ = u.step(cleanup, "abandon") // or else an upload removes it after an hour
-	}
-	return u.digest, err
+	u := ds.newUpload(code)
+	return u.digest, u.run(ctx)
 }
 
 // DiscardUpload removes a module that nothing uses. A concurrent deploy of it then fails, and says to deploy it again.
 func (ds *Deployments) DiscardUpload(ctx context.Context, digest string) {
-	_, _ = upload{ds, digest, nil}.step(ctx, "discard") // or else an upload removes it after an hour
+	_, _ = upload{Deployments: ds, digest: digest}.step(ctx, "discard") // or else it goes after an hour
+	ds.FreePayloads(ctx)
 }
 
 // upload is a module on its way to Redis.
 type upload struct {
 	*Deployments
-	digest string
-	code   []byte
+	digest  string
+	code    []byte
+	mayPack bool
+	current string // see Packing
 }
 
-func (u upload) step(ctx context.Context, step string) (reply string, err error) {
-	chunks := (len(u.code) + chunkBytes - 1) / chunkBytes
-	v, err := u.conn.RepeatStrings(ctx, "module_upload", u.conn.Keys().Key("version"), u.conn.Now(), u.digest, step, chunks)
+func (ds *Deployments) newUpload(code []byte) upload {
+	return upload{Deployments: ds, digest: digestOf(code), code: code}
+}
+
+func digestOf(code []byte) string {
+	sum := sha256.Sum256(code)
+	return hex.EncodeToString(sum[:])
+}
+
+func (u upload) step(ctx context.Context, step string, more ...any) (reply string, err error) {
+	v, err := u.conn.RepeatStrings(ctx, "module_upload", u.conn.Keys().Key("version"), append([]any{u.conn.Now(), u.digest, step}, more...)...)
 	if err != nil {
 		return "", err
 	}
 	return v[0], nil
 }
 
-// store writes the number of the chunks last: the module exists only from then on. Unless it is intact, all chunks are written again.
+func (u upload) run(ctx context.Context) error {
+	err := u.store(ctx)
+	if err != nil {
+		cleanup, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
+		defer cancel()
+		_, _ = u.step(cleanup, "abandon") // or else it goes after an hour
+		_, _ = u.collect(cleanup)
+	}
+	return err
+}
+
+// store writes all of the module again, unless it is intact.
 func (u upload) store(ctx context.Context) error {
 	storedChunks, err := u.step(ctx, "begin")
 	if err != nil {
 		return err
 	}
-	if _, err := u.Module(ctx, u.digest); err == nil {
-		return nil
+	h, isStored, err := u.inspect(ctx)
+	switch {
+	case isStored || err != nil:
+		return err
+	case u.mayPack:
+		return u.writePacked(ctx, h.exists)
 	}
-	if err := u.requireRoom(ctx, int64(len(u.code))-record.Int(storedChunks)*chunkBytes); err != nil {
+	return u.writePlain(ctx, h, record.Int(storedChunks))
+}
+
+// inspect reports whether the module is stored intact, and in a layout that the upload may use.
+func (u upload) inspect(ctx context.Context) (h head, isStored bool, err error) {
+	h, err = u.readHead(ctx, u.digest)
+	if _, isPacked := h.pointer(); err != nil || isPacked && !u.mayPack {
+		return h, false, err
+	}
+	_, unreadable := u.read(ctx, u.digest, h)
+	return h, unreadable == nil, nil
+}
+
+// writePlain writes the number of the chunks last: the module exists only from then on. A pointer stays until then too.
+func (u upload) writePlain(ctx context.Context, h head, storedChunks int64) error {
+	chunks, first, lastWritten := slices.Collect(slices.Chunk(u.code, chunkBytes)), 0, []byte{}
+	if _, isPacked := h.pointer(); isPacked {
+		first, lastWritten, storedChunks = 1, u.code[:min(len(u.code), chunkBytes)], storedChunks-1
+	}
+	if err := u.requireRoom(ctx, u.conn.Keys().Key(""), int64(len(u.code))-storedChunks*chunkBytes, chunkBytes); err != nil {
 		return err
 	}
-	key := u.conn.Keys().Key("module:" + u.digest)
-	for i, chunk := range slices.Collect(slices.Chunk(u.code, chunkBytes)) {
-		if err := u.conn.Redis().HSet(ctx, key, strconv.Itoa(i), chunk).Err(); server.IsFull(err) {
+	if err := u.writeChunks(ctx, u.conn.Keys().Key("module:"+u.digest), chunks, first); err != nil {
+		return err
+	}
+	reply, err := u.step(ctx, "finish", len(chunks), lastWritten)
+	if reply == "LOST" {
+		return u.errPartRemoved()
+	}
+	return err
+}
+
+func (u upload) writeChunks(ctx context.Context, key string, chunks [][]byte, first int) error {
+	for i := first; i < len(chunks); i++ {
+		if err := u.conn.Redis().HSet(ctx, key, strconv.Itoa(i), chunks[i]).Err(); server.IsFull(err) {
 			return u.noRoom("it became full during the upload")
 		} else if err != nil {
 			return u.conn.Fault("store module "+broker.ShortDigest(u.digest), err)
 		}
 	}
-	reply, err := u.step(ctx, "finish")
-	if reply == "LOST" {
-		return broker.ErrUnknownModule.With("a part of module %s was removed during its upload: deploy it again", broker.ShortDigest(u.digest))
-	}
-	return err
+	return nil
 }
 
-// requireRoom rejects an upload that would fill Redis. It passes if Redis does not report its memory.
-func (u upload) requireRoom(ctx context.Context, missingBytes int64) error {
-	memory, known, err := u.conn.NodeMemory(ctx, u.conn.Keys().Key(""))
+func (u upload) errPartRemoved() error {
+	return broker.ErrUnknownModule.With("a part of module %s was removed during its upload: deploy it again", broker.ShortDigest(u.digest))
+}
+
+// requireRoom rejects an upload that would fill the node of a prefix. It passes if Redis does not report its memory.
+func (u upload) requireRoom(ctx context.Context, prefix string, missingBytes int64, bytesPerCall int) error {
+	memory, known, err := u.conn.NodeMemory(ctx, prefix)
 	if err != nil || !known || memory.Limit == 0 {
 		return err
 	}
-	need := max(missingBytes, 0)*5/4 + int64(min(len(u.code), chunkBytes)) // the allocator rounds each chunk up, and a call needs a buffer
+	need := max(missingBytes, 0)*5/4 + int64(min(len(u.code), bytesPerCall)) // the allocator rounds each chunk up, and a call needs a buffer
 	if free := max(memory.Limit-memory.Used, 0); need > free {
 		return u.noRoom("that takes " + english.Bytes(need) + ", and " + english.Bytes(free) + " of " + english.Bytes(memory.Limit) + " is free")
 	}
@@ -125,25 +175,76 @@ func (ds *Deployments) UploadBytes(ctx context.Context) (bytes int64, err error)
 	return bytes, nil
 }
 
-// Module implements broker.Deployments.
-func (ds *Deployments) Module(ctx context.Context, digest string) ([]byte, error) {
-	rdb, key := ds.conn.Redis(), ds.conn.Keys().Key("module:"+digest)
-	chunks, err := rdb.HGet(ctx, key, "chunks").Int()
-	const mostReserved = 256 // chunks; the stored count may be damaged
-	code := make([]byte, 0, min(max(chunks, 0), mostReserved)*chunkBytes)
-	for i := 0; err == nil && i < chunks; i++ {
-		var chunk []byte
-		chunk, err = rdb.HGet(ctx, key, strconv.Itoa(i)).Bytes()
-		code = append(code, chunk...)
+// head is what one atomic read shows of a module.
+type head struct {
+	exists     bool
+	chunks     int
+	firstChunk string
+}
+
+func (h head) pointer() (p pointer, isPacked bool) {
+	if ids := pointerText.FindStringSubmatch(h.firstChunk); ids != nil && h.chunks == 1 {
+		return pointer{ids[1], ids[2]}, true
 	}
-	if server.IsNil(err) {
-		return nil, broker.ErrUnknownModule.With("module %s is not in Redis", broker.ShortDigest(digest))
+	return p, false
+}
+
+func (ds *Deployments) readHead(ctx context.Context, digest string) (head, error) {
+	fields, err := ds.conn.Redis().HMGet(ctx, ds.conn.Keys().Key("module:"+digest), "chunks", "0").Result()
+	if err != nil {
+		return head{}, ds.conn.Fault("read module "+broker.ShortDigest(digest), err)
+	}
+	texts := conn.ToStrings(fields)
+	return head{fields[0] != nil, int(record.Int(texts[0])), texts[1]}, nil
+}
+
+// Module implements broker.Deployments. It reads both layouts.
+func (ds *Deployments) Module(ctx context.Context, digest string) ([]byte, error) {
+	h, err := ds.readHead(ctx, digest)
+	if err != nil {
+		return nil, err
+	}
+	code, err := ds.read(ctx, digest, h)
+	if err != nil {
+		if now, failed := ds.readHead(ctx, digest); failed == nil && now != h { // a deploy has stored it again meanwhile
+			return ds.read(ctx, digest, now)
+		}
+	}
+	return code, err
+}
+
+func (ds *Deployments) read(ctx context.Context, digest string, h head) (code []byte, err error) {
+	if p, isPacked := h.pointer(); isPacked && digestOf([]byte(h.firstChunk)) != digest { // or else that text is the module itself
+		code, err = ds.unpack(ctx, digest, p)
+	} else {
+		code, err = ds.readPlain(ctx, digest, h)
 	}
 	if err != nil {
-		return nil, ds.conn.Fault("read module "+broker.ShortDigest(digest), err)
+		return nil, err
 	}
-	if sum := sha256.Sum256(code); hex.EncodeToString(sum[:]) != digest {
-		return nil, broker.ErrCorrupt.With("module %s has another sha256, %x: deploy it again", broker.ShortDigest(digest), sum)
+	if found := digestOf(code); found != digest {
+		return nil, broker.ErrCorrupt.With("module %s has another sha256, %s: deploy it again", broker.ShortDigest(digest), found)
 	}
 	return code, nil
+}
+
+func (ds *Deployments) readPlain(ctx context.Context, digest string, h head) ([]byte, error) {
+	const mostReserved = 256 // chunks; the stored count may be damaged
+	code := append(make([]byte, 0, min(max(h.chunks, 0), mostReserved)*chunkBytes), h.firstChunk...)
+	code, err := ds.appendChunks(ctx, code, ds.conn.Keys().Key("module:"+digest), 1, h.chunks)
+	if !h.exists || server.IsNil(err) {
+		return nil, broker.ErrUnknownModule.With("module %s is not in Redis", broker.ShortDigest(digest))
+	}
+	return code, ds.conn.Fault("read module "+broker.ShortDigest(digest), err)
+}
+
+func (ds *Deployments) appendChunks(ctx context.Context, to []byte, key string, first, end int) ([]byte, error) {
+	for i := first; i < end; i++ {
+		chunk, err := ds.conn.Redis().HGet(ctx, key, strconv.Itoa(i)).Bytes()
+		if err != nil {
+			return nil, err
+		}
+		to = append(to, chunk...)
+	}
+	return to, nil
 }

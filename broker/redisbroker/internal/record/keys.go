@@ -101,6 +101,9 @@ func (ns Namespace) ClaimsChannel() string { return "parley:" + string(ns) + ":c
 // DialogKeysChannel is CensusChannel for the releases after 0.8, whose hosts keep a dialog's replies out of a workflow's keys.
 func (ns Namespace) DialogKeysChannel() string { return "parley:" + string(ns) + ":dialog-keys" }
 
+// PayloadsChannel is CensusChannel for the releases after 0.9, which read packed modules.
+func (ns Namespace) PayloadsChannel() string { return "parley:" + string(ns) + ":payloads" }
+
 // QueueOf returns the name of the queue whose keys have that prefix, also when it is one of its sub-queues; "" when it is none.
 func (ns Namespace) QueueOf(prefix string) string {
 	s, ok := strings.CutPrefix(prefix, ns.Queues())

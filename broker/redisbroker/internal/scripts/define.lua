@@ -1,5 +1,5 @@
 -- define: change definitions of a namespace, all or none, unless somebody has changed them since they were read.
--- lib: names base deployment
+-- lib: names base module deployment
 -- KEYS 1: version of the namespace.
 -- ARGV 1: now in ms, '' for the server's  2: the version that was read, '' none  3: the next one, which there never was  4: f when it makes
 --   room, or adds next to nothing: then a full Redis does it too  5: the change as clients read it, '' to have them read everything

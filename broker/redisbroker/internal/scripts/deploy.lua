@@ -1,5 +1,5 @@
 -- deploy: change which versions of a plugin run, unless somebody has changed that since it was read, and forget the modules that nobody names any more.
--- lib: names base deployment
+-- lib: names base module deployment
 -- KEYS 1: version of the namespace.
 -- ARGV 1: now in ms, '' for the server's  2: plugin, escaped  3: revision that was read, 0 none  4: name of this call, which no other has
 --   5: digests of all modules that the record names, joined by commas  6: the record, as JSON; '' deletes it

@@ -1,5 +1,5 @@
 -- module_hold: keep a module for the workflows of a queue, whatever is deployed, or end that. A hold counts among the module's uses.
--- lib: names base
+-- lib: names base module
 -- KEYS 1: version of the namespace.
 -- ARGV 1: now in ms, '' for the server's  2: digest  3: queue  4: hold or release  5: to hold, the version as JSON; to release, the time of the
 --   hold as it was read.
@@ -17,7 +17,5 @@ local held = call('HGET', N .. 'held', field)
 if not held then return 'DONE' end
 if string.match(held, '^%d+') ~= ARGV[5] then return 'RENEWED' end
 call('HDEL', N .. 'held', field)
-if call('HINCRBY', module, 'uses', '-1') > 0 then return 'DONE' end
-call('HDEL', module, 'uses')
-if not call('ZSCORE', N .. 'uploads', digest) then call('UNLINK', module) end -- else a deploy is about to name it
+end_module_use(N, digest)
 return 'DONE'

@@ -88,6 +88,11 @@ func FindOverlapping(ctx context.Context, c *conn.Client) (bool, error) {
 	return findWithout(ctx, c, c.Keys().DialogKeysChannel())
 }
 
+// FindPayloadless reports whether a client of release 0.9 or earlier is connected now. It cannot read a packed module.
+func FindPayloadless(ctx context.Context, c *conn.Client) (bool, error) {
+	return findWithout(ctx, c, c.Keys().PayloadsChannel())
+}
+
 func findWithout(ctx context.Context, c *conn.Client, channel string) (bool, error) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), censusTimeout)
 	defer cancel()

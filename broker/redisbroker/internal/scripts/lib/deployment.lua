@@ -1,7 +1,6 @@
 -- deployment: the record of a plugin's versions, and the count of each module's uses.
 
 local RECENT_PLUGINS = 256 -- changes of templates' plugins that hosts can find by a poll
-local UNUSED_UPLOAD_MS = 3600000
 
 -- each_module calls visit with the digests of a list that are not in another one, and their keys.
 local function each_module(namespace, digests, except, visit)
@@ -11,12 +10,13 @@ local function each_module(namespace, digests, except, visit)
 end
 
 -- incomplete_module returns the first of those digests whose module is not stored whole.
--- A module has a field for each chunk, and chunks, their number; uses counts the plugins that name it.
+-- A module has a field for each chunk, and chunks, their number; uses counts the plugins that name it. A pointer can have
+-- further chunks beside it, from an interrupted upload.
 local function incomplete_module(namespace, digests, except)
   local lost
   each_module(namespace, digests, except, function(digest, key)
     local fields = call('HMGET', key, 'chunks', 'uses')
-    if not fields[1] or call('HLEN', key) ~= tonumber(fields[1]) + (fields[2] and 2 or 1) then lost = lost or digest end
+    if not fields[1] or call('HLEN', key) < tonumber(fields[1]) + (fields[2] and 2 or 1) then lost = lost or digest end
   end)
   return lost
 end
@@ -26,15 +26,8 @@ local function count_uses(namespace, now, digests, digests_before)
     call('HINCRBY', key, 'uses', '1')
     call('ZREM', namespace .. 'uploads', digest)
   end)
-  each_module(namespace, digests_before, digests, function(digest, key)
-    if call('HINCRBY', key, 'uses', '-1') > 0 then return end
-    call('HDEL', key, 'uses')
-    if not call('ZSCORE', namespace .. 'uploads', digest) then call('UNLINK', key) end -- else somebody is about to name it
-  end)
-  for _, digest in ipairs(call('ZRANGEBYSCORE', namespace .. 'uploads', '-inf', int(now - UNUSED_UPLOAD_MS), 'LIMIT', '0', '10')) do
-    call('ZREM', namespace .. 'uploads', digest)
-    if not call('HGET', namespace .. 'module:' .. digest, 'uses') then call('UNLINK', namespace .. 'module:' .. digest) end
-  end
+  each_module(namespace, digests_before, digests, function(digest) end_module_use(namespace, digest) end)
+  forget_old_uploads(namespace, now)
 end
 
 local function list_as_changed(namespace, now, plugin)

@@ -95,6 +95,9 @@ func (a *Admin) deployTarget(ctx context.Context, plugin string) (template broke
 }
 
 func (a *Admin) hostsOfKnownPlugin(ctx context.Context, plugin string) (pluginHosts, error) {
+	if hosts, err := a.reportingHosts(ctx, plugin); err != nil || len(hosts) > 0 {
+		return hosts, err
+	}
 	served, err := a.hostsByPlugin(ctx)
 	if err != nil || len(served[plugin]) > 0 {
 		return served[plugin], err
@@ -164,14 +167,27 @@ func (d *rollout) run(ctx context.Context, store storeFunc) (api.Rollout, error)
 	return d.awaitStable(ctx, before)
 }
 
+// repairWait is the longest that hosts get to fetch and compile a module again, before their earlier rejections count.
+const repairWait = 20 * time.Second
+
 // repairModule stores the deployed version again if hosts cannot read it.
 func (d *rollout) repairModule(ctx context.Context, current *broker.Deployment) (err error) {
+	var isRepaired bool
 	if current.Own != nil {
-		return d.broker.TemplatePlugins().RepairModule(ctx, d.req.Module, d.hasOlderHosts(ctx))
-	}
-	if _, err = d.broker.Module(ctx, current.Digest); err != nil {
+		isRepaired, err = d.broker.TemplatePlugins().RepairModule(ctx, d.req.Module, d.hasOlderHosts(ctx))
+	} else if _, err = d.broker.Module(ctx, current.Digest); err != nil {
 		_, err = d.broker.StoreModule(ctx, d.req.Module)
+		isRepaired = true
 	}
+	if err != nil || !isRepaired {
+		return err
+	}
+	return d.awaitReconsidering(ctx, min(d.req.Wait, repairWait))
+}
+
+// awaitReconsidering waits until no host rejects the version, or for so long.
+func (d *rollout) awaitReconsidering(ctx context.Context, timeout time.Duration) error {
+	_, _, err := d.awaitHosts(ctx, hostWait{plugin: d.req.Plugin, timeout: timeout, check: func(h *pluginHost) (bool, string) { return h.Refused != d.version.Digest, "" }})
 	return err
 }
 
@@ -201,8 +217,7 @@ func (d *rollout) addSignatures(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	_, _, err = d.awaitHosts(ctx, hostWait{plugin: d.req.Plugin, timeout: signatureWait, check: func(h *pluginHost) (bool, string) { return h.Refused != v.Digest, "" }})
-	return err
+	return d.awaitReconsidering(ctx, signatureWait)
 }
 
 // awaitStable waits for the hosts to run the version, which has replaced the one with the digest before, or is that one.

@@ -39,9 +39,9 @@ func (e *pluginEntry) queue() string {
 
 // pluginEntry returns one plugin, whether it exists or not.
 func (a *Admin) pluginEntry(ctx context.Context, name string) (pluginEntry, error) {
-	served, hostsErr := a.hostsByPlugin(ctx)
+	hosts, hostsErr := a.reportingHosts(ctx, name)
 	d, deploymentErr := a.broker.Deployment(ctx, name)
-	entries, err := a.entriesOf(ctx, []broker.Deployment{d}, served)
+	entries, err := a.entriesOf(ctx, []broker.Deployment{d}, map[string]pluginHosts{name: hosts})
 	return entries[0], cmp.Or(hostsErr, deploymentErr, err)
 }
 
@@ -116,11 +116,7 @@ func (a *Admin) hostsByPluginWith(ctx context.Context, name string) (map[string]
 	if err != nil || all[name].areOfAFile() {
 		return all, err
 	}
-	d, err := a.broker.Deployment(ctx, name)
-	if err != nil {
-		return all, err
-	}
-	hosts, err := all[name].withIdle(&d, func() ([]hostsettings.Report, error) { return a.hostReports(ctx) })
+	hosts, err := a.hostsOfPlugin(ctx, name)
 	if len(hosts) > 0 {
 		all[name] = hosts
 	}
@@ -167,7 +163,7 @@ func (hosts pluginHosts) withIdle(d *broker.Deployment, readReports func() ([]ho
 	return hosts, err
 }
 
-// withForgottenRejections counts a version that no host has started as rejected by the idle hosts. They try each new version at once, and forget
+// withForgottenRejections counts a version that no host has started as rejected by the idle hosts. Some try each new version at once, and forget
 // the result when they unload the plugin. A deploy that waits for that try must not use this.
 func (hosts pluginHosts) withForgottenRejections(d *broker.Deployment) pluginHosts {
 	for _, digest := range []string{d.Canary.Digest, d.Digest} {

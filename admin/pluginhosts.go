@@ -12,6 +12,8 @@ import (
 	"parley/broker"
 	"parley/internal/bottleneck"
 	"parley/internal/english"
+	"parley/internal/hostsettings"
+	"parley/internal/placement"
 )
 
 // hostPollInterval is how often a rollout checks whether hosts have switched.
@@ -53,9 +55,27 @@ func byPlugin(reports []broker.HostReport) map[string]pluginHosts {
 	return hosts
 }
 
+// reportingHosts returns the hosts that have a plugin loaded. It reads the reports of no other plugin.
+func (a *Admin) reportingHosts(ctx context.Context, plugin string) (pluginHosts, error) {
+	reports, err := a.broker.Fleet().HostsOfPlugin(ctx, plugin)
+	return byPlugin(reports)[plugin], err
+}
+
+// hostsOfPlugin adds the idle hosts of a template's plugin, unless its new version has been rejected: they will not try that.
 func (a *Admin) hostsOfPlugin(ctx context.Context, plugin string) (pluginHosts, error) {
-	all, err := a.hostsByPluginWith(ctx, plugin)
-	return all[plugin], err
+	loaded, err := a.reportingHosts(ctx, plugin)
+	if err != nil || loaded.areOfAFile() {
+		return loaded, err
+	}
+	d, err := a.broker.Deployment(ctx, plugin)
+	if err != nil {
+		return loaded, err
+	}
+	hosts, err := loaded.withIdle(&d, func() ([]hostsettings.Report, error) { return a.hostReports(ctx) })
+	if v, _ := d.Version(cmp.Or(d.OnTrial(), d.Digest)); v.Unstarted && len(hosts.refusals(v.Digest)) >= placement.Provers {
+		hosts = slices.DeleteFunc(hosts, func(h pluginHost) bool { return h.isIdle })
+	}
+	return hosts, err
 }
 
 // memoryLimit is the highest limit that a host gives the plugin, or 0 without hosts.

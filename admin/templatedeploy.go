@@ -272,7 +272,7 @@ func (t *templateRollout) heldVersions(ctx context.Context) (held []broker.Deplo
 	}
 	hosts, hostsErr := t.hostsOfPlugin(ctx, t.req.Plugin)
 	q, queueErr := t.broker.Queue(ctx, t.req.Plugin)
-	all, heldErr := t.broker.HeldVersions(ctx)
+	all, heldErr := t.broker.TemplatePlugins().HeldVersions(ctx, t.req.Plugin)
 	for _, v := range all {
 		if v.Plugin != t.req.Plugin {
 			continue

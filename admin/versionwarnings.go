@@ -21,8 +21,13 @@ func (a *Admin) notePinnedJobs(ctx context.Context, d *api.Deployed) (warnings [
 	if d.Status == api.RolloutRefused {
 		return nil
 	}
-	held, _ := a.broker.HeldVersions(ctx)
 	deployment, _ := a.broker.Deployment(ctx, d.Plugin)
+	var held []broker.HeldVersion
+	if deployment.Own != nil {
+		held, _ = a.broker.TemplatePlugins().HeldVersions(ctx, d.Plugin)
+	} else {
+		held, _ = a.broker.HeldVersions(ctx)
+	}
 	jobs := map[string]int64{}
 	for _, v := range held {
 		if v.Plugin == d.Plugin && v.Digest != d.SHA256 {
@@ -54,12 +59,16 @@ const recentJobs = 100
 // foreignChildWarnings names the waiting workflows whose children may be in another plugin or a worker, and so do not share their version.
 // Nothing tells which children a workflow will start, so it goes by recent ones. pinned counts the plugin's workflows on older versions, by queue.
 func (a *Admin) foreignChildWarnings(ctx context.Context, plugin string, pinned map[string]int64) (warnings []string) {
-	byPlugin, _ := a.hostsByPluginWith(ctx, plugin)
-	if len(byPlugin[plugin]) == 0 {
+	hosts, _ := a.hostsOfPlugin(ctx, plugin)
+	if len(hosts) == 0 {
 		return nil
 	}
-	own := &byPlugin[plugin][0]
-	if targets := a.otherJobQueues(ctx, own); pinned[own.Queue] > 0 && len(targets) > 0 {
+	own := &hosts[0]
+	var targets []string
+	if pinned[own.Queue] > 0 {
+		targets = a.otherJobQueues(ctx, own)
+	}
+	if len(targets) > 0 {
 		warnings = append(warnings, fmt.Sprintf("%s of queue %s may start children on %s, where another plugin or a worker runs its current code; "+
 			"that code must still accept what their version sends", english.Plural(pinned[own.Queue], "unfinished job"), own.Queue, foreignQueuesText(ctx, targets)))
 	}

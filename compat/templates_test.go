@@ -120,8 +120,8 @@ func TestTemplatesPluginsThroughARoll(t *testing.T) {
 		stopNew()
 		now.await("queue show t-a", "counts.total", "0")
 		send()
-		eventually(t, "the old host to miss the module", func() bool { return strings.Contains(old.run("plugin list").get("hosts.refusal"), "deploy it again") })
-		_ = now.command("plugin deploy t-b --file", withAnotherDigest(t, need(t, release.tenantPlugin), 'd')).Run() // the host may still report the rejection
+		eventually(t, "the old host to miss the module", func() bool { return strings.Contains(fmt.Sprint(old.run("plugin list")), "deploy it again") })
+		deploy("t-b", 'd')
 		wantPayloads("after deploying it again", 0)
 		for _, plugin := range []string{"t-a", "t-b"} {
 			now.await("queue show "+plugin, "counts.total", "0")

@@ -8,12 +8,14 @@ import (
 	"parley/broker"
 	"parley/host"
 	"parley/host/native"
+	"parley/internal/placement"
 )
 
 // newHost checks the combination of runners, so it comes before anything is applied.
 func (s *Server) newHost(context.Context) (err error) {
+	s.placement = placement.New(s.opt.Name, s.broker.Fleet(), s.broker)
 	cfg := host.Config{
-		Name: s.opt.Name, Readers: s.broker, Waker: s.broker, Maintainer: s.broker, Plugins: s.runners, Log: s.log, Now: s.broker.LocalTime,
+		Name: s.opt.Name, Readers: s.broker, Waker: s.placement, Maintainer: s.broker, Plugins: s.runners, Log: s.log, Now: s.broker.LocalTime,
 		Lease: s.lease(), Drain: cmp.Or(s.drain(), -1), Observer: s.telemetry.Observer(), Failures: s.telemetry.Failures(),
 	}
 	if s.opt.Observer != nil {

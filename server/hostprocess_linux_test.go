@@ -29,6 +29,9 @@ import (
 // A memory budget counts the whole process, and so does CPU time. The test binary is therefore started again, as a host and nothing else.
 const hostProcessVariable = "PARLEY_TEST_HOST_CONFIG"
 
+// hiddenHostVariable is "true" for a host without a heartbeat.
+const hiddenHostVariable = "PARLEY_TEST_HOST_HIDDEN"
+
 func init() {
 	if file := os.Getenv(hostProcessVariable); file != "" {
 		if err := serveUntilEOF(file, os.Args[1]); err != nil {
@@ -53,7 +56,7 @@ func serveUntilEOF(file, url string) error {
 	var metrics http.Handler
 	s, err := Open(context.Background(), Options{
 		Config: f, Redis: client.Options{URL: url}, Telemetry: tracing.Options{Page: func(h http.Handler) { metrics = h }},
-		Logger: slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelWarn})),
+		Logger: slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelWarn})), NoHeartbeat: os.Getenv(hiddenHostVariable) == "true",
 	})
 	if err != nil {
 		return err
@@ -93,6 +96,7 @@ func numberAfter(field, text string) float64 {
 
 type hostProcess struct {
 	t       testing.TB
+	cmd     *exec.Cmd
 	input   io.WriteCloser
 	answers *json.Decoder
 	stop    func()
@@ -111,7 +115,7 @@ func (x *templateRig) startProcess(yaml string) *hostProcess {
 	output, err := cmd.StdoutPipe()
 	x.must(err)
 	x.must(cmd.Start())
-	h := &hostProcess{t: x.t, input: input, answers: json.NewDecoder(output)}
+	h := &hostProcess{t: x.t, cmd: cmd, input: input, answers: json.NewDecoder(output)}
 	h.stop = func() {
 		if cmd.ProcessState != nil {
 			return

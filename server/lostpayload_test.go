@@ -14,11 +14,12 @@ import (
 func TestAfterTheLossOfAPayloadWorkWaitsForThatVersion(t *testing.T) {
 	t.Parallel()
 	const yaml = `{host: {cache: '%s'}, plugin_templates: [{name: "t-*"}]}`
+	large := func(version string) string { return module(version) + "\x00\x80\x20" + strings.Repeat("\x00", 4<<10) } // a custom section
 	x := newTemplateRig(t, fmt.Sprintf(yaml, t.TempDir()))
 	rdb := x.redis.Client(t)
-	x.deploy("t-a", module("1"))
+	x.deploy("t-a", large("1"))
 	ofFirst := rdb.Keys(t.Context(), "*:payload").Val()
-	x.deploy("t-a", module("2"))
+	x.deploy("t-a", large("2"))
 	x.stop()
 	ofSecond := slices.DeleteFunc(rdb.Keys(t.Context(), "*:payload").Val(), func(key string) bool { return key == ofFirst[0] })
 	x.must(rdb.Del(t.Context(), ofSecond...).Err())
@@ -32,7 +33,6 @@ func TestAfterTheLossOfAPayloadWorkWaitsForThatVersion(t *testing.T) {
 	if counts := x.info("t-a").Counts; counts.Ready != 1 {
 		t.Errorf("the message does not wait: %+v", counts)
 	}
-	_, err := x.tryDeploy("t-a", module("2")) // the host may still report the loss
-	x.must(err)
+	x.deploy("t-a", large("2"))
 	x.awaitDrained("t-a")
 }

@@ -18,6 +18,7 @@ import (
 	"parley/host/guest"
 	"parley/host/postgres"
 	"parley/internal/activity"
+	"parley/internal/placement"
 	"parley/internal/stranded"
 	"parley/internal/templates"
 	"parley/server/console"
@@ -52,6 +53,7 @@ type Server struct {
 	broker     *redisbroker.Broker
 	telemetry  *tracing.Telemetry
 	host       *host.Host
+	placement  *placement.Placement
 	recorder   *activity.Recorder
 	settings   publishedSettings
 	deploys    *deployMemory
@@ -89,7 +91,7 @@ func Open(ctx context.Context, opt Options) (*Server, error) {
 	s.mayConnect = true
 	for _, step := range []func(context.Context) error{
 		s.prepareReloads, s.listen, s.listenAPI, s.load, s.connect, s.checkEnvironment, s.checkQueues, s.openDatabases, s.compile, s.claimName,
-		s.startTelemetry, s.newHost, s.startTemplates, s.newAPI, s.apply, s.announce,
+		s.startTelemetry, s.newHost, s.startTemplates, s.newAPI, s.apply, s.announce, s.joinPlacement,
 	} {
 		if err := step(ctx); err != nil {
 			s.Close()

@@ -44,6 +44,7 @@ func (s *Server) checkEnvironment(ctx context.Context) error {
 // publishSettings announces that the host now runs f.
 func (s *Server) publishSettings(ctx context.Context, f *config.File) {
 	s.runningFile.Store(f)
+	s.place(f)
 	report := hostsettings.Of(f)
 	report.Redis, report.Templates = hostsettings.RedisID(s.opt.Redis.URL), s.describeTemplates()
 	// That of the start, so that hosts which reload a file with new environments can be restarted into one of them, one by one.

@@ -15,7 +15,7 @@ import (
 	"parley/internal/testkit/tier"
 )
 
-func tenantModule(t *testing.T) string { return string(compiled.Plugin(t, "testdata/tenant")) }
+func tenantModule(t testing.TB) string { return string(compiled.Plugin(t, "testdata/tenant")) }
 
 func TestATemplatesPluginReachesNoOther(t *testing.T) {
 	t.Parallel()

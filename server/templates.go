@@ -50,6 +50,7 @@ func (s *Server) startTemplates(context.Context) error {
 	s.templateHost = &templates.Host{
 		Plugins: s.broker.TemplatePlugins().Names, Waker: s.broker, Sweeper: s.broker, Budget: s.resources.budget,
 		Open: s.openTemplatePlugin, FlushLogs: s.recorder.Flush, Changed: s.deploys.noteChange,
+		Placement: s.placement, HeldVersions: s.broker.TemplatePlugins().HeldVersions,
 	}
 	s.resealNow = make(chan struct{}, 1)
 	s.tasks = append(s.tasks, s.tendSecrets, s.reportLackOfRoom)

@@ -227,7 +227,7 @@ func TestAPayloadGoesAfterRelease09HasRemovedItsModule(t *testing.T) {
 	t.Parallel()
 	server := redistest.Shared(t)
 	c := openCustomers(t, server.URL())
-	check(server.Client(t).Del(t.Context(), "{"+c.namespace+"}:module:"+c.deploy("t-a", noiseModule(1, 1, 0))).Err())
+	check(server.Client(t).Del(t.Context(), "{"+c.namespace+"}:module:"+c.deploy("t-a", noiseModule(1, 8, 0))).Err())
 	c.collectAfter(2 * time.Hour)
 	c.wantPayloads(server, "after an hour", 0)
 }

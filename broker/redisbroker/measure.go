@@ -24,7 +24,7 @@ func (b *Broker) Measure(ctx context.Context) (m broker.Measures, err error) {
 	return m, errors.Join(errs[:]...)
 }
 
-// addConsumers reads the reports of hosts and workers only if there are messages, because they are large.
+// addConsumers reads the reports of hosts and workers only for queues with messages, because they are large.
 func (b *Broker) addConsumers(ctx context.Context, queues []broker.QueueMeasures) error {
 	waiting := map[string]*broker.QueueMeasures{}
 	for i := range queues {
@@ -35,7 +35,8 @@ func (b *Broker) addConsumers(ctx context.Context, queues []broker.QueueMeasures
 	if len(waiting) == 0 {
 		return nil
 	}
-	hosts, err := b.hosts.ListHosts(ctx)
+	names := slices.Collect(maps.Keys(waiting))
+	hosts, err := b.hosts.OfQueues(ctx, names)
 	for _, h := range hosts {
 		for _, m := range h.Monitors {
 			if q := waiting[m.Queue]; q != nil {
@@ -43,7 +44,7 @@ func (b *Broker) addConsumers(ctx context.Context, queues []broker.QueueMeasures
 			}
 		}
 	}
-	workers, workersErr := b.hosts.WorkersOf(ctx, slices.Collect(maps.Keys(waiting)))
+	workers, workersErr := b.hosts.WorkersOf(ctx, names)
 	for queue := range workers {
 		waiting[queue].IsPolled = true
 	}

@@ -31,6 +31,7 @@ const reportedWaits = 200 // the longest
 type demand struct {
 	served    atomic.Pointer[servedTemplates] // nil: none
 	suspects  *changeSet                      // may have work
+	recruited *changeSet                      // have work that the hosts before this one have left waiting
 	announced *changeSet                      // their deployments have changed
 }
 
@@ -62,11 +63,12 @@ func (mgr *Manager) watchDemand(ctx context.Context) {
 	if served == nil {
 		return
 	}
+	loads := served.Placement.Loads(ctx, d.recruited.add)
 	var listener sync.WaitGroup
 	defer listener.Wait()
 	listener.Go(func() {
 		_ = served.Waker.Wakes(ctx, func(queue string) { // it returns only when ctx ends
-			if queue == "" || d.templateFor(queue) != nil {
+			if queue == "" || d.templateFor(queue) != nil && loads.Woken(queue) {
 				d.suspects.add(queue)
 			}
 		})
@@ -85,26 +87,36 @@ func (mgr *Manager) watchDemand(ctx context.Context) {
 				d.suspects.add(name)
 			}
 		case <-d.suspects.ready:
-			suspects := d.suspects.take()
-			if err := mgr.sweepSuspects(ctx, suspects); err != nil && ctx.Err() == nil {
-				mgr.Log.Warn("failed to poll the queues of idle plugins; retrying", slog.Any("error", err))
-				time.AfterFunc(followBackoff, func() {
-					for name := range suspects {
-						d.suspects.add(name)
-					}
-				})
-			}
+			mgr.sweepOrRetry(ctx, d.suspects, loads.Polled)
+		case <-d.recruited.ready:
+			mgr.sweepOrRetry(ctx, d.recruited, func(string) bool { return true })
 		}
 	}
 }
 
-// offer passes a plugin on to follow if it has work, or a version that no host has started. So a deploy learns at once whether that starts.
+func (mgr *Manager) sweepOrRetry(ctx context.Context, set *changeSet, mayLoad func(plugin string) bool) {
+	suspects := set.take()
+	if err := mgr.sweepSuspects(ctx, suspects, mayLoad); err != nil && ctx.Err() == nil {
+		mgr.Log.Warn("failed to poll the queues of idle plugins; retrying", slog.Any("error", err))
+		time.AfterFunc(followBackoff, func() {
+			for name := range suspects {
+				mgr.demand.suspects.add(name)
+			}
+		})
+	}
+}
+
+// offer passes a plugin on to follow if it has work, or a version that no host has started and this one should try. So a deploy learns at once whether
+// that starts.
 func (mgr *Manager) offer(ctx context.Context, name string, hasWork bool) error {
 	d, err := mgr.store.Deployment(ctx, name)
 	stable, _ := d.Version(d.Digest)
 	onTrial, _ := d.Version(d.OnTrial())
 	if err != nil || !isLoadable(&d) || !hasWork && !stable.Unstarted && !onTrial.Unstarted {
 		return err
+	}
+	if !hasWork && !mgr.demand.served.Load().Placement.Proves(ctx, name) {
+		return nil
 	}
 	return mgr.inFollow(ctx, func() { mgr.want(ctx, d, hasWork) })
 }
@@ -132,7 +144,7 @@ func (d *demand) suspectNext(ctx context.Context, after string) string {
 }
 
 // sweepSuspects checks the queues of some plugins; "" stands for all. Afterwards the next message to an empty one sends a wake-up.
-func (mgr *Manager) sweepSuspects(ctx context.Context, suspects map[string]bool) (failed error) {
+func (mgr *Manager) sweepSuspects(ctx context.Context, suspects map[string]bool, mayLoad func(plugin string) bool) (failed error) {
 	d, names := &mgr.demand, slices.Collect(maps.Keys(suspects))
 	if suspects[""] {
 		all, err := d.allPlugins(ctx)
@@ -144,7 +156,9 @@ func (mgr *Manager) sweepSuspects(ctx context.Context, suspects map[string]bool)
 	for some := range slices.Chunk(names, idleQueuesPerPoll) {
 		withWork, err := d.served.Load().Sweeper.Sweep(ctx, some)
 		for _, name := range withWork {
-			failed = cmp.Or(failed, mgr.offer(ctx, name, true))
+			if mayLoad(name) {
+				failed = cmp.Or(failed, mgr.offer(ctx, name, true))
+			}
 		}
 		if err != nil && (broker.Unanswered(err) || !errors.Is(err, broker.ErrUnknownEntity)) { // such a queue has just been deleted, or is being created
 			failed = err
@@ -208,6 +222,7 @@ func (mgr *Manager) admit(ctx context.Context, v *pluginState) (life.Event, erro
 	}
 	// Follow reads the deployment again before the first attempt. So a change either is seen then, or finds the plugin in this heartbeat and waits.
 	v.host = mgr.host
+	mgr.demand.served.Load().Placement.SetLoaded(v.name, true)
 	v.host.Heartbeat(ctx)
 	return life.Admitted{}, nil
 }
@@ -248,6 +263,7 @@ func (mgr *Manager) unload(ctx context.Context, v *pluginState) {
 	}
 	mgr.untrack(v)
 	mgr.mu.Unlock()
+	mgr.demand.served.Load().Placement.SetLoaded(v.name, false)
 	if v.host != nil { // a wake-up may have come while it was leaving
 		mgr.demand.suspects.add(v.name)
 	}

@@ -71,7 +71,7 @@ func NewManager(o Options) *Manager {
 	}
 	diskcache.SetLimit(mgr.cache.root, int64(orZero(o.File.Host.CacheSize)))
 	mgr.stopKeeping = diskcache.Keep(mgr.modulesInUse)
-	mgr.demand.suspects, mgr.demand.announced = newChangeSet(), newChangeSet()
+	mgr.demand.suspects, mgr.demand.recruited, mgr.demand.announced = newChangeSet(), newChangeSet(), newChangeSet()
 	mgr.queue.Room = func(wanted int) int { return mgr.demand.served.Load().Budget.RoomToLoad(wanted) }
 	return mgr
 }

@@ -172,13 +172,27 @@ func (mgr *Manager) tendHolds(ctx context.Context) {
 		return
 	}
 	for pinned, digest := range mgr.runningVersions() {
-		pinned.warnOfOtherVersions(held, digest)
-		// `job upgrade` must find the running version, even if that comes from a config file and has started no workflow. It reports a failure.
-		if slices.ContainsFunc(held, func(v broker.HeldVersion) bool { return v.Queue == pinned.plugin.queue && v.Jobs > 0 }) {
-			_ = pinned.Hold(ctx, digest)
-		}
+		pinned.tend(ctx, held, digest)
 	}
 	_ = mgr.workflows.ReleaseVersions(ctx)
+}
+
+// tendHoldsAfterSwitch reads only the holds of v if that is a template's plugin, of which there can be thousands.
+func (mgr *Manager) tendHoldsAfterSwitch(ctx context.Context, v *pluginState) {
+	if v.onDemand == nil {
+		mgr.tendHolds(ctx)
+	} else if digest, isRunning := mgr.runningVersions()[v.pinned]; isRunning {
+		held, _ := mgr.demand.served.Load().HeldVersions(ctx, v.name)
+		v.pinned.tend(ctx, held, digest)
+	}
+}
+
+func (p *pinnedVersions) tend(ctx context.Context, held []broker.HeldVersion, running string) {
+	p.warnOfOtherVersions(held, running)
+	// `job upgrade` must find the running version, even if that comes from a config file and has started no workflow. It reports a failure.
+	if slices.ContainsFunc(held, func(v broker.HeldVersion) bool { return v.Queue == p.plugin.queue && v.Jobs > 0 }) {
+		_ = p.Hold(ctx, running)
+	}
 }
 
 // Load implements host.PinnedVersions.

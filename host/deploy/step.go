@@ -172,7 +172,7 @@ func (mgr *Manager) closeLater(ctx context.Context, v *pluginState, old *guest.P
 	if old != nil {
 		mgr.closing.Go(func() {
 			mgr.closeVersion(context.Background(), v, old)
-			mgr.tendHolds(ctx)
+			mgr.tendHoldsAfterSwitch(ctx, v)
 		})
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"parley/host"
 	"parley/host/config"
 	"parley/host/guest"
+	"parley/internal/placement"
 )
 
 // Template is an entry of plugin_templates, with what the files and variables that it names contain.
@@ -90,6 +91,10 @@ type Host struct {
 	Waker   broker.Waker
 	Sweeper host.Sweeper
 	Budget  *guest.Budget
+	// Placement says which plugins this host should load.
+	Placement *placement.Placement
+	// HeldVersions returns the versions that are held for one plugin's workflows.
+	HeldVersions func(ctx context.Context, plugin string) ([]broker.HeldVersion, error)
 	// Open returns the resources of one plugin.
 	Open func(entry *config.Plugin, secrets map[string]string) Resources
 	// Changed is called as broker.Deployments.WatchDeployments calls its argument.

@@ -90,7 +90,7 @@ func (p *plan) config(at site) []byte {
 		}
 	}
 	hostKeys := ""
-	if p.has["small-budget"] {
+	if p.has["small-budget"] || p.has["three-hosts"] && !at.isLastRelease {
 		hostKeys = ", memory_budget: " + pick(newDice(p.seed, "small-budget"), "192MiB", "256MiB", "384MiB")
 	}
 	if p.has["compact-spans"] {

@@ -42,6 +42,7 @@ var setupFeatures = []feature{
 
 	// See runTenant. A tenant and the queue of its answers must go back to the same moment.
 	{name: "templates", percent: 60, needs: needs("plugin"), excludes: []string{"node-rewind"}},
+	{name: "three-hosts", percent: 60, needs: needs("templates"), excludes: []string{"one-host"}}, // with small budgets, but for one of the last release
 
 	// See route. Its queues must go back to the same moment.
 	{name: "routes", percent: 40, excludes: []string{"node-rewind"}},

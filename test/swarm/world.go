@@ -260,7 +260,13 @@ func (w *world) startHosts() {
 		w.must(err)
 		binary, args = self, []string{nativeHostCommand, string(program.Encode(w.nativeHost()))}
 	}
-	for i := 0; i < 1 || i < 2 && !w.has["one-host"]; i++ {
+	count := 2
+	if w.has["one-host"] {
+		count = 1
+	} else if w.has["three-hosts"] {
+		count = 3
+	}
+	for i := range count {
 		host := &rig.Host{Binary: binary, Args: args}
 		if w.has["traces"] {
 			host.Env = []string{"OTEL_TRACES_SAMPLER=parentbased_traceidratio", "OTEL_TRACES_SAMPLER_ARG=0.5"}

@@ -194,7 +194,7 @@ func (ps *Plugins) StoreModule(ctx context.Context, code []byte, current string,
 }
 
 // RepairModule stores a plugin's current version again if it is damaged, or if a live host cannot read its layout.
-func (ps *Plugins) RepairModule(ctx context.Context, code []byte, hasOlderHosts bool) error {
+func (ps *Plugins) RepairModule(ctx context.Context, code []byte, hasOlderHosts bool) (isRepaired bool, err error) {
 	return ps.deployments.Repair(ctx, code, deployment.Packing{HasOlderHosts: hasOlderHosts})
 }
 
@@ -208,8 +208,14 @@ func (ps *Plugins) DiscardUpload(ctx context.Context, digest string) {
 	ps.deployments.DiscardUpload(ctx, digest)
 }
 
+// HeldVersions returns the versions that are held for a plugin's workflows.
+func (ps *Plugins) HeldVersions(ctx context.Context, plugin string) ([]broker.HeldVersion, error) {
+	return ps.deployments.HeldVersionsOf(ctx, plugin)
+}
+
 // ReleaseUnpinned ends a plugin's holds on some modules, unless a workflow is pinned to them.
 func (ps *Plugins) ReleaseUnpinned(ctx context.Context, plugin string, digests []string) error {
+	defer ps.deployments.FreePayloads(ctx)
 	return ps.deployments.ReleaseVersionsOf(ctx, plugin, func(v broker.HeldVersion) bool { return v.Jobs == 0 && slices.Contains(digests, v.Digest) })
 }
 

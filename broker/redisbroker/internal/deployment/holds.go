@@ -47,8 +47,24 @@ func (ds *Deployments) changeHold(ctx context.Context, digest, queue, action, va
 	return answer, nil
 }
 
-func (ds *Deployments) holds(ctx context.Context) ([]hold, error) {
-	stored, err := ds.conn.Redis().HGetAll(ctx, ds.conn.Keys().Key("held")).Result()
+// scanHash returns the fields of one of the namespace's hashes that match a pattern.
+func (ds *Deployments) scanHash(ctx context.Context, name, pattern string) (map[string]string, error) {
+	const fieldsPerCall = 1000
+	found := map[string]string{}
+	for cursor := uint64(0); ; {
+		pairs, next, err := ds.conn.Redis().HScan(ctx, ds.conn.Keys().Key(name), cursor, pattern, fieldsPerCall).Result()
+		for pair := range slices.Chunk(pairs, 2) {
+			found[pair[0]] = pair[1]
+		}
+		if cursor = next; err != nil || cursor == 0 {
+			return found, err
+		}
+	}
+}
+
+// holds returns those of a template's plugin, whose name has no special character, or all for *.
+func (ds *Deployments) holds(ctx context.Context, plugin string) ([]hold, error) {
+	stored, err := ds.scanHash(ctx, "held", "* "+plugin)
 	if err != nil {
 		return nil, ds.conn.Fault("list the versions that workflows hold", err)
 	}
@@ -87,7 +103,12 @@ func (ds *Deployments) countJobs(ctx context.Context, holds []hold) error {
 
 // HeldVersions implements broker.Workflows.
 func (ds *Deployments) HeldVersions(ctx context.Context) ([]broker.HeldVersion, error) {
-	all, err := ds.holds(ctx)
+	return ds.HeldVersionsOf(ctx, "*")
+}
+
+// HeldVersionsOf is HeldVersions for a template's plugin.
+func (ds *Deployments) HeldVersionsOf(ctx context.Context, plugin string) ([]broker.HeldVersion, error) {
+	all, err := ds.holds(ctx, plugin)
 	versions := make([]broker.HeldVersion, len(all))
 	for i := range all {
 		versions[i] = all[i].HeldVersion
@@ -97,7 +118,7 @@ func (ds *Deployments) HeldVersions(ctx context.Context) ([]broker.HeldVersion, 
 
 // ReleaseVersions implements broker.Workflows.
 func (ds *Deployments) ReleaseVersions(ctx context.Context) error {
-	all, err := ds.holds(ctx)
+	all, err := ds.holds(ctx, "*")
 	if err != nil || len(all) == 0 {
 		return err
 	}
@@ -110,9 +131,9 @@ func (ds *Deployments) ReleaseVersions(ctx context.Context) error {
 	return err
 }
 
-// ReleaseVersionsOf ends the chosen holds of a queue, however recent they are.
+// ReleaseVersionsOf ends the chosen holds of a template's plugin, however recent they are.
 func (ds *Deployments) ReleaseVersionsOf(ctx context.Context, queue string, isChosen func(broker.HeldVersion) bool) error {
-	all, err := ds.holds(ctx)
+	all, err := ds.holds(ctx, queue)
 	for _, h := range all {
 		if err == nil && h.Queue == queue && isChosen(h.HeldVersion) {
 			_, err = ds.changeHold(ctx, h.Digest, h.Queue, "release", h.renewed)

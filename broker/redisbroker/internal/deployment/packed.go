@@ -20,6 +20,9 @@ import (
 // payloadChunkBytes is just below a size class of Redis's allocator.
 const payloadChunkBytes = 128<<10 - 64
 
+// smallestPacked is the size from which compression saves more than a pointer and a listed payload take.
+const smallestPacked = 2 << 10
+
 // slotsToTry is how many random slots of a Cluster an upload tries for a node that has room.
 const slotsToTry = 16
 
@@ -44,22 +47,22 @@ func (ds *Deployments) StorePacked(ctx context.Context, code []byte, p Packing) 
 }
 
 // Repair stores a deployed module again if it is damaged, or if StorePacked would now avoid its layout.
-func (ds *Deployments) Repair(ctx context.Context, code []byte, p Packing) error {
+func (ds *Deployments) Repair(ctx context.Context, code []byte, p Packing) (isRepaired bool, err error) {
 	u, err := ds.packedUpload(ctx, code, p)
 	if err != nil {
-		return err
+		return false, err
 	}
 	if _, isStored, err := u.inspect(ctx); isStored || err != nil {
-		return err
+		return false, err
 	}
 	defer ds.DiscardUpload(ctx, u.digest) // so that it can go with its last use
-	return u.run(ctx)
+	return true, u.run(ctx)
 }
 
 func (ds *Deployments) packedUpload(ctx context.Context, code []byte, p Packing) (upload, error) {
 	hasOlder, err := wake.FindPayloadless(ctx, ds.conn)
 	u := ds.newUpload(code)
-	u.mayPack, u.current = !hasOlder && !p.HasOlderHosts, p.Current
+	u.mayPack, u.current = len(code) >= smallestPacked && !hasOlder && !p.HasOlderHosts, p.Current
 	return u, ds.conn.Fault("check for older hosts", err)
 }
 

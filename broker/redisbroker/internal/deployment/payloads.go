@@ -3,7 +3,6 @@ package deployment
 import (
 	"cmp"
 	"context"
-	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -115,29 +114,21 @@ func (c *Collector) Run(ctx context.Context) (err error) {
 
 // PayloadBytes returns the sizes of the payloads that each packed module needs, by its digest and then by their ids.
 func (ds *Deployments) PayloadBytes(ctx context.Context) (map[string]map[string]int64, error) {
-	records := map[string][]string{} // digest, bytes and base, by id
-	for cursor, isFirst := uint64(0), true; isFirst || cursor != 0; isFirst = false {
-		pairs, next, err := ds.conn.Redis().HScan(ctx, ds.conn.Keys().Key("payloads"), cursor, "", 1000).Result()
-		if err != nil {
-			return nil, ds.conn.Fault("measure the modules", err)
-		}
-		for pair := range slices.Chunk(pairs, 2) {
-			if fields := strings.Split(pair[1], "|"); len(fields) == 3 { // or else it counts deltas
-				records[pair[0]] = fields
-			}
-		}
-		cursor = next
-	}
+	records, err := ds.scanHash(ctx, "payloads", "*")
 	sizes := map[string]map[string]int64{}
-	for id, fields := range records {
+	for id, text := range records {
+		fields := strings.Split(text, "|")
+		if len(fields) != 3 { // it counts deltas
+			continue
+		}
 		digest, base := fields[0], fields[2]
 		if sizes[digest] == nil {
 			sizes[digest] = map[string]int64{}
 		}
 		sizes[digest][id] = record.Int(fields[1])
-		if records[base] != nil {
-			sizes[digest][base] = record.Int(records[base][1])
+		if ofBase := strings.Split(records[base], "|"); len(ofBase) == 3 {
+			sizes[digest][base] = record.Int(ofBase[1])
 		}
 	}
-	return sizes, nil
+	return sizes, ds.conn.Fault("measure the modules", err)
 }

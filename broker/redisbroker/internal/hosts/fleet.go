@@ -37,3 +37,42 @@ func (f Fleet) ClaimName(ctx context.Context, name string, ttl time.Duration) (b
 	isFree, err := f.conn.Redis().Eval(ctx, claimName, keys, name, rand.Text(), ttl.Milliseconds()).Bool()
 	return isFree, f.conn.Fault("claim the host name "+name, err)
 }
+
+// renewPeer removes before it adds, because a full Redis rejects only a script's first write.
+// KEYS 1: the peers, scored by their expiry. ARGV 1: the peer  2: its time to live in ms, or 0 to remove it.
+const renewPeer = `local time = redis.call('TIME')
+local now = time[1] * 1000 + math.floor(time[2] / 1000)
+local expired = redis.call('ZRANGEBYSCORE', KEYS[1], '-inf', string.format('%.0f', now), 'LIMIT', '0', '100')
+redis.call('ZREM', KEYS[1], ARGV[1], unpack(expired))
+if ARGV[2] ~= '0' then
+  redis.call('ZADD', KEYS[1], string.format('%.0f', now + ARGV[2]), ARGV[1])
+  redis.call('PEXPIRE', KEYS[1], ARGV[2])
+end
+return redis.call('ZRANGE', KEYS[1], '0', '-1')`
+
+// RenewPeer implements placement.Store.
+func (f Fleet) RenewPeer(ctx context.Context, peer string, ttl time.Duration) ([]string, error) {
+	peers, err := f.conn.Redis().Eval(ctx, renewPeer, []string{f.conn.Keys().Key("hosts:peers")}, peer, ttl.Milliseconds()).StringSlice()
+	return peers, f.conn.Fault("list the hosts that share work", err)
+}
+
+// Backlog implements placement.Store. A queue that does not exist is not awake.
+func (f Fleet) Backlog(ctx context.Context, queue string) (isAwake, hasReady bool, err error) {
+	prefix, _ := f.conn.Keys().PathPrefix(queue)
+	fields, err := f.conn.Redis().HMGet(ctx, prefix+"meta", "asleep", "ready").Result()
+	if err != nil {
+		return false, false, f.conn.Fault("check for waiting work", err)
+	}
+	texts := conn.ToStrings(fields)
+	return texts[0] == "0", record.Int(texts[1]) > 0, nil
+}
+
+// WorkingHosts implements placement.Store.
+func (f Fleet) WorkingHosts(ctx context.Context, queue string) (int, error) {
+	readers, err := f.conn.Redis().HKeys(ctx, f.conn.Keys().Prefix(queue)+"sl").Result()
+	processes := map[string]bool{}
+	for _, reader := range readers {
+		processes[record.ProcessPrefix(reader)] = true
+	}
+	return len(processes), f.conn.Fault("count the hosts of a queue", err)
+}

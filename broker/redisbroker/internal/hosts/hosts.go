@@ -60,13 +60,13 @@ func (hs *Hosts) hostKey(name string) string {
 
 // PublishHost implements broker.Hosts.
 func (hs *Hosts) PublishHost(ctx context.Context, h broker.HostReport, ttl time.Duration) error {
-	fields := make([]any, 0, 2*len(h.Monitors))
+	fields := make([]any, 0, 3*len(h.Monitors))
 	for i := range h.Monitors {
 		v, err := json.Marshal(storedMonitor{&h.Monitors[i], record.LatestFormat})
 		if err != nil {
 			return broker.ErrInvalid.With("monitor of queue %q: %v", h.Monitors[i].Queue, err)
 		}
-		fields = append(fields, h.Monitors[i].Queue, v)
+		fields = append(fields, h.Monitors[i].Queue, v, indexEntry(&h.Monitors[i]))
 	}
 	key := hs.hostKey(h.Name)
 	isNew, hasMonitors, err := hs.storeMonitors(ctx, h.Name, ttl, fields, h.Removed)
@@ -88,28 +88,35 @@ func (hs *Hosts) PublishHost(ctx context.Context, h broker.HostReport, ttl time.
 }
 
 // writeMonitors keeps hosts visible on a full Redis, which accepts every command of a script that has written once. A host without plugins has
-// no hash, and stays out of the set, where it would be taken for lost. KEYS 1: hosts  2: the hash of the host.
-// ARGV 1: name  2: ttl in ms, then queues and their monitors. It returns 1 if the host is new.
+// no hash, and stays out of the set, where it would be taken for lost. KEYS 1: hosts  2: the hash of the host  3: indexKey.
+// ARGV 1: name  2: ttl in ms, then the queue, the monitor and the indexEntry of each. It returns 1 if the host is new.
 const writeMonitors = `redis.call('HDEL', KEYS[2], '')
-redis.call('HSET', KEYS[2], unpack(ARGV, 3))
+local monitors, entries = {}, {}
+for i = 3, #ARGV, 3 do
+  local at = #monitors + 1
+  monitors[at], monitors[at + 1], entries[at], entries[at + 1] = ARGV[i], ARGV[i + 1], '0', ARGV[i + 2]
+end
+redis.call('HSET', KEYS[2], unpack(monitors))
+redis.call('ZADD', KEYS[3], unpack(entries))
 redis.call('PEXPIRE', KEYS[2], ARGV[2])
+redis.call('PEXPIRE', KEYS[3], ARGV[2])
 return redis.call('SADD', KEYS[1], ARGV[1])`
 
 // removeMonitors moves a host that loses its last monitor to the hosts without plugins, so that it is never unlisted or taken for lost.
-// KEYS as for writeMonitors, and 3: pluginlessKey. ARGV 1: name  2: ttl in ms, then queues.
+// KEYS 1 and 2 as for writeMonitors  3: pluginlessKey. ARGV 1: name  2: ttl in ms, then queues.
 const removeMonitors = `redis.call('HDEL', KEYS[2], unpack(ARGV, 3))
 if redis.call('EXISTS', KEYS[2]) == 1 then return 0 end
 redis.call('SREM', KEYS[1], ARGV[1])
 return redis.call('ZADD', KEYS[3], string.format('%.0f', redis.call('TIME')[1] * 1000 + ARGV[2]), ARGV[1])`
 
 func (hs *Hosts) storeMonitors(ctx context.Context, name string, ttl time.Duration, fields []any, removed []string) (isNew, hasMonitors bool, err error) {
-	const fieldsPerWrite = 200
+	const fieldsPerWrite = 3 * 100
 	keys := []string{hs.conn.Keys().Key("hosts"), hs.hostKey(name)}
 	var writes []*redis.Cmd
 	var exists *redis.BoolCmd
 	_, err = hs.conn.Redis().Pipelined(ctx, func(pipe redis.Pipeliner) error {
 		for chunk := range slices.Chunk(fields, fieldsPerWrite) {
-			writes = append(writes, pipe.Eval(ctx, writeMonitors, keys, append([]any{name, ttl.Milliseconds()}, chunk...)...))
+			writes = append(writes, pipe.Eval(ctx, writeMonitors, append(keys, hs.indexKey(name)), append([]any{name, ttl.Milliseconds()}, chunk...)...))
 		}
 		for chunk := range slices.Chunk(removed, 1000) {
 			args := []any{name, ttl.Milliseconds()}
@@ -118,6 +125,7 @@ func (hs *Hosts) storeMonitors(ctx context.Context, name string, ttl time.Durati
 			}
 			pipe.Eval(ctx, removeMonitors, append(keys, hs.pluginlessKey()), args...)
 		}
+		pipe.PExpire(ctx, hs.indexKey(name), ttl)
 		exists = pipe.PExpire(ctx, keys[1], ttl)
 		return nil
 	})
@@ -156,7 +164,7 @@ return 1`
 // ForgetHost implements broker.Hosts.
 func (hs *Hosts) ForgetHost(ctx context.Context, name string) error {
 	_, err := hs.conn.Redis().Pipelined(ctx, func(pipe redis.Pipeliner) error {
-		pipe.Del(ctx, hs.hostKey(name), hs.settingsKey(name), hs.claimKey(name))
+		pipe.Del(ctx, hs.hostKey(name), hs.settingsKey(name), hs.claimKey(name), hs.indexKey(name))
 		pipe.SRem(ctx, hs.conn.Keys().Key("hosts"), name)
 		pipe.ZRem(ctx, hs.pluginlessKey(), name)
 		return nil
@@ -205,11 +213,10 @@ func (hs *Hosts) ListHosts(ctx context.Context) ([]broker.HostReport, error) {
 
 // hostHashes returns every host's name, sorted, and its hash, which is empty when it has expired.
 func (hs *Hosts) hostHashes(ctx context.Context) ([]string, []map[string]string, error) {
-	names, err := hs.conn.Redis().SMembers(ctx, hs.conn.Keys().Key("hosts")).Result()
+	names, err := hs.names(ctx)
 	if err != nil || len(names) == 0 {
-		return nil, nil, hs.conn.Fault("list hosts", err)
+		return nil, nil, err
 	}
-	slices.Sort(names)
 	replies := make([]*redis.MapStringStringCmd, len(names))
 	_, err = hs.conn.Redis().Pipelined(ctx, func(pipe redis.Pipeliner) error {
 		for i, n := range names {

@@ -27,14 +27,14 @@ func (hs *Hosts) PublishSettings(ctx context.Context, name, text string, ttl tim
 
 // Settings returns the text of each live host, or "" if it has published none.
 func (hs *Hosts) Settings(ctx context.Context) (map[string]string, error) {
-	live, err := hs.ListHosts(ctx)
+	live, err := hs.liveNames(ctx)
 	if err != nil || len(live) == 0 {
 		return nil, err
 	}
 	replies := map[string]*redis.StringCmd{}
 	_, err = hs.conn.Redis().Pipelined(ctx, func(pipe redis.Pipeliner) error {
-		for _, h := range live {
-			replies[h.Name] = pipe.Get(ctx, hs.settingsKey(h.Name))
+		for _, name := range live {
+			replies[name] = pipe.Get(ctx, hs.settingsKey(name))
 		}
 		return nil
 	})

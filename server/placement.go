@@ -1,0 +1,37 @@
+package server
+
+import (
+	"cmp"
+	"context"
+
+	"parley/broker"
+	"parley/host"
+	"parley/host/config"
+	"parley/internal/placement"
+)
+
+// place tells the placement what the host runs with f.
+func (s *Server) place(f *config.File) {
+	var queues []string
+	for i := range f.Plugins {
+		queues = append(queues, broker.ParsePath(f.Plugins[i].Queue).String())
+	}
+	for i := range s.opt.Handlers {
+		queues = append(queues, broker.ParsePath(s.opt.Handlers[i].Queue).String())
+	}
+	var templates []placement.Template
+	for i := range f.PluginTemplates {
+		t := &f.PluginTemplates[i]
+		templates = append(templates, placement.Template{Name: t.Name, MaxReaders: *cmp.Or(t.MaxReaders, new(host.DefaultMaxReaders))})
+	}
+	s.placement.Serve(queues, templates)
+}
+
+// joinPlacement comes before the host first looks for work. A hidden host takes no part, and acts on every wake-up.
+func (s *Server) joinPlacement(ctx context.Context) error {
+	if !s.opt.NoHeartbeat {
+		s.placement.Join(ctx)
+		s.tasks = append(s.tasks, s.placement.Run)
+	}
+	return nil
+}

@@ -82,7 +82,7 @@ func BenchmarkPluginsThatFitOnlyThreeHosts(b *testing.B) {
 	const plugins, period = 45, 3 * time.Second
 	eachKindOfFleet(b, func(b *testing.B, isRacing bool) {
 		x := newScaleRig(b)
-		hosts := x.startFleet(jobsTemplate("memory_budget: 192MiB"), 3, isRacing, plugins, mebibyteModule)
+		hosts := x.startFleet(jobsTemplate("memory_budget: 128MiB"), 3, isRacing, plugins, mebibyteModule)
 		var took []float64
 		for round := range 6 {
 			ticker := time.NewTicker(period / plugins)
@@ -119,7 +119,7 @@ func BenchmarkABacklogThatOneHostCanTake(b *testing.B) {
 	}{"rate-limit": {"{rate_limit: {rate: 2/s, burst: 1}}", broker.Outgoing{}}, "session": {"{}", broker.Outgoing{SessionID: "s"}}} {
 		b.Run(name, func(b *testing.B) {
 			x := newScaleRig(b)
-			c.message.Body = []byte("call " + slowService(b, 20*time.Millisecond))
+			c.message.Body = []byte("fetch " + slowService(b, 20*time.Millisecond))
 			hosts := x.startFleet(callingTemplate(c.message.Body, "queue: "+c.queue), 3, false, 1, func(int) string { return tenantModule(b) })
 			x.run("t-0", string(c.message.Body)) // its load may take longer than the second host waits
 			before := loadedCopies(hosts)
@@ -140,13 +140,13 @@ func slowService(b *testing.B, latency time.Duration) (url string) {
 }
 
 func callingTemplate(call []byte, keys string) string {
-	return fmt.Sprintf(`{host: {cache: '%s'}, plugin_templates: [{name: "t-*", capabilities: ["http:%s"], %s}]}`, compiled.Dir(), call[len("call "):], keys)
+	return fmt.Sprintf(`{host: {cache: '%s'}, plugin_templates: [{name: "t-*", capabilities: ["http:%s"], %s}]}`, compiled.Dir(), call[len("fetch "):], keys)
 }
 
 func BenchmarkABacklogOfFiveSeconds(b *testing.B) {
 	const workers, latency = 12, 100 * time.Millisecond
 	eachKindOfFleet(b, func(b *testing.B, isRacing bool) {
-		x, call := newScaleRig(b), broker.Outgoing{Body: []byte("call " + slowService(b, latency))}
+		x, call := newScaleRig(b), broker.Outgoing{Body: []byte("fetch " + slowService(b, latency))}
 		hosts := x.startFleet(callingTemplate(call.Body, fmt.Sprint("max_queue_readers: ", workers)), 3, isRacing, 1, func(int) string { return tenantModule(b) })
 		began := time.Now()
 		_, err := x.admin.Client().Broker().Send(b.Context(), "t-0", slices.Repeat([]broker.Outgoing{call}, int(workers*5*time.Second/latency))...)

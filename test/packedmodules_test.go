@@ -90,7 +90,7 @@ func (c customers) wantPayloads(server *redistest.Server, situation string, want
 	if found := c.keys(server, "/=*"); len(found) != want {
 		c.Errorf("%s: the payloads are %v, want %d", situation, found, want)
 	}
-	if left := append(c.keys(server, "}:payloads*"), c.keys(server, "}:module:*")...); want == 0 && len(left) > 0 {
+	if left := append(c.keys(server, "}:*payloads"), c.keys(server, "}:module:*")...); want == 0 && len(left) > 0 {
 		c.Errorf("%s: %v is left", situation, left)
 	}
 }
@@ -265,7 +265,7 @@ func TestTheEmbeddedServerPacksModules(t *testing.T) {
 
 func moduleMemory(t *testing.T, server *redistest.Server) (bytes int64) {
 	rdb := server.Client(t)
-	for _, key := range append(must(rdb.Keys(t.Context(), "*:module:*").Result()), must(rdb.Keys(t.Context(), "*:payload*").Result())...) {
+	for _, key := range append(must(rdb.Keys(t.Context(), "*:module:*").Result()), must(rdb.Keys(t.Context(), "*payload*").Result())...) {
 		bytes += must(rdb.MemoryUsage(t.Context(), key, 0).Result())
 	}
 	return bytes

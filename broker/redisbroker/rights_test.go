@@ -83,6 +83,7 @@ var commandOf = map[string][]string{
 	"xinfogroups": {"xinfo|groups"}, "xpendingext": {"xpending"}, "xrangen": {"xrange"}, "xrevrangen": {"xrevrange"}, "zrangewithscores": {"zrange"},
 	"psubscribe": {"subscribe"}, "evalsharo": {"evalsha"}, "xinfostream": {"xinfo|stream"}, "zrangeargs": {"zrange"}, "zrangebyscorewithscores": {"zrangebyscore"},
 	"pipelined": nil, "pipeline": nil, "process": nil, "do": nil, "close": nil, "addhook": nil, "watch": {"watch"}, "poolstats": nil,
+	"setnx": {"set"}, "zaddnx": {"zadd"}, // with a lifetime, SetNX sends SET
 	"functionlist": nil, // optional, and called only after a script has found it allowed
 }
 

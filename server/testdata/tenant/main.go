@@ -37,6 +37,9 @@ func handle(u *sdk.Unit) error {
 		}
 		u.Log(sdk.Info, string(resp.Body))
 		return errors.New(string(resp.Body))
+	case "fetch":
+		_, err := u.HTTP(sdk.Request{URL: target})
+		return err
 	case "sender":
 		return u.Send("results", sdk.Outgoing{Body: []byte(m.Property("parley.plugin"))})
 	case "leak":

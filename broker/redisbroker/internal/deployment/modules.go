@@ -29,7 +29,7 @@ func (ds *Deployments) StoreModule(ctx context.Context, code []byte) (digest str
 
 // DiscardUpload removes a module that nothing uses. A concurrent deploy of it then fails, and says to deploy it again.
 func (ds *Deployments) DiscardUpload(ctx context.Context, digest string) {
-	_, _ = upload{Deployments: ds, digest: digest}.step(ctx, "discard") // or else it goes after an hour
+	_, _ = upload{Deployments: ds, digest: digest}.step(ctx, "discard", 0, nil) // or else it goes after an hour
 	ds.FreePayloads(ctx)
 }
 
@@ -51,8 +51,8 @@ func digestOf(code []byte) string {
 	return hex.EncodeToString(sum[:])
 }
 
-func (u upload) step(ctx context.Context, step string, more ...any) (reply string, err error) {
-	v, err := u.conn.RepeatStrings(ctx, "module_upload", u.conn.Keys().Key("version"), append([]any{u.conn.Now(), u.digest, step}, more...)...)
+func (u upload) step(ctx context.Context, step string, chunks int, firstChunk []byte) (reply string, err error) {
+	v, err := u.conn.RepeatStrings(ctx, "module_upload", u.conn.Keys().Key("version"), u.conn.Now(), u.digest, step, chunks, firstChunk)
 	if err != nil {
 		return "", err
 	}
@@ -64,7 +64,7 @@ func (u upload) run(ctx context.Context) error {
 	if err != nil {
 		cleanup, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
 		defer cancel()
-		_, _ = u.step(cleanup, "abandon") // or else it goes after an hour
+		_, _ = u.step(cleanup, "abandon", 0, nil) // or else it goes after an hour
 		_, _ = u.collect(cleanup)
 	}
 	return err
@@ -72,7 +72,7 @@ func (u upload) run(ctx context.Context) error {
 
 // store writes all of the module again, unless it is intact.
 func (u upload) store(ctx context.Context) error {
-	storedChunks, err := u.step(ctx, "begin")
+	storedChunks, err := u.step(ctx, "begin", 0, nil)
 	if err != nil {
 		return err
 	}

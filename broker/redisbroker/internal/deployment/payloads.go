@@ -46,7 +46,7 @@ func (ds *Deployments) collect(ctx context.Context) (hasMore bool, err error) {
 	for _, id := range reply[1:] {
 		failed := ds.conn.Redis().Unlink(ctx, ds.payloadKey(id)).Err()
 		if failed == nil {
-			failed = ds.conn.Redis().ZRem(ctx, ds.conn.Keys().Key("payloads:due"), id).Err()
+			failed = ds.conn.Redis().ZRem(ctx, ds.conn.Keys().Key("due_payloads"), id).Err()
 		}
 		err = cmp.Or(err, failed)
 	}
@@ -71,7 +71,7 @@ func (ds *Deployments) listStrays(ctx context.Context) error {
 			id, _, _ := strings.Cut(strings.TrimPrefix(key, prefix), "}")
 			all[i] = redis.Z{Member: id, Score: float64(now.Add(scanEvery).UnixMilli())}
 		}
-		return rdb.ZAddNX(ctx, keys.Key("payloads:due"), all...).Err()
+		return rdb.ZAddNX(ctx, keys.Key("due_payloads"), all...).Err()
 	})
 }
 

@@ -8,7 +8,7 @@
 local RECHECK_MS, RETRY_MS = 3600000, 60000
 local now = clock(ARGV[1])
 local N = sub(KEYS[1], 1, -8)
-local payloads, due = N .. 'payloads', N .. 'payloads:due'
+local payloads, due = N .. 'payloads', N .. 'due_payloads'
 call('HDEL', payloads, '_') -- it makes room on a full Redis
 forget_old_uploads(N, now)
 local checked = call('ZRANGEBYSCORE', due, '-inf', int(now), 'LIMIT', '0', ARGV[2])

@@ -13,7 +13,7 @@ if step == 'list' then
   if base ~= '' and call('HEXISTS', payloads, base) == 0 then return 'LOST' end
   local is_new = call('HSETNX', payloads, payload, digest .. '|' .. ARGV[6] .. '|' .. base) == 1
   if is_new and base ~= '' then call('HINCRBY', payloads, base .. ':deltas', '1') end
-  call('ZADD', N .. 'payloads:due', int(now + UNUSED_UPLOAD_MS), payload)
+  call('ZADD', N .. 'due_payloads', int(now + UNUSED_UPLOAD_MS), payload)
   return 'DONE'
 end
 if step == 'abandon' or step == 'point' and call('HEXISTS', module, 'chunks') == 1 then

@@ -10,7 +10,7 @@ end
 
 -- doubt_payload has the next payload_collect check whether a payload is still needed. Call it after a removal, so that a full Redis accepts it.
 local function doubt_payload(namespace, payload)
-  if payload then call('ZADD', namespace .. 'payloads:due', 'XX', '0', payload) end
+  if payload then call('ZADD', namespace .. 'due_payloads', 'XX', '0', payload) end
 end
 
 local function remove_module(namespace, digest)

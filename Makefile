@@ -9,7 +9,7 @@ FUZZTIME ?= 30s
 
 # These targets share their compiled packages.
 CHECKS := demo test test-rules test-slow test-variants test-libxml2 test-servers test-sdks test-console test-api test-clients test-frameworks test-bench test-deploy \
-	test-oci test-jaeger test-stack test-compat race lint lint-format fuzz random formats failovers chaos swarm compile-other reference
+	test-oci test-jaeger test-grafana test-stack test-compat race lint lint-format fuzz random formats failovers chaos swarm compile-other reference
 $(CHECKS): export GOFLAGS := $(shell . ./.ci/goenv && echo "$$GOFLAGS")
 $(CHECKS): export GOGC := $(shell . ./.ci/goenv && echo "$$GOGC")
 
@@ -25,7 +25,7 @@ NOT_INSTRUMENTED := github.com/yuin/gopher-lua $(addprefix github.com/tetratelab
 RACE             := -race $(NOT_INSTRUMENTED:%='-gcflags=%/...=-race=false -dwarf=false')
 
 .PHONY: help demo build install dist reference tools node-client compile-other test check matrix test-long test-rules test-slow test-variants test-libxml2 race test-servers test-sdks test-api test-bench \
-	test-clients test-frameworks test-console test-deploy test-compat lint lint-format lint-types fuzz test-install test-oci test-vendors test-jaeger test-stack random formats failovers chaos swarm soak bench bench-pages bench-guest bench-sdks
+	test-clients test-frameworks test-console test-deploy test-compat lint lint-format lint-types fuzz test-install test-oci test-vendors test-jaeger test-grafana test-stack random formats failovers chaos swarm soak bench bench-pages bench-guest bench-sdks
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / {printf "%-13s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -188,6 +188,9 @@ test-deploy: ## the image, put together as the Dockerfile says and run, the unit
 
 test-jaeger: tools ## a real Jaeger, which takes minutes to build, has the traces that docs/operations/tracing.md shows; UPDATE=-update writes them there
 	cd tracing/jaegertest && go test -timeout 60m ./... $(UPDATE)
+
+test-grafana: ## Grafana's Foundation SDK reads the dashboards strictly
+	cd tracing/grafanatest && $(GOTEST) .
 
 test-stack: tools ## the Helm chart on a kube-apiserver, and the Compose file's services as processes; as root
 	@.ci/tools ip openssl postgresql promtool kubernetes operator-crds jaeger

@@ -28,6 +28,8 @@ type evidence struct {
 	unanswered      stranded.Requests
 	jobs            failingJobs
 	postponed       *stranded.Postponement
+	blockedSchedule *stranded.BlockedSchedule
+	loneFailure     *broker.Job
 	poison          *broker.Message // that has turned a service's queue OFF
 	longAttempt     *stranded.Attempt
 	traffic         broker.Traffic   // of the last inflowSpan
@@ -91,7 +93,8 @@ func (x *examiner) examine(ctx context.Context, q *api.Queue, monitors []broker.
 	mayHaveDeadJobs := q.Info.Jobs.On() && q.Counts.DeadLetter > 0
 	e.isIncomplete = e.unanswered.IsPartial && len(e.unanswered.Initiators) == 0
 	if time.Now().After(x.deadline) {
-		e.isIncomplete = e.isIncomplete || hasFailedWorkflow || needsStatistics || mayHaveDeadJobs || stranded.MayStall(q.Info)
+		e.isIncomplete = e.isIncomplete || hasFailedWorkflow || needsStatistics || mayHaveDeadJobs || stranded.MayStall(q.Info) ||
+			len(q.Info.Skipping) > 0 || stranded.MayHaveLoneFailure(q.Info)
 		return e
 	}
 	if hasFailedWorkflow {
@@ -99,6 +102,10 @@ func (x *examiner) examine(ctx context.Context, q *api.Queue, monitors []broker.
 		note(err)
 	}
 	e.postponed, err = stranded.Postponed(ctx, x.admin.broker, q.Info)
+	note(err)
+	e.blockedSchedule, err = stranded.FindBlockedSchedule(ctx, x.admin.broker, q.Info)
+	note(err)
+	e.loneFailure, err = stranded.FindLoneFailure(ctx, x.admin.broker, q.Info)
 	note(err)
 	e.longAttempt, err = stranded.LongAttempt(ctx, x.admin.broker, q.Info, monitors)
 	note(err)

@@ -114,7 +114,7 @@ func transmissionsByTarget(senders []broker.QueueInfo) map[string]int64 {
 
 // setHealth adds to the incidents of q, and gives it the health of the worst.
 func setHealth(q *api.Queue, found *evidence) {
-	q.Incidents = slices.Concat(stoppages(q, found), q.Incidents, delays(q, found), failures(q, found), stalls(q, found))
+	q.Incidents = slices.Concat(stoppages(q, found), q.Incidents, delays(q, found), failures(q, found), stalls(q, found), rareStops(q, found))
 	api.SortIncidents(q.Incidents)
 	if q.Health, q.HealthDetail = api.HealthOK, ""; len(q.Incidents) > 0 {
 		q.Health, q.HealthDetail = q.Incidents[0].Health, q.Incidents[0].Cause

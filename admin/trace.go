@@ -58,6 +58,9 @@ func (a *Admin) Trace(ctx context.Context, req api.TraceRequest, visible func(qu
 	}
 	t.nameServices(ctx)
 	rows := t.rows()
+	if err := t.addEndings(ctx, rows); err != nil {
+		return nil, err
+	}
 	if err := a.addFailures(ctx, rows); err != nil {
 		return nil, err
 	}
@@ -88,8 +91,10 @@ func (t *trace) gather(ctx context.Context, req *api.TraceRequest) error {
 	for found := -1; found < len(t.steps); {
 		found, t.steps = len(t.steps), t.steps[:0]
 		err := t.broker.Steps(ctx, since, func(s *broker.Step) bool {
-			if t.belongs(s) && t.sees(s.Queue) {
-				t.add(s)
+			if own := t.concerned(s); len(own) > 0 && t.sees(s.Queue) {
+				for i := range own {
+					t.add(&own[i])
+				}
 			}
 			return true
 		})
@@ -118,6 +123,9 @@ func (t *trace) gather(ctx context.Context, req *api.TraceRequest) error {
 			}
 		}
 	}
+	if err := t.searchForResubmitted(ctx); err != nil {
+		return err
+	}
 	if slices.ContainsFunc(t.steps, func(s broker.Step) bool { return s.Origin == t.id && !t.sendSpans[s.Sender] }) {
 		return t.search(ctx) // the sender recorded no step, so other messages of its trace may wait without any
 	}
@@ -126,12 +134,35 @@ func (t *trace) gather(ctx context.Context, req *api.TraceRequest) error {
 
 func (t *trace) sees(path string) bool { return t.visible(broker.ParsePath(path).Entity) }
 
-// belongs reports whether s is of the id, or related to a step that is.
-func (t *trace) belongs(s *broker.Step) bool {
-	if s.MessageID == t.id || s.TraceID == t.id || s.Origin == t.id || s.MessageID != "" && t.messages[messageKey{s.Queue, s.MessageID}] {
-		return true
+// concerned returns a copy of s for each of its messages that belongs to the id. The first has what the attempt sent.
+func (t *trace) concerned(s *broker.Step) (own []broker.Step) {
+	if t.isOfKnownMessage(s) {
+		own = append(own, *s)
 	}
-	if s.Sender != "" && t.sendSpans[s.Sender] || s.Kind == broker.StepSend && t.senderSpans[s.SpanID] {
+	for _, m := range s.Batch {
+		other := *s
+		other.MessageID, other.Number, other.Resubmitted, other.Origin, other.Sender = m.MessageID, m.Number, m.Resubmitted, m.Origin, m.Sender
+		if len(own) > 0 {
+			other.Sent = nil
+		}
+		if t.isOfKnownMessage(&other) {
+			own = append(own, other)
+		}
+	}
+	if own == nil && t.isRelated(s) {
+		own = append(own, *s)
+	}
+	return own
+}
+
+// isOfKnownMessage reports whether the message of s has the id, has another step that belongs to it, or was sent by one.
+func (t *trace) isOfKnownMessage(s *broker.Step) bool {
+	return s.MessageID == t.id || s.Origin == t.id || s.MessageID != "" && t.messages[messageKey{s.Queue, s.MessageID}] || s.Sender != "" && t.sendSpans[s.Sender]
+}
+
+// isRelated reports whether s is in the trace of the id, or has sent a message that belongs to it.
+func (t *trace) isRelated(s *broker.Step) bool {
+	if s.TraceID == t.id || s.Kind == broker.StepSend && t.senderSpans[s.SpanID] {
 		return true
 	}
 	return slices.ContainsFunc(s.Sent, func(sent broker.SentStep) bool { return t.senderSpans[sent.SpanID] })

@@ -179,6 +179,7 @@ func (t *traceTree) attempts(depth int, key messageKey, shown *route) (found boo
 			Depth: depth, Step: broker.StepAttempt, Time: api.Time(s.At), Queue: s.Queue, ID: s.MessageID, Number: s.Number, Delivery: s.Attempt,
 			Outcome: s.Outcome, Text: text, Plugin: s.Plugin, Duration: s.Took, TraceID: cmp.Or(s.TraceID, s.Origin), Summary: attemptSummary(s, previous),
 			MessageType: unlessDefault(s.MessageType), ErrorCode: s.ErrorCode, Wait: s.Waited.Seconds(),
+			LoadWait: api.LoadWait{Loading: s.Loading.Seconds(), SinceLoad: s.SinceLoad.Seconds()},
 		})
 		previous = s
 		for _, sent := range s.Sent {

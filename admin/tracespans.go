@@ -57,16 +57,20 @@ func (t *trace) addRecorded(ctx context.Context, req *api.TraceRequest) error {
 }
 
 func (t *trace) addUnlessKnown(a *api.RecentAttempt) {
+	isBatched := a.MessageID != t.id && a.TraceID != t.id // the record names only the first message of its batch
+	if isBatched {
+		a.MessageID, a.SequenceNumber = t.id, 0
+	}
 	isSame := func(s broker.Step) bool {
-		return s.Kind == broker.StepAttempt && s.Queue == a.Queue && attemptKey{s.MessageID, s.Number, s.Attempt} == keyOfAttempt(&a.AttemptRef)
+		return s.Kind == broker.StepAttempt && s.Queue == a.Queue && s.MessageID == a.MessageID && s.Attempt == a.Attempt && (isBatched || s.Number == a.SequenceNumber)
 	}
 	if slices.ContainsFunc(t.steps, isSame) {
 		return
 	}
 	step := broker.Step{
-		Kind: broker.StepAttempt, At: a.Time.Time(), Queue: a.Queue, MessageID: a.MessageID, Number: a.SequenceNumber, Attempt: a.Attempt, Outcome: "committed",
+		Kind: broker.StepAttempt, At: a.Time.Time(), Queue: a.Queue, MessageID: a.MessageID, Number: a.SequenceNumber, Attempt: a.Attempt, Outcome: outcomeCommitted,
 		Reason: a.Reason, Text: a.Text, Plugin: a.Plugin, Took: fromSeconds(a.Duration), TraceID: a.TraceID, WorkflowStep: a.WorkflowStep,
-		MessageType: a.MessageType, Waited: fromSeconds(a.Wait),
+		MessageType: a.MessageType, Waited: fromSeconds(a.Wait), Loading: fromSeconds(a.Loading), SinceLoad: fromSeconds(a.SinceLoad),
 	}
 	if a.Reason != "" { // it was recorded before the broker decided between a retry and a dead letter
 		step.Outcome = "failed"
@@ -86,6 +90,9 @@ func (a *Admin) withSpans(ctx context.Context, rows []api.TraceStep) (all []api.
 			continue
 		}
 		m := message{queue, activity.StepKey(row.ID, row.Number)}
+		if row.Number == 0 { // see addUnlessKnown
+			m.key = activity.IDKey(row.ID)
+		}
 		if _, known := found[m]; !known && len(found) < tracedFailures {
 			if found[m], err = a.findAttempts(ctx, m.queue, m.key); err != nil {
 				return nil, err

@@ -42,6 +42,9 @@ func messageSummary(row *api.TraceStep) string {
 
 // attemptSummary numbers the attempts of a workflow's step. The delivery that follows the last of them has the next number, but is no attempt at that step.
 func attemptSummary(s, previous *broker.Step) string {
+	if len(s.Batch) > 0 {
+		return fmt.Sprintf("attempt %d, in a batch of %d", s.Attempt, 1+len(s.Batch))
+	}
 	if s.WorkflowStep == "" {
 		return strings.TrimPrefix(fmt.Sprint(typeName(s.MessageType, s.ErrorCode), ", attempt ", s.Attempt), ", ")
 	}

@@ -10,6 +10,13 @@ type AttemptTrace struct {
 	Spans        []AttemptSpan     `json:"spans,omitempty"`             // parents before their children, and otherwise in the order of their start
 	OmittedSpans int               `json:"omitted_spans,omitempty"`     // short ones, beyond what is kept of an attempt
 	Dropped      int               `json:"dropped_telemetry,omitempty"` // spans, attributes and measurements of the handler that were invalid or beyond a limit
+	LoadWait
+}
+
+// LoadWait is the part of an attempt's wait in which its host was loading the plugin.
+type LoadWait struct {
+	Loading   float64 `json:"load_seconds,omitempty"`
+	SinceLoad float64 `json:"since_load_seconds,omitempty"` // from the end of the load to the start of the attempt
 }
 
 // AttemptSpan is an HTTP call, an SQL statement or a handler's own span. Its parent is the last one before it with a smaller Depth.
@@ -21,6 +28,7 @@ type AttemptSpan struct {
 	Duration   float64           `json:"duration_seconds"`
 	Error      string            `json:"last_error,omitempty"`
 	Attributes map[string]string `json:"attributes,omitempty"`
+	HTTPStatus int               `json:"http_status,omitempty"` // of a call that got a response
 }
 
 // AttemptsRequest selects recent attempts. An empty condition selects all.

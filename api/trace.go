@@ -20,7 +20,7 @@ type TraceStep struct {
 	ID       string `json:"message_id"`
 	Number   int64  `json:"sequence_number"`
 	Delivery int    `json:"delivery_count"`
-	Outcome  string `json:"outcome"` // of an attempt
+	Outcome  string `json:"outcome"` // of an attempt; of a message that is no longer stored, how it ended: committed, a job's status, or gone
 	Status   string `json:"status"`  // of a message that is still stored
 	Text     string `json:"text"`
 	Plugin   string `json:"plugin"`
@@ -32,6 +32,7 @@ type TraceStep struct {
 	MessageType string  `json:"message_type,omitempty"` // of a message, an attempt or a handler's send; absent for DEFAULT
 	ErrorCode   int     `json:"error_code,omitempty"`   // of a dialog's Error, or of the END that sent it
 	Wait        float64 `json:"wait_seconds,omitempty"` // of an attempt: how long its message had been deliverable
+	LoadWait
 
 	Failure *PluginFailure `json:"failure,omitempty"` // of a failed attempt whose output is still kept
 	Span    *AttemptSpan   `json:"span,omitempty"`    // of a row below an attempt

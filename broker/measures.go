@@ -32,10 +32,12 @@ type QueueMeasures struct {
 	Monitors  []MonitorReport     // of all hosts; nil if no message is ready, locked or retrying, and ExpiredAt is zero
 	IsPolled  bool                // by a Node or Python worker; set like Monitors
 
-	// A host fills these in. It leaves the last two nil if its search has run out of time.
+	// A host fills these in. It leaves the pointers nil if its search has run out of time.
 	WithdrawnJobs      int64  // unfinished workflows on a version that was aborted or rolled back
 	UnansweredRequests *int64 // of its initiators, which their service has consumed without a reply; at most 20
 	IsStalled          *bool  // a message is postponed again and again, or an attempt shows no progress
+	HasBlockedSchedule *bool  // one skips run after run behind an unfinished one
+	HasLoneFailure     *bool  // its latest workflow has failed, and others are too rare for a share of failures
 }
 
 // MaxMeasuredReasons caps the dead-letter reasons that Measure reports per queue, because handlers can make up any number.

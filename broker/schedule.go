@@ -2,6 +2,7 @@ package broker
 
 import (
 	"errors"
+	"time"
 	"unicode/utf8"
 )
 
@@ -55,4 +56,12 @@ func checkOverlap(schedule, overlap string) error {
 		return ErrInvalid.With("schedule %.100q: overlap must be allow or skip, got %.100q", schedule, overlap)
 	}
 	return nil
+}
+
+// SkippingSchedule is one that has skipped at least three runs in a row, by OverlapSkip. The run that blocked them may have ended since.
+type SkippingSchedule struct {
+	Name           string
+	Skipped        int64
+	Last           time.Time // planned time of that run
+	SequenceNumber int64     // of its message; 0 on a job queue
 }

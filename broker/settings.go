@@ -338,6 +338,8 @@ type QueueInfo struct {
 	AwaitsNoReply  bool  // its Open endpoints are few, and none has sent a message since it last received one
 
 	Holds []Hold // why it delivers nothing, or one unit at a time; the oldest first
+
+	Skipping []SkippingSchedule // up to ten, the longest series first
 }
 
 // Hold says that a queue is held back because its sends to a target have no room.

@@ -19,8 +19,8 @@ const (
 	KeptFor   = 24 * time.Hour // how long steps are kept, within KeptSteps
 )
 
-// Step is one event in a message's history, as parley trace shows it. Attempts that did not commit are always recorded; other attempts and sends
-// only if their trace is sampled.
+// Step is one event in a message's history, as parley trace shows it. Attempts that did not commit are always recorded, and so are all later
+// attempts at their messages; other attempts and sends only if their trace is sampled.
 type Step struct {
 	Kind      string    `json:"kind"`
 	At        time.Time `json:"at"`    // when it ended, by the recording process's clock
@@ -34,8 +34,13 @@ type Step struct {
 	Plugin    string    `json:"plugin,omitempty"`
 	Reader    string    `json:"reader,omitempty"`
 
-	Took   time.Duration `json:"took,omitempty"`   // duration; 0 unless its trace was sampled
+	Took   time.Duration `json:"took,omitempty"`   // duration; 0 if that is not known
 	Waited time.Duration `json:"waited,omitempty"` // in the queue, before an attempt; 0 if that is not known
+
+	Loading   time.Duration `json:"loading,omitempty"`    // the part of Waited in which the host was loading the plugin
+	SinceLoad time.Duration `json:"since_load,omitempty"` // from the end of that to the start of the attempt
+
+	Batch []BatchedMessage `json:"batch,omitempty"` // the other messages of the attempt
 
 	Hops        string `json:"hops,omitempty"`        // how often the message had been forwarded, as PropertyHops has it
 	Resubmitted int64  `json:"resubmitted,omitempty"` // the number that it had as a dead letter
@@ -52,6 +57,15 @@ type Step struct {
 
 	Conversation string `json:"conversation,omitempty"` // the handle on which an attempt's message came, or a send went
 	Service      string `json:"service,omitempty"`      // that such a send went to
+}
+
+// BatchedMessage has the fields in which the messages of one attempt differ. They are as in Step.
+type BatchedMessage struct {
+	MessageID   string `json:"id"`
+	Number      int64  `json:"number"`
+	Resubmitted int64  `json:"resubmitted,omitempty"`
+	Origin      string `json:"origin,omitempty"`
+	Sender      string `json:"sender,omitempty"`
 }
 
 // SentStep is a message that a handler sent, or caused.

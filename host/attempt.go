@@ -96,7 +96,7 @@ func (a *attempts) attempt(ctx context.Context, own *attemptSlot, u *broker.Unit
 		inv.FairKey = own.outages.FairKey(ctx, u)
 	}
 	inv.Digest = p.digestFor(inv)
-	inv.Start = time.Now()
+	inv.Start, inv.Load = time.Now(), p.load
 	span := a.startSpan(own)
 	a.running.Add(1)
 	res := &own.ran
@@ -147,7 +147,7 @@ func (a *attempts) attempt(ctx context.Context, own *attemptSlot, u *broker.Unit
 		a.recorder.Ended(inv, res)
 	}
 	f := finished{settlement: res.Settlement, span: span, recovered: recovered, digest: inv.Digest, logs: res.Logs, inHandler: res.Elapsed}
-	f.job = jobEvidence{res.Workflow, p.trial}
+	f.job, f.start = jobEvidence{res.Workflow, p.trial}, inv.Start
 	*res = Result{}
 	return f
 }
@@ -171,7 +171,7 @@ func (a *attempts) startSpan(own *attemptSlot) AttemptSpan {
 	}
 	own.told = Attempt{
 		Queue: own.inv.Queue, Plugin: a.name, Digest: own.inv.Digest, Reader: own.reader,
-		Number: own.inv.Attempt, Unit: own.inv.Unit, Start: own.inv.Start,
+		Number: own.inv.Attempt, Unit: own.inv.Unit, Start: own.inv.Start, Load: own.inv.Load,
 	}
 	span := a.observer.Attempt(&own.told)
 	if span != nil {

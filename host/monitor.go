@@ -61,7 +61,7 @@ func (m *monitor) trimInstances(now time.Time) {
 
 // setRunner swaps the plugin's version. The new one receives at once, even if the old one was suspended.
 func (m *monitor) setRunner(r Runner) (old Runner) {
-	old = m.plugin.Swap(newPlugin(r)).runner
+	old = m.plugin.Swap(newPlugin(r).noteLoad(m.plugin.Load())).runner
 	m.instances.runnerChanged()
 	if m.breaker.reset() {
 		m.wake(true)

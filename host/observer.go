@@ -20,10 +20,26 @@ type Observer interface {
 
 // Failures is notified of attempts that did not commit and that no Observer saw. Its methods never block and never fail.
 type Failures interface {
-	// Failed is called with an attempt's outcome. The arguments are valid only during the call, and Start is zero.
+	// Failed is called with an attempt's outcome. The arguments are valid only during the call.
 	Failed(a *Attempt, s *broker.Settlement, settled Settled)
 	// Died is the same as Observer.Died.
 	Died(d *broker.DeadAttempt)
+}
+
+// recoveries is a Failures that also wants the commit of a message that has had an earlier attempt.
+type recoveries interface {
+	// Recovered is like Failures.Failed.
+	Recovered(a *Attempt, s *broker.Settlement, settled Settled)
+}
+
+// IsRetry reports whether a message of u has had an earlier attempt: it has failed, was postponed, or was resubmitted.
+func IsRetry(u *broker.Unit) bool {
+	for i := range u.Messages {
+		if m := &u.Messages[i]; m.DeliveryCount > 0 || m.Resubmitted != 0 || m.Postponements() > 0 {
+			return true
+		}
+	}
+	return false
 }
 
 // Attempt describes a delivery attempt at its start. It is valid during the call of Observer.Attempt only; Unit is
@@ -36,6 +52,7 @@ type Attempt struct {
 	Number int // 1 for the first delivery
 	Unit   *broker.Unit
 	Start  time.Time
+	Load   *Load // of the plugin on this host; may be nil
 }
 
 // AttemptSpan traces one attempt. Its calls are sequential: Traceparent any number of times, Ran once, then Settled once. It must not be used after

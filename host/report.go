@@ -55,24 +55,34 @@ func (r *reporter) settled(rd broker.Reader, f *finished, res *broker.SettleResu
 	switch res.Consequence {
 	case broker.Committed:
 		r.logDeadLetters(&f.settlement)
+		if f.span == nil && IsRetry(f.settlement.Unit) {
+			r.tellRecovery(rd, f, settled)
+		}
 	case broker.Released:
 	default:
 		r.logFailure(&f.settlement, res)
 		r.refused(&f.settlement, res)
 		r.recordRefusal(f, res)
 		if r.failures != nil && f.span == nil {
-			r.tellFailure(rd, &f.settlement, settled)
+			r.failures.Failed(r.unobserved(rd, f), &f.settlement, settled)
 		}
 	}
 }
 
-// tellFailure reports a failed attempt that no observer saw.
-func (r *reporter) tellFailure(rd broker.Reader, s *broker.Settlement, settled Settled) {
-	a := Attempt{Queue: r.queue, Plugin: r.name, Reader: rd.Name(), Number: attemptNumber(s.Unit), Unit: s.Unit}
+func (r *reporter) tellRecovery(rd broker.Reader, f *finished, settled Settled) {
+	if listener, ok := r.failures.(recoveries); ok {
+		listener.Recovered(r.unobserved(rd, f), &f.settlement, settled)
+	}
+}
+
+// unobserved describes an attempt that no observer saw.
+func (r *reporter) unobserved(rd broker.Reader, f *finished) *Attempt {
+	s := &f.settlement
+	a := Attempt{Queue: r.queue, Plugin: r.name, Reader: rd.Name(), Number: attemptNumber(s.Unit), Unit: s.Unit, Start: f.start, Load: r.plugin.Load().load}
 	if s.Ran != nil {
 		a.Digest = s.Ran.Digest
 	}
-	r.failures.Failed(&a, s, settled)
+	return &a
 }
 
 func (r *reporter) foundEmpty(at time.Time) { r.lastEmpty.Store(at) }

@@ -35,6 +35,7 @@ type Invocation struct {
 	Effects EffectChecker
 
 	Start      time.Time // of the attempt, where the queue wait of its messages ends
+	Load       *Load     // of the plugin on this host; may be nil
 	TracePaths bool      // as in PluginConfig
 
 	Clock  func() time.Time // the time that the handler reads; nil: Now

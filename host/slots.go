@@ -58,6 +58,7 @@ type finished struct {
 	recovered  func() bool   // see Outage; nil: its backoff is not watched
 	digest     string        // of the version that ran
 	logs       []LogLine     // in case its commit is rejected
+	start      time.Time     // of the attempt
 	inHandler  time.Duration // 0 if the runner does not say
 	job        jobEvidence
 }

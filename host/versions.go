@@ -2,6 +2,7 @@ package host
 
 import (
 	"sync/atomic"
+	"time"
 
 	"parley/broker"
 	"parley/internal/workflow"
@@ -32,6 +33,9 @@ type plugin struct {
 	trial    *workflow.Trial // nil without a canary
 	callsOut bool            // see Caller
 	isolated bool            // see Isolated
+
+	loadingSince time.Time // zero unless runner is a standIn
+	load         *Load     // nil unless it has replaced one
 }
 
 // currentPlugin is the version that new attempts get. A deploy swaps it between attempts.

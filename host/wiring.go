@@ -54,7 +54,7 @@ func (h *Host) newMonitor(p *PluginConfig, before *monitor) *monitor {
 		m.count, m.backoffs = new(counters), &backoffWatcher{life: &h.life, callTimeout: h.cfg.Lease, log: m.log}
 	}
 	m.log.errors = &m.count.errors
-	m.plugin.Store(newPlugin(p.Runner))
+	m.plugin.Store(newPlugin(p.Runner).noteLoad(nil))
 	m.instances.plugin = &m.plugin
 	m.instances.runnerChanged()
 	m.pace = pace{plugin: &m.plugin, hasDatabase: p.Database != nil, latency: &m.latency, streak: &m.streak, roundTrip: &h.roundTrip}

@@ -44,6 +44,9 @@ func TestAnIdlePluginsQueueHasAConsumerWhileAHostHasItsTemplate(t *testing.T) {
 		}
 	}
 	want(`"t-*" ready=0 readers=0 no_consumer=false`, `"" ready=0 readers=0 no_consumer=false`)
+	if m, err := s.measure(t.Context()); err != nil || m.Hosts != 1 {
+		t.Errorf("it counts %d hosts, %v", m.Hosts, err)
+	}
 	x.send("t-a", broker.Outgoing{})
 	x.send("t-declared", broker.Outgoing{})
 	want(`"t-*" ready=1 readers=1 no_consumer=false`, `"" ready=1 readers=0 no_consumer=true`)

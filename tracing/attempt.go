@@ -1,7 +1,6 @@
 package tracing
 
 import (
-	"slices"
 	"sync"
 	"time"
 
@@ -22,7 +21,11 @@ type attempt struct {
 
 	number    int
 	messages  int
-	lead      lead // the message that identifies the attempt
+	lead      lead      // the message that identifies the attempt
+	batch     []batched // its other messages; empty unless steps are kept
+	isRetry   bool      // see host.IsRetry
+	hasFailed bool      // one of its messages has failed before
+	load      *host.Load
 	bodySize  int
 	parent    trace.SpanContext   // the producer's, when this is its child
 	links     []trace.SpanContext // producers
@@ -66,6 +69,13 @@ type lead struct {
 	deliveries, errorCode           int
 	sender                          trace.SpanContext // not valid without one
 	jobEnqueued                     time.Time         // zero unless it is the message of a job
+}
+
+// batched is a message of an attempt that is not its lead.
+type batched struct {
+	id                  string
+	number, resubmitted int64
+	sender              trace.SpanContext // not valid without one, or without traces
 }
 
 // leadOf picks the message that identifies a unit's attempt: the first with the most failures. The next attempt at the
@@ -119,19 +129,6 @@ type apart struct {
 	sender              trace.SpanContext
 }
 
-// send is a staged message with its own trace context, or an END or timer that will produce such a message.
-type send struct {
-	kind    string // broker.StepEnd or StepTimer; "" for a message
-	to      peer
-	id      trace.SpanID
-	live    trace.Span        // of Options.TracerProvider; it is ended only if the attempt commits
-	root    trace.SpanContext // its context if it starts a trace, because that of the attempt is full
-	message string            // its id, "" when the client will make one
-
-	messageType string
-	errorCode   int // of an END WITH ERROR
-}
-
 // spare pools finished attempts for reuse: they are large, and a host runs a hundred thousand per second.
 var spare = sync.Pool{New: func() any { return new(attempt) }}
 
@@ -139,13 +136,14 @@ var spare = sync.Pool{New: func() any { return new(attempt) }}
 func (at *attempt) free() {
 	clear(at.delivered)
 	clear(at.targets)
-	*at = attempt{delivered: at.delivered[:0], targets: at.targets[:0]}
+	clear(at.batch)
+	*at = attempt{batch: at.batch[:0], delivered: at.delivered[:0], targets: at.targets[:0]}
 	spare.Put(at)
 }
 
 // Attempt implements host.Observer.
 func (t *Telemetry) Attempt(a *host.Attempt) host.AttemptSpan {
-	if t.unsampled(a) {
+	if t.unsampled(a) && !host.IsRetry(a.Unit) {
 		u := spareUntraced.Get().(*untraced)
 		u.t, u.told, u.jobEnqueued = t, *a, jobEnqueued(&a.Unit.Messages[0])
 		t.metrics.waited(waitKey{a.Queue, a.Plugin}, a.Unit.Messages, a.Start, trace.SpanContext{})
@@ -161,6 +159,7 @@ func (t *Telemetry) newAttempt(a *host.Attempt) *attempt {
 	at.t, at.queue, at.plugin, at.digest, at.reader = t, a.Queue, a.Plugin, a.Digest, a.Reader
 	at.number, at.messages, at.start = a.Number, len(a.Unit.Messages), a.Start
 	at.wait, at.hasWait = a.Unit.WaitUntil(a.Start)
+	at.noteMessages(a)
 	if t.metrics != nil {
 		for i := range a.Unit.Messages {
 			at.delivered = append(at.delivered, delivered{kind: a.Unit.Messages[i].Type})
@@ -174,15 +173,30 @@ func (t *Telemetry) newAttempt(a *host.Attempt) *attempt {
 	return at
 }
 
+// noteMessages keeps what the attempt's step and its sampling need of all its messages.
+func (at *attempt) noteMessages(a *host.Attempt) {
+	at.isRetry, at.load = host.IsRetry(a.Unit), a.Load
+	first := leading(a.Unit.Messages)
+	for i := range a.Unit.Messages {
+		m := &a.Unit.Messages[i]
+		at.hasFailed = at.hasFailed || m.DeliveryCount > 0 || m.Resubmitted != 0
+		if i != first && at.t.steps != nil {
+			at.batch = append(at.batch, batched{id: m.MessageID, number: m.SequenceNumber, resubmitted: m.Resubmitted})
+		}
+	}
+}
+
 // identify determines the attempt's parent, its links and its own span context.
 func (at *attempt) identify(messages []broker.Message) {
-	first := leading(messages)
+	first, others := leading(messages), at.batch
 	for i := range messages {
 		at.bodySize += len(messages[i].Body) + messages[i].Omitted
 		c := carriedBy(messages[i].Properties)
 		sc := c.context()
 		if i == first {
 			at.lead = newLead(&messages[i], sc)
+		} else if len(others) > 0 {
+			others[0].sender, others = sc, others[1:]
 		}
 		at.addProducer(sc)
 		if i == 0 {
@@ -311,72 +325,6 @@ func (at *attempt) Revise(res *host.Result) {
 	at.takeResult(res)
 }
 
-// injectInto gives each staged message, and each effect that makes the broker write one, the context of its own PRODUCER span. A context that the
-// handler set is kept if it belongs to this trace and is not just a copy of the incoming one.
-func (at *attempt) injectInto(u *broker.Unit, effects []broker.Effect) {
-	for i := range effects {
-		e := &effects[i]
-		kind, produces := produced(u, e)
-		if !produces {
-			continue
-		}
-		own := extract(e.Message.Properties)
-		isOwn := own.IsValid() && own.TraceID() == at.context.TraceID() && own.SpanID() != at.lead.sender.SpanID()
-		state, isFull := at.chainState(e)
-		if isOwn && !isFull {
-			if count := state.Get(chainKey); count != "" {
-				state, _ = own.TraceState().Insert(chainKey, count) // the entry is valid
-				e.Message.Properties = inject(e.Message.Properties, own.WithTraceState(state), "")
-			}
-			continue
-		}
-		s := send{kind: kind, id: childID(at.context, i), message: e.Message.MessageID, messageType: e.Message.Type, errorCode: e.Code}
-		sc, parent := contextOf(ids{at.context.TraceID(), s.id}, at.context.TraceFlags(), state), at.context
-		if isFull {
-			sc, parent = sc.WithTraceID(hashed(s.id[:]).trace), trace.SpanContext{}
-		}
-		if at.live != nil {
-			s.live = at.t.startLive(parent, s.operation(), trace.SpanKindProducer, at.ended)
-			sc = s.live.SpanContext().WithTraceState(state)
-			s.id = sc.SpanID()
-		}
-		if isFull {
-			s.root = sc
-		}
-		e.Message.Properties = inject(e.Message.Properties, sc, at.baggage)
-		if at.traced {
-			s.to = peerOf(e, u, effects)
-			at.sends = append(at.sends, s)
-		}
-	}
-}
-
-// chainState is extendChain for a message that the attempt stages.
-func (at *attempt) chainState(e *broker.Effect) (_ trace.TraceState, isFull bool) {
-	if !at.traced {
-		return at.context.TraceState(), false
-	}
-	spans := spansPerHop + len(at.result.Spans) + len(at.result.Calls) + len(at.result.Statements)
-	return extendChain(at.context.TraceState(), spans, e.Queue == at.queue || wasStaged(at.lead.sender))
-}
-
-// produced reports whether e results in a message, and the kind of step. Ending a conversation that the far side has already ended sends nothing.
-func produced(u *broker.Unit, e *broker.Effect) (kind string, ok bool) {
-	switch e.Kind {
-	case broker.EffectSend, broker.EffectSendTo, broker.EffectSignal, broker.EffectCancelJob:
-		return "", true
-	case broker.EffectChild:
-		return "", e.Text != broker.ChildCancel
-	case broker.EffectTimer:
-		return broker.StepTimer, e.After > 0 || e.Cron != ""
-	case broker.EffectEnd:
-		return broker.StepEnd, u == nil || !slices.ContainsFunc(u.Messages, func(m broker.Message) bool {
-			return m.Conversation == e.Conversation && (m.Kind == broker.KindEndDialog || m.Kind == broker.KindError)
-		})
-	}
-	return "", false
-}
-
 // setApart records which messages a committing handler dead-letters or defers.
 func (at *attempt) setApart(messages []broker.Message, effects []broker.Effect) {
 	for i := range effects {
@@ -394,9 +342,7 @@ func (at *attempt) setApart(messages []broker.Message, effects []broker.Effect) 
 // Settled implements host.AttemptSpan.
 func (at *attempt) Settled(s host.Settled) {
 	at.settled = s
-	if at.mustBeExported() {
-		at.sampleFailure()
-	}
+	at.sampleIfFailing()
 	if !at.traced { // so that a queued step does not retain them
 		at.result.Logs, at.result.Spans, at.result.Calls, at.result.Statements = nil, nil, nil, nil
 	}
@@ -433,9 +379,7 @@ func (t *Telemetry) Died(d *broker.DeadAttempt) {
 	if t.traces {
 		at.identify([]broker.Message{d.Message})
 	}
-	if at.mustBeExported() {
-		at.sampleFailure()
-	}
+	at.sampleIfFailing()
 	if at.traced || at.kept() {
 		t.queue(at)
 	}

@@ -3,6 +3,7 @@ package tracing
 import (
 	"context"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -59,6 +60,9 @@ type series[T any] struct {
 
 // of returns the series with these attributes, creating it on first use.
 func (f *family[T]) of(attributes ...attribute.KeyValue) T {
+	if strings.HasPrefix(f.name, "messaging.") { // OpenTelemetry's conventions ask for it
+		attributes = withTemplate(attributes)
+	}
 	set := attribute.NewSet(attributes...)
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -141,6 +145,11 @@ func (c *counted) histograms() []*family[*histogram] {
 
 // Produce implements metric.Producer of the SDK.
 func (c *counted) Produce(context.Context) ([]metricdata.ScopeMetrics, error) {
+	return []metricdata.ScopeMetrics{c.collect(false)}, nil
+}
+
+// collect returns all series. See producerOfExtremes for takesExtremes.
+func (c *counted) collect(takesExtremes bool) metricdata.ScopeMetrics {
 	all := metricdata.ScopeMetrics{Scope: instrumentation.Scope{Name: scope}}
 	for _, f := range c.counters() {
 		sum := metricdata.Sum[int64]{Temporality: metricdata.CumulativeTemporality, IsMonotonic: true}
@@ -154,13 +163,17 @@ func (c *counted) Produce(context.Context) ([]metricdata.ScopeMetrics, error) {
 	for _, f := range c.histograms() {
 		h := metricdata.Histogram[float64]{Temporality: metricdata.CumulativeTemporality}
 		f.each(func(s series[*histogram]) {
-			h.DataPoints = append(h.DataPoints, s.value.point(s.set, s.start, time.Now()))
+			p := s.value.point(s.set, s.start, time.Now())
+			if takesExtremes {
+				s.value.recent.moveTo(&p)
+			}
+			h.DataPoints = append(h.DataPoints, p)
 		})
 		if len(h.DataPoints) > 0 {
 			all.Metrics = append(all.Metrics, metricdata.Metrics{Name: f.name, Description: f.what, Unit: "s", Data: h})
 		}
 	}
-	return []metricdata.ScopeMetrics{all}, nil
+	return all
 }
 
 // each calls do for every series.

@@ -26,6 +26,7 @@ type deltaKey struct {
 
 type deltaSeries struct {
 	delivered, collected cumulativePoint
+	undelivered          extremes
 	lastExport           int
 }
 
@@ -34,6 +35,7 @@ type cumulativePoint struct {
 	start, time time.Time
 	sum         float64
 	buckets     []uint64
+	exemplars   []metricdata.Exemplar[float64]
 }
 
 // continues reports whether p has grown from before, and has not started again.
@@ -118,11 +120,16 @@ func (d *deltas) histogramDeltas(k deltaKey, h metricdata.Histogram[float64]) me
 	changed := metricdata.Histogram[float64]{Temporality: metricdata.DeltaTemporality}
 	for _, p := range h.DataPoints {
 		k.set = p.Attributes.Equivalent()
-		before := d.advance(k, cumulativePoint{start: p.StartTime, time: p.Time, sum: p.Sum, buckets: p.BucketCounts})
+		before := d.advance(k, cumulativePoint{start: p.StartTime, time: p.Time, sum: p.Sum, buckets: p.BucketCounts, exemplars: p.Exemplars})
 		p.StartTime, p.Sum, p.BucketCounts = before.time, p.Sum-before.sum, slices.Clone(p.BucketCounts)
 		for i, n := range before.buckets {
 			p.BucketCounts[i], p.Count = p.BucketCounts[i]-n, p.Count-n
 		}
+		d.series[k].undelivered.addThoseOf(&p)
+		d.series[k].undelivered.setIn(&p)
+		p.Exemplars = slices.DeleteFunc(slices.Clone(p.Exemplars), func(e metricdata.Exemplar[float64]) bool {
+			return slices.ContainsFunc(before.exemplars, func(old metricdata.Exemplar[float64]) bool { return old.Time.Equal(e.Time) && old.Value == e.Value })
+		})
 		if p.Count > 0 {
 			changed.DataPoints = append(changed.DataPoints, p)
 		}
@@ -139,7 +146,7 @@ func (d *deltas) delivered(request *metricdata.ResourceMetrics) {
 		for _, m := range of.Metrics {
 			for _, set := range seriesIn(m.Data) {
 				if s := d.series[deltaKey{of.Scope, m.Name, set}]; s != nil {
-					s.delivered = s.collected
+					s.delivered, s.undelivered = s.collected, extremes{}
 				}
 			}
 		}

@@ -2,6 +2,7 @@ package tracing
 
 import (
 	"context"
+	"fmt"
 	"io"
 	"net/http"
 	"net/http/httptest"
@@ -10,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"go.opentelemetry.io/otel/sdk/metric/metricdata"
 	export "go.opentelemetry.io/proto/otlp/collector/metrics/v1"
 	"google.golang.org/protobuf/proto"
 
@@ -61,4 +63,48 @@ func attemptsIn(request *export.ExportMetricsServiceRequest) (sum int64) {
 		}
 	}
 	return sum
+}
+
+func TestADeltaHistogramHasTheExtremesAndExemplarsOfItsInterval(t *testing.T) {
+	b := setup(t, func(o *Options) { o.Prometheus = "127.0.0.1:0" })
+	source, d := b.metrics.withExtremes(), &deltas{series: map[deltaKey]*deltaSeries{}}
+	for i, interval := range []struct {
+		seconds     []float64
+		isDelivered bool
+		want        string
+	}{
+		{[]float64{1, 30}, true, "1 to 30"},
+		{[]float64{9}, false, "9 to 9"},
+		{[]float64{4}, true, "4 to 9"},
+		{[]float64{2}, true, "2 to 2"},
+	} {
+		for _, s := range interval.seconds {
+			b.metrics.waits.of().record(time.Duration(s)*time.Second, parse(t, producer), epoch.Add(time.Duration(i)*time.Minute))
+			b.metrics.guests.record("orders", "stock", &host.GuestTelemetry{Metrics: []host.GuestSeries{measured("histogram", "latency", s)}})
+		}
+		page(t, b) // a scrape takes nothing away
+		scopes, _ := source.Produce(t.Context())
+		request, histograms := d.of(&metricdata.ResourceMetrics{ScopeMetrics: scopes}), 0
+		for _, of := range request.ScopeMetrics {
+			for _, m := range of.Metrics {
+				h, isHistogram := m.Data.(metricdata.Histogram[float64])
+				if !isHistogram {
+					continue
+				}
+				histograms++
+				p := h.DataPoints[0]
+				least, _ := p.Min.Value()
+				most, _ := p.Max.Value()
+				if got := fmt.Sprint(least, " to ", most); got != interval.want || m.Name == metricNames.QueueWait && len(p.Exemplars) != int(p.Count) {
+					t.Errorf("%s after %v: got %s with %d exemplars, want %s with %d", m.Name, interval.seconds, got, len(p.Exemplars), interval.want, p.Count)
+				}
+			}
+		}
+		if histograms != 2 {
+			t.Errorf("got %d histograms, want the host's and the plugin's", histograms)
+		}
+		if interval.isDelivered {
+			d.delivered(request)
+		}
+	}
 }

@@ -9,6 +9,7 @@ import (
 
 	"go.opentelemetry.io/otel/metric"
 
+	"parley/broker"
 	"parley/host"
 )
 
@@ -81,6 +82,7 @@ func (t *Telemetry) observe(meter metric.Meter, g *gauges) error {
 	k := &maker{Meter: meter}
 	g.hostGauges, g.queueGauges, g.storeGauges, g.poolGauges = makeHostGauges(k), makeQueueGauges(k), makeStoreGauges(k), makePoolGauges(k)
 	g.ofMonitors, g.ofQueues = newGroupTotals(g.m.groups), newGroupTotals(g.m.groups)
+	g.ofQueues.skipsHistory = true
 	g.dropped = k.counter(metricNames.Dropped, "Attempts and spans that were not exported")
 	g.build = k.gauge(metricNames.Build, "1, and the version that runs")
 	g.reloadFailed = k.gauge(metricNames.ReloadFailed, "1 if the latest reload of the config file, secrets or certificates failed")
@@ -118,10 +120,10 @@ func makeHostGauges(k *maker) hostGauges {
 func (g *gauges) read(ctx context.Context, o metric.Observer) error {
 	g.collecting.Lock()
 	defer g.collecting.Unlock()
-	for _, i := range g.m.watched() {
-		g.readMonitor(&i, g.ofMonitors.subject(o, i.Queue, i.Plugin))
+	monitors := g.m.watched()
+	for i := range monitors {
+		g.readMonitor(&monitors[i], g.ofMonitors.subject(o, monitors[i].Queue, monitors[i].Plugin))
 	}
-	g.ofMonitors.flush(o, true)
 	if pools := g.m.pools.Load(); pools != nil {
 		for _, p := range (*pools)() {
 			g.readPool(p, o)
@@ -134,7 +136,9 @@ func (g *gauges) read(ctx context.Context, o metric.Observer) error {
 		}
 		g.ofQueues.flush(o, !known.partial)
 		g.readStore(&known, o)
+		g.startSeries(known.Queues, monitors, o)
 	}
+	g.ofMonitors.flush(o, true)
 	o.ObserveInt64(g.build, 1, metric.WithAttributes(attr.Version.String(label(g.t.opt.Version))))
 	o.ObserveInt64(g.reloadFailed, oneIf(g.m.reloadFailed.Load()))
 	o.ObserveInt64(g.exportFails, oneIf(g.t.ExportFails()))
@@ -142,6 +146,29 @@ func (g *gauges) read(ctx context.Context, o metric.Observer) error {
 		o.ObserveInt64(g.dropped, n, metric.WithAttributes(attr.Reason.String(reason)))
 	}
 	return nil
+}
+
+// startSeries exports zeros for what has yet to happen, because a rate query misses the first sample of a series. They also let a dashboard list a
+// template of which no plugin is loaded.
+func (g *gauges) startSeries(queues []broker.QueueMeasures, monitors []host.MonitorInfo, o metric.Observer) {
+	served := make(map[string]*host.MonitorInfo, len(monitors))
+	for i := range monitors {
+		served[monitors[i].Queue] = &monitors[i]
+	}
+	isStarted := map[string]bool{}
+	for i := range queues {
+		name, hasJobs := queues[i].Name, queues[i].JobCounts != nil
+		s := g.ofMonitors.subject(o, name, name)
+		switch {
+		case s.isInGroup() && !isStarted[s.queue]:
+			isStarted[s.queue] = true
+			s.sum(g.readers, 0)
+			s.sum(g.running, 0)
+			g.m.startPlugin(name, name, "", hasJobs)
+		case !s.isInGroup() && served[name] != nil:
+			g.m.startPlugin(name, served[name].Plugin, served[name].Digest, hasJobs)
+		}
+	}
 }
 
 func (g *hostGauges) readMonitor(i *host.MonitorInfo, s *subject) {

@@ -2,6 +2,8 @@ package tracing
 
 import (
 	"maps"
+	"slices"
+	"strings"
 
 	"go.opentelemetry.io/otel/attribute"
 	"go.opentelemetry.io/otel/metric"
@@ -38,6 +40,16 @@ func (of groupOf) names(queue, plugin string) (string, string) {
 	return name, plugin
 }
 
+// withTemplate adds messaging.destination.template to the labels of a group's series. No other destination can have a star.
+func withTemplate(labels []attribute.KeyValue) []attribute.KeyValue {
+	for _, a := range labels {
+		if a.Key == attr.Destination && strings.Contains(a.Value.AsString(), "*") {
+			return append(slices.Clip(labels), attr.DestinationTemplate.String(a.Value.AsString()))
+		}
+	}
+	return labels
+}
+
 // observedKey identifies a series of an observable instrument. Unlike an attribute.Set, it takes no allocation.
 type observedKey struct {
 	instrument    metric.Observable
@@ -70,11 +82,22 @@ type groupTotals struct {
 	gauges, counters map[observedKey]float64
 	last             map[memberKey]memberCount
 	hasBegun         bool // a collection has seen all members; until then, a late one would look like an increase
+
+	// skipsHistory starts the counters at 0, for members whose counts are older than the host. Their sum lacks those that have been deleted, so it
+	// may be just below where the host's last run has ended, and a rate query would count all of it again.
+	skipsHistory bool
 }
 
+// memberKey has no group, so that a member brings no history when its template is removed or comes back.
 type memberKey struct {
 	observedKey
-	member string
+	member member
+}
+
+// member is a queue of a group. One that is deleted and created again is another.
+type member struct {
+	name    string
+	created int64
 }
 
 type memberCount struct {
@@ -108,16 +131,18 @@ type subject struct {
 	totals        *groupTotals
 	observer      metric.Observer
 	queue, plugin string // as in metrics
-	member        string // the queue's own name; "" unless it is in a group
+	member        member // zero unless it is in a group
 }
 
 func (t *groupTotals) subject(o metric.Observer, queue, plugin string) *subject {
 	s := &subject{totals: t, observer: o}
 	if s.queue, s.plugin = t.names(queue, plugin); s.queue != queue {
-		s.member = queue
+		s.member.name = queue
 	}
 	return s
 }
+
+func (s *subject) isInGroup() bool { return s.member.name != "" }
 
 // direct observes a value unless it must be merged under the returned key.
 func (s *subject) direct(i metric.Observable, value float64, more []attribute.KeyValue) (k observedKey, isDone bool) {
@@ -125,10 +150,10 @@ func (s *subject) direct(i metric.Observable, value float64, more []attribute.Ke
 	for n, a := range more {
 		k.more[n].key, k.more[n].value = a.Key, a.Value.AsString()
 	}
-	if s.member == "" {
+	if !s.isInGroup() {
 		k.observe(s.observer, value)
 	}
-	return k, s.member == ""
+	return k, !s.isInGroup()
 }
 
 func (s *subject) sum(i metric.Observable, value int64, more ...attribute.KeyValue) {
@@ -152,10 +177,13 @@ func (s *subject) count(i metric.Observable, value int64, more ...attribute.KeyV
 	if isDone {
 		return
 	}
-	var increase int64
-	if own := (memberKey{k, s.member}); value > 0 {
-		increase = max(value-s.totals.last[own].value, 0)
+	own := memberKey{observedKey{instrument: i, more: k.more}, s.member}
+	increase := max(value-s.totals.last[own].value, 0)
+	if value > 0 {
 		s.totals.last[own] = memberCount{value, true}
+	}
+	if s.totals.skipsHistory && !s.totals.hasBegun {
+		increase = 0
 	}
 	s.totals.counters[k] += float64(increase)
 }

@@ -2,7 +2,6 @@ package tracing
 
 import (
 	"context"
-	"fmt"
 	"strings"
 	"testing"
 
@@ -53,14 +52,17 @@ func TestAGroupSharesItsSeriesAndNotItsSpans(t *testing.T) {
 			t.Errorf("a series names a member: %s", line)
 		}
 	}
-	wantSamples(t, b, `^parley_queue_messages\{.*"ready"`, "destination_name", "t-* 6", "orders 4")
+	wantSamples(t, b, `^parley_queue_messages\{.*"ready"`, "destination_name", "t-* 2", "orders 4")
+	wantSamples(t, b, `^parley_queue_messages\{.*"stopped"`, "destination_name", "t-* 104")
+	wantSamples(t, b, `^parley_template_plugins\{`, "parley_state", "active 1", "off 2", "paused 1")
 	wantSamples(t, b, `^parley_queue_off\{`, "destination_name", "t-* 1", "orders 0")
 	wantSamples(t, b, `^parley_queue_paused\{`, "destination_name")
-	wantSamples(t, b, "^parley_queue_arrivals_total", "destination_name", "t-* 30", "orders 10")
+	wantSamples(t, b, "^parley_queue_arrivals_total", "destination_name", "t-* 0", "orders 10") // a sum would fall at a restart that follows a deletion
 	wantSamples(t, b, "^paid_total", "parley_plugin", "t-* 6")
 	wantSamples(t, b, "^latency_count", "parley_plugin", "t-* 3")
-	if spans := fmt.Sprint(b.spans()); !strings.Contains(spans, "process t-b") || strings.Contains(spans, "t-*") {
-		t.Errorf("got the spans %.1000s", spans)
+	wantSamples(t, b, "^messaging_client_consumed_messages_total", "messaging_destination_template", "t-* 3")
+	if s := b.named("process t-a"); value(s, "messaging.destination.name") != "t-a" || value(s, "messaging.destination.template") != "t-*" {
+		t.Errorf("the span has %v", s.Attributes)
 	}
 }
 
@@ -100,4 +102,48 @@ func TestAGroupsCounterNeverFalls(t *testing.T) {
 	if len(totals.last) > 0 {
 		t.Errorf("it remembers %v", totals.last)
 	}
+}
+
+func TestAGroupCountsNoHistoryOfItsMembers(t *testing.T) {
+	group, o := "t-*", new(lastObserved)
+	totals := newGroupTotals(func(string) string { return group })
+	totals.skipsHistory = true
+	var counter struct{ metric.Int64ObservableCounter }
+	for _, step := range []struct {
+		what, group          string
+		created, value, want int64
+	}{
+		{"at the host's start", "t-*", 1, 50, 0},
+		{"one more", "t-*", 1, 51, 1},
+		{"its template is removed", "*", 1, 51, 0},
+		{"it is created again between two collections", "*", 2, 3, 3},
+	} {
+		group = step.group
+		clear(totals.counters) // so that only the increase is observed
+		s := totals.subject(o, "t-a", "")
+		s.member.created = step.created
+		s.count(counter, step.value)
+		if totals.flush(o, true); o.value != step.want {
+			t.Errorf("%s: got %d, want %d", step.what, o.value, step.want)
+		}
+	}
+}
+
+func TestTheCountersOfJobsStartAtZero(t *testing.T) {
+	b := setup(t, func(o *Options) {
+		o.Prometheus, o.GroupOf = "127.0.0.1:0", groupOfTenants
+		o.Measure = func(context.Context) (m broker.Measures, _ error) {
+			for _, name := range []string{"t-idle", "nightly", "elsewhere"} {
+				q := broker.QueueMeasures{JobCounts: map[broker.JobStatus]int64{}}
+				q.Name = name
+				m.Queues = append(m.Queues, q)
+			}
+			return m, nil
+		}
+	})
+	b.Watch(func() []host.MonitorInfo { return []host.MonitorInfo{{Queue: "nightly", Plugin: "p", Digest: "d1"}} })
+	page(t, b) // a collection makes them, and the next has them at the latest
+	wantSamples(t, b, "^parley_jobs_failed_total", "parley_plugin_digest", "* 0", "d1 0")
+	wantSamples(t, b, `^parley_job_duration_seconds_count.*"failed"`, "destination_name", "t-* 0", "nightly 0")
+	wantSamples(t, b, `^parley_readers\{`, "parley_plugin", "t-* 0", "p 0")
 }

@@ -24,7 +24,7 @@ type scopedFamily struct {
 type guestPoint = metricdata.HistogramDataPoint[float64]
 
 // read copies all series, so that attempts do not wait while they are encoded.
-func (g *guestMetrics) read() map[scopedFamily][]guestPoint {
+func (g *guestMetrics) read(takesExtremes bool) map[scopedFamily][]guestPoint {
 	g.forgetOrphanedGauges(g.monitors(), time.Now())
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -35,6 +35,10 @@ func (g *guestMetrics) read() map[scopedFamily][]guestPoint {
 			for _, n := range s.counts {
 				p.Count += n
 			}
+			if takesExtremes {
+				s.recent.setIn(&p)
+				s.recent = extremes{}
+			}
 			of := scopedFamily{f.guestIdentity, f.exported, f.onEndpoint, f.description, s.scope}
 			all[of] = append(all[of], p)
 		}
@@ -43,16 +47,20 @@ func (g *guestMetrics) read() map[scopedFamily][]guestPoint {
 }
 
 // Produce implements metric.Producer of the SDK, for Parley's own counts and those of plugins.
-func (m *metrics) Produce(ctx context.Context) ([]metricdata.ScopeMetrics, error) {
+func (m *metrics) Produce(context.Context) ([]metricdata.ScopeMetrics, error) {
+	return m.collect(false), nil
+}
+
+func (m *metrics) collect(takesExtremes bool) []metricdata.ScopeMetrics {
 	byScope := map[instrumentation.Scope][]metricdata.Metrics{}
-	for f, points := range m.guests.read() {
+	for f, points := range m.guests.read(takesExtremes) {
 		byScope[f.scope] = append(byScope[f.scope], metricdata.Metrics{Name: f.exported, Description: f.description, Unit: f.unit, Data: aggregationOf(f.kind, points)})
 	}
-	all, err := m.counted.Produce(ctx)
+	all := []metricdata.ScopeMetrics{m.counted.collect(takesExtremes)}
 	for scope, metrics := range byScope {
 		all = append(all, metricdata.ScopeMetrics{Scope: scope, Metrics: metrics})
 	}
-	return all, err
+	return all
 }
 
 func aggregationOf(kind string, series []guestPoint) metricdata.Aggregation {
@@ -75,7 +83,7 @@ func (*guestMetrics) Describe(chan<- *prometheus.Desc) {}
 // Collect implements prometheus.Collector. OpenTelemetry's exporter would hold each name to its first kind for good, whatever is deployed later.
 func (g *guestMetrics) Collect(out chan<- prometheus.Metric) {
 	namespace, _ := g.t.res.Set().Value(attr.ServiceNamespace)
-	for f, points := range g.read() {
+	for f, points := range g.read(false) {
 		for i := range points {
 			labels := prometheusLabels(points[i].Attributes)
 			labels[underscored(string(attr.ServiceNamespace))] = namespace.AsString()

@@ -93,7 +93,7 @@ func TestTheStableVersionReplacesADefinition(t *testing.T) {
 	for _, stable := range []string{"v1", "v2", "v1"} {
 		record("shop", "v2", stable == "v2")
 		record("shop", "v1", stable == "v1")
-		for f := range g.read() {
+		for f := range g.read(false) {
 			if !slices.Contains(versions[stable], f.guestIdentity) || f.description != stable || g.series != 3 {
 				t.Errorf("%s is stable: %v among %d series", stable, f, g.series)
 			}

@@ -73,6 +73,7 @@ type guestSeries struct {
 	start, updated        time.Time
 	value                 float64       // the sum, or a gauge's last value
 	counts                []uint64      // of a histogram
+	recent                extremes      // the same; see producerOfExtremes
 	setBy                 []string      // the digests of the latest versions that have set a gauge
 	mirror                func(float64) // nil without Options.MeterProvider
 }
@@ -156,6 +157,7 @@ func (g *guestMetrics) addOne(m *measurement) (problem string) {
 		}
 		s.value += value
 		if s.counts != nil {
+			s.recent.add(value)
 			s.counts[sort.SearchFloat64s(share.bounds, value)]++
 		}
 		if s.mirror != nil {

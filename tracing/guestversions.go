@@ -116,7 +116,7 @@ func (f *guestFamily) redefine(share *familyShare, m *measurement) {
 	}
 	for _, s := range f.series {
 		if s.plugin == m.plugin {
-			s.start, s.value, s.counts = m.at, 0, make([]uint64, len(share.bounds)+1)
+			s.start, s.value, s.recent, s.counts = m.at, 0, extremes{}, make([]uint64, len(share.bounds)+1)
 		}
 	}
 }

@@ -16,6 +16,7 @@ type histogram struct {
 	counts    []atomic.Uint64            // of each bucket; the last one has no bound
 	exemplars []atomic.Pointer[exemplar] // of each bucket, nil for none
 	sum       atomic.Int64               // in nanoseconds
+	recent    *recentExtremes            // nil without delta temporality
 
 	mirror func(time.Duration, trace.SpanContext) // records in Options.MeterProvider too; nil without one
 }
@@ -38,6 +39,7 @@ func newHistogram(bounds []float64) *histogram {
 // record counts d. span identifies its trace, and is invalid if there is none.
 func (h *histogram) record(d time.Duration, span trace.SpanContext, at time.Time) {
 	i := sort.SearchFloat64s(h.bounds, d.Seconds())
+	h.recent.add(d.Seconds())
 	h.counts[i].Add(1)
 	h.sum.Add(int64(d))
 	if h.mirror != nil {

@@ -18,37 +18,42 @@ type queueGauges struct {
 	messages, conversations, off, queueReaders, transmission, blocked, fenced, timers, dead, jobs metric.Int64ObservableGauge
 	arrivals, deadAdded, deadReasons, jobsEvicted, expired, unsentRuns                            metric.Int64ObservableCounter
 	heldBack, withdrawn, unanswered, full, stalled, paused, losing                                metric.Int64ObservableGauge
-	age, deadAge, rateLimit                                                                       metric.Float64ObservableGauge
+	plugins, scheduleBlocked, lastFailed                                                          metric.Int64ObservableGauge
+	age, deadAge, rateLimit, drainTime                                                            metric.Float64ObservableGauge
 }
 
 func makeQueueGauges(k *maker) queueGauges {
 	return queueGauges{
-		messages:      k.gauge(metricNames.QueueMessages, "Messages by state"),
-		age:           k.seconds(metricNames.QueueAge, "Longest current wait of a message for a worker, without backoffs; 0 if none waits"),
-		arrivals:      k.counter(metricNames.QueueArrivals, "Total messages enqueued, including resubmitted ones"),
-		conversations: k.gauge(metricNames.QueueConversations, "Conversation endpoints, open and ended; open ones that only grow are never ended"),
-		off:           k.gauge(metricNames.QueueOff, "1 while the queue is off"),
-		queueReaders:  k.gauge(metricNames.QueueReaders, "Slots of the readers of all hosts"),
-		transmission:  k.gauge(metricNames.QueueTransmission, "Messages in the transmission queue, by the reason that blocks the first"),
-		blocked:       k.gauge(metricNames.QueueBlocked, "Maintenance tasks that cannot make progress; parley queue show has the reasons"),
-		fenced:        k.gauge(metricNames.QueueFenced, "1 while the queue waits for a database after Redis has restarted or failed over"),
-		heldBack:      k.gauge(metricNames.QueueHeldBack, "1 while messages wait for a limit, with the setting that lifts it"),
-		withdrawn:     k.gauge(metricNames.WithdrawnJobs, "Unfinished workflows on a version that was aborted or rolled back"),
-		unanswered:    k.gauge(metricNames.Unanswered, "Requests that their service has consumed, and that have had no reply for a minute; at most 20"),
-		stalled:       k.gauge(metricNames.QueueStalled, "1 while a message is postponed again and again, or an attempt shows no progress; absent on an idle queue"),
-		paused:        k.gauge(metricNames.QueuePaused, "1 while an operator has stopped its receives; otherwise absent"),
-		expired:       k.counter(metricNames.QueueExpired, "Messages that were dropped at their time to live; absent until it has a default one or has dropped any"),
-		losing:        k.gauge(metricNames.QueueLosing, "1 while its messages expire and nothing receives from it; absent like the count of expired messages"),
-		full:          k.gauge(metricNames.QueueFull, "1 while max_size leaves no room for an average message; absent without one"),
-		timers:        k.gauge(metricNames.QueueTimers, "Timers, schedules and scheduled messages that wait for their time, and those that are late"),
-		unsentRuns:    k.counter(metricNames.UnsentRuns, "Runs of its schedules that were skipped or missed; absent without schedules"),
-		jobs:          k.gauge(metricNames.QueueJobs, "Jobs by status; finished ones while they are kept"),
-		jobsEvicted:   k.counter(metricNames.JobsEvicted, "Finished jobs that were deleted before their retention, by the setting that caused it"),
-		rateLimit:     k.fraction(metricNames.QueueRateLimit, "Deliveries per second that the rate limit allows; absent without one"),
-		dead:          k.gauge(metricNames.DeadLetters, "Dead letters by reason"),
-		deadAge:       k.seconds(metricNames.DeadAge, "Age of the oldest dead letter, 0 without one"),
-		deadAdded:     k.counter(metricNames.DeadAdded, "Messages that ever became dead letters"),
-		deadReasons:   k.counter(metricNames.DeadReasons, "Messages that ever became dead letters, by reason"),
+		messages:        k.gauge(metricNames.QueueMessages, "Messages by state"),
+		age:             k.seconds(metricNames.QueueAge, "Longest current wait of a message for a worker, without backoffs; 0 if none waits"),
+		arrivals:        k.counter(metricNames.QueueArrivals, "Total messages enqueued, including resubmitted ones"),
+		conversations:   k.gauge(metricNames.QueueConversations, "Conversation endpoints, open and ended; open ones that only grow are never ended"),
+		off:             k.gauge(metricNames.QueueOff, "1 while the queue is off"),
+		queueReaders:    k.gauge(metricNames.QueueReaders, "Slots of the readers of all hosts"),
+		transmission:    k.gauge(metricNames.QueueTransmission, "Messages in the transmission queue, by the reason that blocks the first"),
+		blocked:         k.gauge(metricNames.QueueBlocked, "Maintenance tasks that cannot make progress; parley queue show has the reasons"),
+		fenced:          k.gauge(metricNames.QueueFenced, "1 while the queue waits for a database after Redis has restarted or failed over"),
+		heldBack:        k.gauge(metricNames.QueueHeldBack, "1 while messages wait for a limit, with the setting that lifts it"),
+		withdrawn:       k.gauge(metricNames.WithdrawnJobs, "Unfinished workflows on a version that was aborted or rolled back"),
+		unanswered:      k.gauge(metricNames.Unanswered, "Requests that their service has consumed, and that have had no reply for a minute; at most 20"),
+		stalled:         k.gauge(metricNames.QueueStalled, "1 while a message is postponed again and again, or an attempt shows no progress; absent on an idle queue"),
+		paused:          k.gauge(metricNames.QueuePaused, "1 while an operator has stopped its receives; otherwise absent"),
+		expired:         k.counter(metricNames.QueueExpired, "Messages that were dropped at their time to live; absent until it has a default one or has dropped any"),
+		losing:          k.gauge(metricNames.QueueLosing, "1 while its messages expire and nothing receives from it; absent like the count of expired messages"),
+		full:            k.gauge(metricNames.QueueFull, "1 while max_size leaves no room for an average message; absent without one"),
+		timers:          k.gauge(metricNames.QueueTimers, "Timers, schedules and scheduled messages that wait for their time, and those that are late"),
+		unsentRuns:      k.counter(metricNames.UnsentRuns, "Runs of its schedules that were skipped or missed; absent without schedules"),
+		jobs:            k.gauge(metricNames.QueueJobs, "Jobs by status; finished ones while they are kept"),
+		jobsEvicted:     k.counter(metricNames.JobsEvicted, "Finished jobs that were deleted before their retention, by the setting that caused it"),
+		rateLimit:       k.fraction(metricNames.QueueRateLimit, "Deliveries per second that the rate limit allows; absent without one"),
+		drainTime:       k.seconds(metricNames.RateLimitBacklog, "Time that the ready messages need at the rate limit; absent without one"),
+		plugins:         k.gauge(metricNames.TemplatePlugins, "Plugins of a template, by the state of their queues"),
+		scheduleBlocked: k.gauge(metricNames.ScheduleBlocked, "1 while a schedule skips run after run behind an unfinished one; absent without schedules"),
+		lastFailed:      k.gauge(metricNames.LastJobFailed, "1 while the latest workflow of a quiet job queue has failed"),
+		dead:            k.gauge(metricNames.DeadLetters, "Dead letters by reason"),
+		deadAge:         k.seconds(metricNames.DeadAge, "Age of the oldest dead letter, 0 without one"),
+		deadAdded:       k.counter(metricNames.DeadAdded, "Messages that ever became dead letters"),
+		deadReasons:     k.counter(metricNames.DeadReasons, "Messages that ever became dead letters, by reason"),
 	}
 }
 
@@ -93,8 +98,9 @@ const notTried = "not_tried"
 
 func (g *queueGauges) readQueue(q *broker.QueueMeasures, limit *reasonLimit, s *subject) {
 	isPaused := !q.Status.CanReceive() && !bottleneck.IsPoisoned(&q.QueueInfo)
-	if isPaused && s.member != "" { // alerts skip a paused queue, and would skip its whole group
-		q, isPaused = withoutBacklog(*q), false
+	s.anyOf(g.off, !q.Status.CanReceive() && !(isPaused && s.isInGroup()))
+	if s.isInGroup() {
+		q, isPaused = g.readMember(q, isPaused, s), false
 	}
 	for state, n := range states(&q.Counts) {
 		s.sum(g.messages, n, attr.State.String(state))
@@ -132,12 +138,18 @@ func (g *queueGauges) readQueue(q *broker.QueueMeasures, limit *reasonLimit, s *
 	}
 	if rate := q.RateLimit.Rate; rate.Per > 0 {
 		s.worst(g.rateLimit, float64(rate.Count)/rate.Per.Seconds())
+		s.worst(g.drainTime, float64(q.Counts.Ready)*rate.Per.Seconds()/float64(rate.Count))
+	}
+	if q.HasBlockedSchedule != nil && q.UnsentRuns != nil {
+		s.anyOf(g.scheduleBlocked, *q.HasBlockedSchedule)
+	}
+	if q.HasLoneFailure != nil && q.JobCounts != nil {
+		s.anyOf(g.lastFailed, *q.HasLoneFailure)
 	}
 	s.worst(g.age, q.LongestWait().Seconds())
 	s.count(g.arrivals, q.Arrived)
 	s.sum(g.conversations, q.Open, attr.State.String("open"))
 	s.sum(g.conversations, q.Ended, attr.State.String("ended"))
-	s.anyOf(g.off, !q.Status.CanReceive())
 	s.sum(g.queueReaders, int64(q.Readers))
 	s.sum(g.timers, q.Armed-q.Late, attr.State.String("armed"))
 	s.sum(g.timers, q.Late, attr.State.String("late"))
@@ -160,10 +172,21 @@ func (g *queueGauges) readQueue(q *broker.QueueMeasures, limit *reasonLimit, s *
 	g.readDead(q, limit, s)
 }
 
-// withoutBacklog returns a queue as if it were active, and nothing waited in it.
-func withoutBacklog(q broker.QueueMeasures) *broker.QueueMeasures {
-	q.Status, q.Counts.Ready, q.WaitingSince = broker.QueueActive, 0, time.Time{}
-	return &q
+// readMember observes the state of a group's queue, and returns the queue as the group's other series count it. Alerts and autoscalers skip a
+// stopped queue, but must not skip its group. So its messages get a state of their own, and it adds no wait and no late timer.
+func (g *queueGauges) readMember(q *broker.QueueMeasures, isPaused bool, s *subject) *broker.QueueMeasures {
+	s.member.created = q.Created.UnixMilli()
+	isActive := q.Status.CanReceive()
+	s.sum(g.plugins, oneIf(isActive), attr.State.String("active"))
+	s.sum(g.plugins, oneIf(isPaused), attr.State.String("paused"))
+	s.sum(g.plugins, oneIf(!isActive && !isPaused), attr.State.String("off"))
+	s.sum(g.messages, oneIf(!isActive)*q.Counts.Ready, attr.State.String("stopped"))
+	if isActive {
+		return q
+	}
+	stopped := *q
+	stopped.Counts.Ready, stopped.WaitingSince, stopped.Late = 0, time.Time{}, 0
+	return &stopped
 }
 
 func (g *queueGauges) readDead(q *broker.QueueMeasures, limit *reasonLimit, s *subject) {

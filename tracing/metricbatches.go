@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"slices"
+	"time"
 
 	"go.opentelemetry.io/otel/attribute"
 	sdkmetric "go.opentelemetry.io/otel/sdk/metric"
@@ -28,7 +29,7 @@ type batchedMetrics struct {
 
 func (t *Telemetry) newMetricExporter(ctx context.Context, e *endpoint, g *gauges) (*batchedMetrics, error) {
 	otlp, err := e.metricExporter(ctx, &t.trouble)
-	b := &batchedMetrics{Exporter: otlp, t: t, to: e, totals: &queueTotals{g: g, claimed: map[totalKey]*claimedTotal{}, descriptions: map[string]string{}}}
+	b := &batchedMetrics{Exporter: otlp, t: t, to: e, totals: &queueTotals{g: g, start: time.Now(), claimed: map[totalKey]*claimedTotal{}, descriptions: map[string]string{}}}
 	if t.env.prefersDeltas() {
 		b.deltas = &deltas{series: map[deltaKey]*deltaSeries{}}
 		if b.totals.claims = t.opt.Measure != nil && t.opt.ClaimIncreases != nil; !b.totals.claims {

@@ -67,8 +67,12 @@ func (t *Telemetry) setupMetrics(ctx context.Context, e *endpoint, res *resource
 			return err
 		}
 		m.totals = exp.totals
+		var producer sdkmetric.Producer = m
+		if exp.deltas != nil {
+			producer = m.withExtremes()
+		}
 		readers = append(readers, sdkmetric.WithReader(sdkmetric.NewPeriodicReader(exp,
-			sdkmetric.WithInterval(t.env.millis("OTEL_METRIC_EXPORT_INTERVAL", t.opt.Interval)), sdkmetric.WithProducer(m))))
+			sdkmetric.WithInterval(t.env.millis("OTEL_METRIC_EXPORT_INTERVAL", t.opt.Interval)), sdkmetric.WithProducer(producer))))
 	}
 	if r := servePage(t, m); r != nil {
 		readers = append(readers, sdkmetric.WithReader(r))
@@ -103,11 +107,25 @@ func (m *metrics) attempt(at *attempt) {
 	}
 	m.jobEnded(jobKey{at.queue, at.jobStatus()}, began, span)
 	if isJob := !began.IsZero(); isJob && at.jobStatus() == broker.JobFailed {
-		version := attr.PluginDigest.String(at.digest)
-		if queue != at.queue {
-			version = attr.PluginDigest.String(groupDigest)
-		}
-		m.failedJobs.ofVersion(present(attr.Destination.String(label(queue)), attr.Plugin.String(label(plugin)), version)...).Add(1)
+		m.failedJobsOf(at.queue, at.plugin, at.digest).Add(1)
+	}
+}
+
+func (m *metrics) failedJobsOf(ownQueue, ownPlugin, digest string) *counter {
+	queue, plugin := m.groups.names(ownQueue, ownPlugin)
+	if queue != ownQueue {
+		digest = groupDigest
+	}
+	return m.failedJobs.ofVersion(present(attr.Destination.String(label(queue)), attr.Plugin.String(label(plugin)), attr.PluginDigest.String(digest))...)
+}
+
+// startPlugin creates the series of a plugin's commits and of its jobs, unless they exist.
+func (m *metrics) startPlugin(queue, plugin, digest string, hasJobs bool) {
+	m.seriesOf(attemptKey{queue: queue, plugin: plugin, outcome: outcomes[broker.Committed]})
+	if hasJobs {
+		m.failedJobsOf(queue, plugin, digest)
+		m.durationsOf(jobKey{queue, broker.JobCompleted})
+		m.durationsOf(jobKey{queue, broker.JobFailed})
 	}
 }
 
@@ -132,13 +150,17 @@ func (m *metrics) jobEnded(k jobKey, enqueued time.Time, span trace.SpanContext)
 	if enqueued.IsZero() || k.status == "" {
 		return
 	}
+	now := time.Now()
+	m.durationsOf(k).record(max(now.Sub(enqueued), 0), span, now) // Redis's clock may be ahead
+}
+
+func (m *metrics) durationsOf(k jobKey) *histogram {
 	k.queue = m.groups.queue(k.queue)
 	h, ok := m.found.Load(k)
 	if !ok {
 		h, _ = m.found.LoadOrStore(k, m.jobs.of(attr.Destination.String(label(k.queue)), attr.State.String(string(k.status))))
 	}
-	now := time.Now()
-	h.(*histogram).record(max(now.Sub(enqueued), 0), span, now) // Redis's clock may be ahead
+	return h.(*histogram)
 }
 
 func (m *metrics) leaseLost(queue string, units int) {

@@ -23,6 +23,7 @@ var metricNames = struct {
 	CallDuration, StatementDuration, WorkflowSteps, JobsEvicted, JobsFailed                    string
 	TypeDeliveries, TypeDuration, SentMessages, ConsumedMessages, SendDuration                 string
 	ProcessMemory, ProcessCPU, ProcessUptime                                                   string
+	TemplatePlugins, RateLimitBacklog, ScheduleBlocked, LastJobFailed                          string
 	PoolConnections, PoolLimit, PoolWaiters, QueueWait                                         string
 }{
 	RequestDuration:    "http.server.request.duration",
@@ -64,6 +65,10 @@ var metricNames = struct {
 	DeadAdded:          "parley.queue.dead_letters.added",
 	DeadReasons:        "parley.queue.dead_letters.reasons",
 	QueueRateLimit:     "parley.queue.rate_limit",
+	RateLimitBacklog:   "parley.queue.rate_limit.backlog",
+	TemplatePlugins:    "parley.template.plugins",
+	ScheduleBlocked:    "parley.schedule.blocked",
+	LastJobFailed:      "parley.queue.jobs.last_failed",
 	ReloadFailed:       "parley.reload.failed",
 	ExportFails:        "parley.telemetry.export.failing",
 	HostDifferences:    "parley.hosts.differences",
@@ -116,7 +121,7 @@ var attr = struct {
 	Malformed, Step, Setting, Target, TerminalFailure               attribute.Key
 	Reader, Plugin, PluginDigest, LinesLeftOut, Link, State, Reason attribute.Key
 	LogMessage, LogSeverity, LogStream, TelemetryDropped            attribute.Key
-	MetricOverflow                                                  attribute.Key
+	MetricOverflow, DestinationTemplate                             attribute.Key
 	Server, Script, Version, Webhook                                attribute.Key
 	ExceptionType, ExceptionMessage, ExceptionStack                 attribute.Key
 	Method, Scheme, Port, HTTPStatus, Route                         attribute.Key
@@ -183,13 +188,14 @@ var attr = struct {
 	TelemetryDropped: "parley.telemetry_dropped",
 	MetricOverflow:   "otel.metric.overflow",
 
-	QueueWait:          attribute.Key(metricNames.QueueWait),
-	HandlerDuration:    attribute.Key(metricNames.HandlerDuration),
-	SettleDuration:     attribute.Key(metricNames.SettleDuration),
-	Subscription:       semconv.MessagingDestinationSubscriptionNameKey,
-	ConversationHandle: "parley.conversation_handle",
-	ErrorCode:          "parley.error_code",
-	Path:               semconv.URLPathKey,
+	QueueWait:           attribute.Key(metricNames.QueueWait),
+	HandlerDuration:     attribute.Key(metricNames.HandlerDuration),
+	SettleDuration:      attribute.Key(metricNames.SettleDuration),
+	DestinationTemplate: semconv.MessagingDestinationTemplateKey,
+	Subscription:        semconv.MessagingDestinationSubscriptionNameKey,
+	ConversationHandle:  "parley.conversation_handle",
+	ErrorCode:           "parley.error_code",
+	Path:                semconv.URLPathKey,
 }
 
 // lineNames maps log attribute names to the matching span attribute names.

@@ -33,7 +33,7 @@ func everythingWith(t *testing.T, compact bool) *bundle {
 	t.Helper()
 	b := setup(t, func(o *Options) {
 		o.Instance, o.CompactSpans = "anna:7", compact
-		o.Prometheus = "127.0.0.1:0"
+		o.Prometheus, o.GroupOf = "127.0.0.1:0", groupOfTenants
 		o.Measure = func(context.Context) (broker.Measures, error) {
 			q := broker.QueueInfo{Transmit: []broker.TransmitInfo{{Waiting: 1}}, DeadReasons: []broker.ReasonCount{{Reason: "NoPrice", Ever: 1}}}
 			q.RateLimit.Rate = broker.Rate{Count: 1, Per: time.Second}
@@ -42,10 +42,11 @@ func everythingWith(t *testing.T, compact bool) *bundle {
 			q.FinishedJobs.EvictedEarly = map[string]int64{"maxmemory": 1}
 			paused := broker.QueueInfo{QueueSettings: broker.QueueSettings{Name: "paused"}, Status: broker.QueueDisabled, Expired: 1}
 			searched := broker.QueueMeasures{QueueInfo: q, JobCounts: map[broker.JobStatus]int64{broker.JobQueued: 1}, UnansweredRequests: new(int64), IsStalled: new(bool)}
-			searched.UnsentRuns = map[string]int64{"missed": 1}
+			searched.UnsentRuns, searched.HasBlockedSchedule, searched.HasLoneFailure = map[string]int64{"missed": 1}, new(bool), new(bool)
+			tenant := broker.QueueInfo{QueueSettings: broker.QueueSettings{Name: "t-a"}}
 			held := broker.QueueInfo{QueueSettings: broker.QueueSettings{Name: "held"}, Status: broker.QueueActive, Holds: []broker.Hold{{Reason: "full_target", Target: "paused"}}}
 			held.Counts.Ready = 1
-			return broker.Measures{Queues: []broker.QueueMeasures{searched, {QueueInfo: paused}, {QueueInfo: held}}, Servers: []broker.ServerMemory{{Addr: "redis:6379", Limit: 1}}, Masters: map[string]bool{"redis:6379": true}, Databases: []broker.DatabaseReport{{Name: "shop"}}}, nil
+			return broker.Measures{Queues: []broker.QueueMeasures{searched, {QueueInfo: paused}, {QueueInfo: held}, {QueueInfo: tenant}}, Servers: []broker.ServerMemory{{Addr: "redis:6379", Limit: 1}}, Masters: map[string]bool{"redis:6379": true}, Databases: []broker.DatabaseReport{{Name: "shop"}}}, nil
 		}
 	})
 	b.Watch(func() []host.MonitorInfo {
@@ -53,6 +54,8 @@ func everythingWith(t *testing.T, compact bool) *bundle {
 	})
 	b.WatchPools(func() []host.PoolInfo { return []host.PoolInfo{{Database: "shop"}} })
 	b.metrics.clientSent("orders", 1, epoch, broker.ErrInvalid)
+	b.metrics.clientSent("t-a", 1, epoch, nil)
+	b.deliverTo("t-a", []broker.Message{message("m0", 0, nil)}, host.Result{}, broker.Committed)
 	b.ScriptObserver()("turn", time.Millisecond)
 	b.ObserveRequest(httptest.NewRequest("GET", "/v1/queues/orders", nil), "/v1/queues/{queue}")(503)
 	b.ObserveRejectedWebhook("gh", "SignatureMismatch")

@@ -45,6 +45,7 @@ type queueTotals struct {
 	g      *gauges
 	claims bool
 	begun  sync.Once
+	start  time.Time // of the host, from which it counts for groups
 
 	mu           sync.Mutex                  // guards the rest
 	asked        map[string]map[string]int64 // by queue: the totals of its last claim
@@ -183,15 +184,16 @@ func textIn(set attribute.Set, key attribute.Key) string {
 	return value.AsString()
 }
 
-// creationTimes returns them by label, and for a group the earliest. Where an early release has recorded none it is the zero time, which OTLP
+// creationTimes returns when the series of each label began. Where an early release has recorded none it is the zero time, which OTLP
 // exports as unknown.
 func (qt *queueTotals) creationTimes(queues []broker.QueueMeasures) map[string]time.Time {
 	created := map[string]time.Time{}
 	for i := range queues {
-		name := label(qt.g.m.groups.queue(queues[i].Name))
-		if earliest, isKnown := created[name]; !isKnown || queues[i].Created.Before(earliest) {
-			created[name] = queues[i].Created
+		name, start := qt.g.m.groups.queue(queues[i].Name), queues[i].Created
+		if name != queues[i].Name {
+			start = qt.start
 		}
+		created[label(name)] = start
 	}
 	return created
 }

@@ -35,7 +35,7 @@ func (at *attempt) rank() rank {
 	switch c := at.settled.Consequence; {
 	case at.isTerminalFailure() || at.final():
 		return rankTerminal
-	case c != broker.Committed && c != broker.Deferred && c != broker.Released:
+	case c != broker.Released && (at.hasFailed || c != broker.Committed && c != broker.Deferred): // without its ending, a trace reads as failed
 		return rankFailed
 	case at.external:
 		return rankOfSuccess(at.ended.Sub(at.start))

@@ -10,7 +10,8 @@ import (
 	"parley/broker"
 )
 
-// This file has the exceptions to sampling by trace id: a trace that continues another inherits its decision, and failures are always exported.
+// This file has the exceptions to sampling by trace id: a trace that continues another inherits its decision, and the attempts at a message that
+// fails are always exported.
 
 // predecessor returns the span whose sampling decision attempt n inherits if it starts a trace. It is invalid if the decision is drawn anew.
 func (at *attempt) predecessor(n int) trace.SpanContext {
@@ -40,27 +41,49 @@ func (at *attempt) IsSampled() bool { return at.context.IsSampled() }
 // IsSampled is as for an attempt.
 func (*untraced) IsSampled() bool { return false }
 
-// mustBeExported reports whether the attempt failed for good, or had its commit rejected, which its handler cannot see.
-func (at *attempt) mustBeExported() bool {
-	return at.final() || at.isTerminalFailure() || at.settled.Consequence == broker.Refused
+// sampleIfFailing samples an attempt that has failed, or that follows a failure. Each kind has its own limit, so that a flood of retries hides
+// neither the terminal failures nor the commits that end the retries.
+func (at *attempt) sampleIfFailing() {
+	c := at.settled.Consequence
+	switch {
+	case at.final() || at.isTerminalFailure() || c == broker.Refused: // a handler cannot see that its commit was rejected
+		at.sampleFailure()
+	case c == broker.RolledBack || c == broker.Lost || c == broker.Postponed && at.hasFailed:
+		at.sampleRetry(&at.t.retryLimit)
+	case at.hasFailed && c != broker.Released:
+		at.sampleRetry(&at.t.endingLimit)
+	}
 }
 
-// sampleFailure makes an unsampled attempt a sampled one, unless sampling is off or its queue has had too many failures.
+// sampleFailure samples a terminal failure.
 func (at *attempt) sampleFailure() {
-	t := at.t
-	if at.traced || !t.exportsFailures || !at.context.IsValid() {
-		return
+	if !at.sampleWithin(&at.t.failureLimit) {
+		at.t.countDrop(&at.t.overFailureLimit, 1, "a queue has too many failures that are not sampled")
 	}
-	if !t.failureLimit.admits(at.queue, time.Now()) {
-		t.countDrop(&t.overFailureLimit, 1, "a queue has too many failures that are not sampled")
-		return
+}
+
+// sampleRetry counts what it leaves out as routine, since a busy queue has many retries.
+func (at *attempt) sampleRetry(limit *failureLimit) {
+	if !at.sampleWithin(limit) {
+		at.t.trimmedSpans.Add(1)
+	}
+}
+
+// sampleWithin makes an unsampled attempt a sampled one, unless sampling is off. It returns false if the limit has prevented that.
+func (at *attempt) sampleWithin(limit *failureLimit) bool {
+	if at.traced || !at.t.exportsFailures || !at.context.IsValid() {
+		return true
+	}
+	if !limit.admits(at.queue, time.Now()) {
+		return false
 	}
 	sampled := at.context.WithTraceFlags(at.context.TraceFlags().WithSampled(true))
 	if at.live == nil {
 		at.context, at.traced = sampled, true
-		return
+	} else {
+		at.startProcess(sampled) // only a sampled parent sways the sampler of a TracerProvider
 	}
-	at.startProcess(sampled) // only a sampled parent sways the sampler of a TracerProvider
+	return true
 }
 
 // The unsampled failures that a host exports of one queue.

@@ -79,7 +79,7 @@ func TestAFailureIsExportedWholeAtAnyRatio(t *testing.T) {
 	} {
 		for sampler, b := range atRatio(t, 1e-12) {
 			t.Run(name+"/"+sampler, func(t *testing.T) {
-				b.deliver([]broker.Message{message("retried", 0, nil)}, trap, broker.RolledBack)
+				b.deliver([]broker.Message{message("quick", 0, nil)}, host.Result{}, broker.Committed)
 				res := c.res
 				res.Logs = append([]host.LogLine{{Time: epoch.Add(-time.Hour), Stream: "log", Text: "hello"}}, res.Logs...)
 				res.Spans, res.Calls = []host.GuestSpan{{Name: "own", Start: epoch, End: epoch}}, []host.HTTPCall{{Method: "GET", SpanID: [8]byte{1}}}
@@ -170,4 +170,40 @@ func TestTheLastFailureOfAWorkersStepIsExported(t *testing.T) {
 			t.Errorf("%s: got the exception %q in the trace %s", sampler, got, s.SpanContext.TraceID())
 		}
 	}
+}
+
+func TestEachAttemptAtAMessageThatFailsIsExportedAtAnyRatio(t *testing.T) {
+	for sampler, b := range atRatio(t, 1e-12) {
+		resubmitted := message("again", 0, nil)
+		resubmitted.Resubmitted = 3
+		postponed := host.Result{Settlement: broker.Settlement{Verdict: broker.VerdictPostpone}}
+		b.deliver([]broker.Message{message("quick", 0, nil)}, host.Result{}, broker.Committed)
+		b.deliver([]broker.Message{message("snoozes", 0, nil)}, postponed, broker.Postponed)
+		b.deliver([]broker.Message{message("m", 0, nil)}, failed(broker.ReasonTrap, "x"), broker.RolledBack)
+		b.deliver([]broker.Message{message("m", 1, nil)}, postponed, broker.Postponed)
+		b.deliver([]broker.Message{message("m", 1, nil)}, host.Result{}, broker.Committed)
+		b.deliver([]broker.Message{resubmitted}, host.Result{}, broker.Committed)
+		var got []string
+		for _, s := range b.spans() {
+			if s.Name == "process orders" {
+				got = append(got, value(s, "messaging.message.id")+" "+value(s, "parley.outcome"))
+			}
+		}
+		if slices.Sort(got); !slices.Equal(got, []string{"again committed", "m committed", "m postponed", "m rolled_back"}) {
+			t.Errorf("%s: got %q", sampler, got)
+		}
+	}
+}
+
+func TestAFloodOfRetriesHidesNoEndingAndRaisesNoAlert(t *testing.T) {
+	b := setup(t, func(o *Options) { o.Ratio, o.Prometheus = -1, "127.0.0.1:0" })
+	for b.retryLimit.admits("orders", time.Now().Add(time.Hour)) {
+	}
+	b.deliver([]broker.Message{message("m1", 0, nil)}, failed(broker.ReasonTrap, "x"), broker.RolledBack)
+	b.deliver([]broker.Message{message("m1", 1, nil)}, host.Result{}, broker.Committed)
+	b.deliver([]broker.Message{message("m2", 1, nil)}, failed(broker.ReasonTrap, "x"), broker.DeadLettered)
+	if got := strings.Count(fmt.Sprint(names(b.spans())), "process orders"); got != 2 {
+		t.Errorf("got %d attempts, want the commit and the dead letter", got)
+	}
+	wantSamples(t, b, `^parley_telemetry_dropped_total.*(failure|span)_limit`, "parley_reason", "failure_limit 0", "span_limit 1")
 }

@@ -38,9 +38,10 @@ type Telemetry struct {
 	limit    uint64 // a trace is kept when the first 63 bits of its id's second half are below; see keeps
 	follow   bool   // follow the producer's sampling decision instead of limit
 
-	exportsFailures  bool // also those that are not sampled; see sampleFailure
-	failureLimit     failureLimit
-	overFailureLimit dropCount // unsampled failures that were not exported
+	exportsFailures         bool // also those that are not sampled; see sampleFailure
+	failureLimit            failureLimit
+	retryLimit, endingLimit failureLimit // see sampleIfFailing
+	overFailureLimit        dropCount    // unsampled failures that were not exported
 
 	services atomic.Pointer[map[string]service] // by queue
 

@@ -90,6 +90,7 @@ func (s *span) child(live trace.Span, name string, kind trace.SpanKind, id trace
 
 // export hands an ended span to the exporters. It blocks while they are slow: then attempts pile up in jobs, where they are dropped and counted.
 func (s *span) export() {
+	s.addTemplate()
 	if s.live != nil {
 		s.endLive()
 		return
@@ -100,4 +101,18 @@ func (s *span) export() {
 		finished = s.t.direct.encode(s)
 	}
 	s.t.pipe.items <- piped[finishedSpan]{item: finished}
+}
+
+// addTemplate names the template of the span's queue, by which metrics know that queue.
+func (s *span) addTemplate() {
+	for i := range s.attributes {
+		if s.attributes[i].Key != attr.Destination {
+			continue
+		}
+		queue := s.attributes[i].Value.AsString()
+		if group := groupOf(s.t.opt.GroupOf).queue(queue); group != queue {
+			s.attributes = append(s.attributes, attr.DestinationTemplate.String(group))
+		}
+		return
+	}
 }

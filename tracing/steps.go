@@ -25,7 +25,7 @@ func (t *Telemetry) setupSteps() {
 	}
 	t.steps = &pipe[broker.Step]{
 		export: t.keep, count: stepsTogether, delay: defaultDelay / 4,
-		size: func(s broker.Step) int { return 512 + len(s.Text) + 64*len(s.Sent) },
+		size: func(s broker.Step) int { return 512 + len(s.Text) + 64*(len(s.Sent)+len(s.Batch)) },
 	}
 	t.waitingSteps = t.steps.startWithBacklog(maxSteps, func(s broker.Step) {
 		if s.Reason == "" {
@@ -79,7 +79,7 @@ func (c *commitSteps) admits(queue string, now time.Time) bool {
 }
 
 func (at *attempt) isPlainCommit() bool {
-	return at.settled.Consequence == broker.Committed && at.number == 1 && at.lead.resubmitted == 0 && !at.deadLetters
+	return at.settled.Consequence == broker.Committed && !at.isRetry && !at.deadLetters
 }
 
 // stepper is an operation that is recorded as a trail step.
@@ -96,10 +96,10 @@ func (t *Telemetry) endSteps(ctx context.Context) {
 	}
 }
 
-// kept reports whether the attempt is recorded for parley trace, as it always is if it did not commit.
+// kept reports whether the attempt is recorded for parley trace, as it always is if it did not commit, or follows one that did not.
 func (at *attempt) kept() bool {
 	c := at.settled.Consequence
-	return at.t.steps != nil && (at.traced || at.cancelled() || c != broker.Committed && c != broker.Released)
+	return at.t.steps != nil && (at.traced || at.cancelled() || c != broker.Released && (c != broker.Committed || at.isRetry))
 }
 
 // step implements stepper.
@@ -123,6 +123,11 @@ func (at *attempt) step() broker.Step {
 		s.TraceID, s.SpanID = at.context.TraceID().String(), at.context.SpanID().String()
 	}
 	s.Origin, s.Sender = namesOf(m.sender)
+	s.Loading, s.SinceLoad = at.load.Within(at.wait, at.start)
+	for _, other := range at.batch {
+		origin, sender := namesOf(other.sender)
+		s.Batch = append(s.Batch, broker.BatchedMessage{MessageID: other.id, Number: other.number, Resubmitted: other.resubmitted, Origin: origin, Sender: sender})
+	}
 	if at.settled.Consequence == broker.Committed {
 		for _, sent := range at.sends {
 			s.Sent = append(s.Sent, broker.SentStep{
@@ -162,9 +167,16 @@ func (t *Telemetry) Failures() host.Failures {
 
 // Failed implements host.Failures: it keeps the step of an attempt that nothing observed.
 func (t *Telemetry) Failed(a *host.Attempt, s *broker.Settlement, settled host.Settled) {
-	at := &attempt{t: t, queue: a.Queue, plugin: a.Plugin, digest: a.Digest, reader: a.Reader, number: a.Number, settled: settled}
+	at := &attempt{t: t, queue: a.Queue, plugin: a.Plugin, digest: a.Digest, reader: a.Reader, number: a.Number, settled: settled, start: a.Start}
 	at.lead = leadOf(a.Unit.Messages)
+	at.wait, at.hasWait = a.Unit.WaitUntil(a.Start)
+	at.noteMessages(a)
 	at.result.Settlement = *s
 	at.result.Settlement.Effects, at.result.Settlement.Unit = nil, nil
 	t.queue(at)
+}
+
+// Recovered is Failed for the commit of a retry. The host calls it if its Failures has it.
+func (t *Telemetry) Recovered(a *host.Attempt, s *broker.Settlement, settled host.Settled) {
+	t.Failed(a, s, settled)
 }

@@ -77,3 +77,36 @@ func TestTheTrailIsBounded(t *testing.T) {
 		})
 	}
 }
+
+func TestCommitsEvictNoEndingOfAMessageThatHasFailed(t *testing.T) {
+	t.Parallel()
+	b, err := Open(t.Context(), Options{URL: redistest.Shared(t).URL(), Namespace: redistest.Namespace(t)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = b.Close() })
+	if _, err := b.Apply(t.Context(), broker.Definitions{Queues: []broker.QueueSettings{broker.DefaultQueue("a", false)}}, false); err != nil {
+		t.Fatal(err)
+	}
+	now := time.Now()
+	keep := func(steps ...broker.Step) {
+		if err := b.KeepSteps(t.Context(), steps); err != nil {
+			t.Fatal(err)
+		}
+	}
+	commit := broker.Step{Kind: broker.StepAttempt, At: now, Queue: "a", Attempt: 1, Outcome: "committed"}
+	retry, resubmit, batch := commit, commit, commit
+	retry.Attempt, resubmit.Resubmitted, batch.Batch = 2, 1, make([]broker.BatchedMessage, 999)
+	keep(retry, resubmit)
+	if got := steps(t, b, now.Add(-time.Hour)); len(got) != 2 {
+		t.Errorf("got %d steps, want each ending once", len(got))
+	}
+	for range 3 { // calls trim by count and by age in turns
+		keep(slices.Repeat([]broker.Step{batch}, 100)...)
+	}
+	keep(batch)
+	all := steps(t, b, now.Add(-time.Hour))
+	if endings := slices.DeleteFunc(slices.Clone(all), func(s broker.Step) bool { return s.Batch != nil }); len(endings) != 2 || len(all) > 200 {
+		t.Errorf("%d endings are left of 2, among %d steps of 1,000 messages each", len(endings), len(all))
+	}
+}

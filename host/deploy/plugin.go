@@ -147,6 +147,9 @@ func (n notStarted) Digest() string { return n.digest }
 // Close implements host.Runner.
 func (notStarted) Close(context.Context) error { return nil }
 
+// StandsIn tells the host that the plugin is still loading.
+func (notStarted) StandsIn() {}
+
 func digestOf(version *guest.Plugin) string {
 	if version == nil {
 		return ""

@@ -82,14 +82,12 @@ func idKeys(ref *api.AttemptRef) []string {
 	return keys
 }
 
-// succeeded keeps the trace of an attempt that is slow, or that is sampled and has more to show than its step in the trail.
+// succeeded keeps the trace of an attempt that is slow, or that has more to show than its step in the trail and is sampled or a retry.
 func (p *plugin) succeeded(inv *host.Invocation, res *host.Result, isSlow bool) {
 	opt := &p.recorder.opt
-	mayBeSampled := inv.Trace != nil && len(res.Spans)+len(res.Calls)+len(res.Statements)+len(res.Attributes) > 0
-	if opt.Storage == 0 || !isSlow && !mayBeSampled && !opt.KeepAll {
-		return
-	}
-	if !isSlow && !opt.KeepAll && !isSampled(inv) {
+	hasDetails := len(res.Spans)+len(res.Calls)+len(res.Statements)+len(res.Attributes) > 0
+	isWanted := isSlow || opt.KeepAll || hasDetails && (inv.Trace != nil && isSampled(inv) || host.IsRetry(inv.Unit))
+	if opt.Storage == 0 || !isWanted {
 		return
 	}
 	now, budget := time.Now(), &p.sampledBudget
@@ -114,6 +112,11 @@ func (p *plugin) succeeded(inv *host.Invocation, res *host.Result, isSlow bool) 
 	trace, size := traceOf(inv, res, now)
 	a := keptAttempt{RecentAttempt: api.RecentAttempt{Time: api.Time(now), Plugin: p.name, AttemptRef: p.ref(inv), AttemptTrace: trace, Slow: isSlow}}
 	a.keys = append(idKeys(&a.AttemptRef), StepKey(a.MessageID, a.SequenceNumber))
+	for i := range min(len(inv.Unit.Messages), maxMessages) {
+		if m := &inv.Unit.Messages[i]; m.SequenceNumber != a.SequenceNumber {
+			a.keys, size = append(a.keys, IDKey(m.MessageID), StepKey(m.MessageID, m.SequenceNumber)), size+2*keyBytes
+		}
+	}
 	budget.spent += size + attemptOverhead
 	p.pending.attempts, p.pending.attemptBytes = append(p.pending.attempts, a), p.pending.attemptBytes+size+attemptOverhead
 }

@@ -78,8 +78,8 @@ func TestATraceKeepsItsLongestAndFailedSpansWithTheirParents(t *testing.T) {
 		r.Ended(invocation("v", 1), res)
 		kept := s.attempts(FailureLog("q"))[0]
 		got := fmt.Sprint(kept.Attributes, len(kept.Spans), kept.OmittedSpans, kept.Dropped, kept.Spans[:3], kept.Spans[len(kept.Spans)-1])
-		const want = "map[customer:ada ***] 60 4943 7 [{span outer 0 0 0  map[]} {span inner 1 0 0  map[]} {sql SELECT slowly 2 0 0.9  map[]}] " +
-			"{http GET https://shop.example 0 1 0 status 503 map[]}"
+		const want = "map[customer:ada ***] 60 4943 7 [{span outer 0 0 0  map[] 0} {span inner 1 0 0  map[] 0} {sql SELECT slowly 2 0 0.9  map[] 0}] " +
+			"{http GET https://shop.example 0 1 0 status 503 map[] 503}"
 		if got != want {
 			t.Errorf("got  %s\nwant %s", got, want)
 		}

@@ -116,7 +116,8 @@ func traceOf(inv *host.Invocation, res *host.Result, end time.Time) (api.Attempt
 	b.MessageType, b.WorkflowStep = strings.Clone(typeOf(inv.Unit)), head(res.Workflow.Summary(), maxNameBytes)
 	b.Duration, b.Attributes, b.OmittedSpans = end.Sub(b.start).Seconds(), b.attributes(res.Attributes), keepLongest(b.all)
 	wait, _ := inv.Unit.WaitUntil(inv.Start)
-	b.Wait = wait.Seconds()
+	loading, sinceLoad := inv.Load.Within(wait, inv.Start)
+	b.Wait, b.Loading, b.SinceLoad = wait.Seconds(), loading.Seconds(), sinceLoad.Seconds()
 	b.OmittedSpans += res.OmittedStatements
 	if res.Telemetry != nil {
 		b.Dropped = res.Telemetry.Dropped
@@ -149,7 +150,7 @@ func (b *traceBuilder) describe(s *timedSpan) (span api.AttemptSpan) {
 	switch s.kind {
 	case "http":
 		c := &b.res.Calls[s.index]
-		span.Name, span.Error = c.Method+" "+originOf(c)+c.Path, callError(c)
+		span.Name, span.Error, span.HTTPStatus = c.Method+" "+originOf(c)+c.Path, callError(c), c.Status
 	case "sql":
 		c := &b.res.Statements[s.index]
 		if span.Name = strings.Join(strings.Fields(head(c.Text, 4*maxNameBytes)), " "); c.State != "" {

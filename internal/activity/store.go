@@ -37,7 +37,7 @@ func StepKey(messageID string, sequenceNumber int64) string {
 }
 
 // SlowLog and SampledLog have an api.RecentAttempt that did not fail in each entry. They are apart, so that many ordinary attempts cannot evict a
-// slow one. An entry's keys are its StepKey and its IDKeys.
+// slow one. An entry's keys are the StepKeys and IDKeys of its messages.
 func SlowLog(path string) string { return "slow/" + broker.ParsePath(path).Entity }
 
 // SampledLog is described with SlowLog.

@@ -81,6 +81,7 @@ var timeOfDay = map[string]string{
 	"host/deploy/change.go":                            "how long the start of a plugin has taken",
 	"host/deploy/load.go":                              "how long a version takes to compile and start",
 	"host/deploy/startup.go":                           "how long the start of a plugin has taken",
+	"host/load.go":                                     "how long a plugin took to load, for its traces",
 	"host/jobs.go":                                     "how often progress is written",
 	"host/outage.go":                                   "how long a backoff is watched; the broker checks its end",
 	"api/messageinput.go":                              "the time to live of a line that has only expires_at",

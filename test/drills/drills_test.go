@@ -131,6 +131,19 @@ plugins: [{name: shop, queue: orders, SHOP, top: 1}, {name: stock, queue: stock,
 	alerts: []string{"ParleyRequestsUnanswered"},
 	repair: endUnanswered,
 }, {
+	name: "a schedule is stuck behind a run", section: "A schedule skips its runs",
+	config: `
+queues: [{name: orders, jobs: {}, retry: {initial: 1h, max: 1h}}]
+schedules: [{name: sync, cron: "@every 10s", queue: orders, overlap: skip}]
+plugins: [{name: orders, queue: orders, PUSH}]`,
+	cause:  func(s *site) { s.apiStatus.Store(http.StatusInternalServerError) },
+	says:   `Schedule sync skips its runs. It has skipped \d+ in a row, because its run sync@\d+ on orders is unfinished`,
+	alerts: []string{"ParleyScheduleBlocked"},
+	repair: func(s *site) {
+		repairAPI(s)
+		s.follow("job cancel orders " + s.find(`job cancel orders (sync@\d+)`, s.advice))
+	},
+}, {
 	name: "a service stops replying", section: "A conversation gets no reply", config: services,
 	cause: func(s *site) {
 		answered, err := s.broker.Endpoint(s.Context(), s.ask(toStock, broker.Outgoing{}))

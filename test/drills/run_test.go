@@ -169,6 +169,7 @@ func TestEveryAlertAndEverySectionOfTheRunbookHasADrill(t *testing.T) {
 		"An audit fails":                   true, // only the audit finds it, and the runbook's page test causes and repairs it
 		"The diagnosis is incomplete":      true, // it takes millions of conversations, so package admin tests it
 		"A plugin leaks or floods the log": true, // by TestCarelessNeighbours
+		"ParleyRareJobFailed":              true, // it begins after five quiet minutes, so package server tests it with a clock that it moves
 		"Timers are late":                  true, // a symptom of "Redis rejects writes", whose drill raises its alert
 		"Redis has lost a deploy":          true, // it has no alert, so package server tests it
 	}

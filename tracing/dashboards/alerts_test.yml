@@ -633,8 +633,7 @@ tests:
   - name: ParleyRateLimitBacklog fires
     interval: 1m
     input_series:
-      - {series: 'parley_queue_messages{service_namespace="shop",messaging_destination_name="orders",parley_state="ready"}', values: '600x30'}
-      - {series: 'parley_queue_rate_limit{service_namespace="shop",messaging_destination_name="orders"}', values: '0.5x30'}
+      - {series: 'parley_queue_rate_limit_backlog_seconds{service_namespace="shop",messaging_destination_name="orders"}', values: '1200x30'}
     alert_rule_test:
       - eval_time: 30m
         alertname: ParleyRateLimitBacklog
@@ -646,8 +645,7 @@ tests:
   - name: "ParleyRateLimitBacklog is silent: it drains in ten minutes"
     interval: 1m
     input_series:
-      - {series: 'parley_queue_messages{service_namespace="shop",messaging_destination_name="orders",parley_state="ready"}', values: '300x30'}
-      - {series: 'parley_queue_rate_limit{service_namespace="shop",messaging_destination_name="orders"}', values: '0.5x30'}
+      - {series: 'parley_queue_rate_limit_backlog_seconds{service_namespace="shop",messaging_destination_name="orders"}', values: '600x30'}
     alert_rule_test:
       - {eval_time: 30m, alertname: ParleyRateLimitBacklog, exp_alerts: []}
   - name: ParleyJobsFail fires
@@ -902,3 +900,67 @@ tests:
       - {series: 'parley_queue_jobs{service_namespace="shop",messaging_destination_name="orders",parley_state="waiting"}', values: '0+19x30'}
     alert_rule_test:
       - {eval_time: 30m, alertname: ParleyJobsFail, exp_alerts: []}
+  - name: "ParleyRareJobFailed fires"
+    interval: 1m
+    input_series:
+      - {series: 'parley_queue_jobs_last_failed{service_namespace="shop",messaging_destination_name="orders"}', values: '0x9 1x20'}
+    alert_rule_test:
+      - eval_time: 30m
+        alertname: ParleyRareJobFailed
+        exp_alerts:
+          - exp_labels: {service_namespace: shop, messaging_destination_name: "orders", severity: warning}
+            exp_annotations:
+              summary: "The latest workflow of queue orders has failed, and none has completed since"
+              runbook: docs/operations/runbook.md#jobs-or-workflow-steps-fail
+  - name: "ParleyRareJobFailed is silent: a rerun has completed"
+    interval: 1m
+    input_series:
+      - {series: 'parley_queue_jobs_last_failed{service_namespace="shop",messaging_destination_name="orders"}', values: '1x19 0x10'}
+    alert_rule_test:
+      - {eval_time: 30m, alertname: ParleyRareJobFailed, exp_alerts: []}
+  - name: "ParleyScheduleBlocked fires"
+    interval: 1m
+    input_series:
+      - {series: 'parley_schedule_blocked{service_namespace="shop",messaging_destination_name="orders"}', values: '0x9 1x20'}
+    alert_rule_test:
+      - eval_time: 30m
+        alertname: ParleyScheduleBlocked
+        exp_alerts:
+          - exp_labels: {service_namespace: shop, messaging_destination_name: "orders", severity: warning}
+            exp_annotations:
+              summary: "A schedule of queue orders skips run after run, because an earlier one is unfinished"
+              runbook: docs/operations/runbook.md#a-schedule-skips-its-runs
+  - name: "ParleyScheduleBlocked is silent: a run has taken five minutes"
+    interval: 1m
+    input_series:
+      - {series: 'parley_schedule_blocked{service_namespace="shop",messaging_destination_name="orders"}', values: '0x24 1x5'}
+    alert_rule_test:
+      - {eval_time: 30m, alertname: ParleyScheduleBlocked, exp_alerts: []}
+  - name: "ParleyTimersLate fires for a template of which one plugin is off"
+    interval: 1m
+    input_series:
+      - {series: 'parley_queue_off{service_namespace="shop",messaging_destination_name="tenant-*"}', values: '1x30'}
+      - {series: 'parley_queue_timers{service_namespace="shop",messaging_destination_name="tenant-*",parley_state="late"}', values: '2x30'}
+    alert_rule_test:
+      - eval_time: 30m
+        alertname: ParleyTimersLate
+        exp_alerts:
+          - exp_labels: {service_namespace: shop, messaging_destination_name: "tenant-*", severity: warning}
+            exp_annotations:
+              summary: "2 timers or scheduled messages of queue tenant-* are late: no host keeps house"
+              runbook: docs/operations/runbook.md#timers-are-late
+  - name: "ParleyNobodyReceives fires for a template of which one plugin is off"
+    interval: 1m
+    input_series:
+      - {series: 'parley_queue_off{service_namespace="shop",messaging_destination_name="tenant-*"}', values: '1x30'}
+      - {series: 'parley_queue_messages{service_namespace="shop",messaging_destination_name="tenant-*",parley_state="ready"}', values: '2x30'}
+      - {series: 'parley_queue_messages{service_namespace="shop",messaging_destination_name="tenant-*",parley_state="locked"}', values: '0x30'}
+      - {series: 'parley_queue_readers{service_namespace="shop",messaging_destination_name="tenant-*"}', values: '0x30'}
+    alert_rule_test:
+      - eval_time: 30m
+        alertname: ParleyNobodyReceives
+        exp_alerts:
+          - exp_labels: {service_namespace: shop, messaging_destination_name: "tenant-*", severity: critical}
+            exp_annotations:
+              summary: "Messages wait on queue tenant-*, and no reader is open"
+              runbook: docs/operations/runbook.md#messages-are-not-consumed

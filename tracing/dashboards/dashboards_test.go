@@ -82,7 +82,7 @@ func TestAlarmsLeadSomewhere(t *testing.T) {
 type board struct {
 	Title      string
 	Templating struct {
-		List []struct{ Name, Definition string }
+		List []variable
 	}
 	Panels []struct {
 		Title   string

@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"encoding/json"
 	"fmt"
+	"math"
 	"net/http"
 	"net/http/httptest"
 	"net/url"
@@ -11,6 +12,8 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
+	"strconv"
 	"strings"
 	"sync/atomic"
 	"syscall"
@@ -51,9 +54,6 @@ plugins:
   - {name: outage, queue: outage, push: {url: "http://%s"}}
 `
 
-// chosen puts in what Grafana puts in for the variables.
-var chosen = strings.NewReplacer("$__rate_interval_ms", "30000", "$__rate_interval", "30s", "$namespace", "default", "$queue", ".*", "$plugin", ".*")
-
 // TestEveryQueryReturnsData runs each query of the dashboards, and what each alarm compares, against a Prometheus that scrapes a host under load.
 func TestEveryQueryReturnsData(t *testing.T) {
 	tier.Slow(t)
@@ -68,17 +68,15 @@ func TestEveryQueryReturnsData(t *testing.T) {
 	_ = rejected.Body.Close()
 	load(t, redis.URL())
 	p := startPrometheus(t, read(t, "alerts.yml"), page)
-	queries := map[string]string{}
+	redistest.Eventually(t, "a scrape", func() bool { return p.returns("parley_readers and on () parley_queue_off") })
+	queries := map[string][]string{} // each with every choice of its variables
 	for _, b := range boards(t) {
-		for _, v := range b.Templating.List {
-			if m := regexp.MustCompile(`^label_values\((.*), (\w+)\)$`).FindStringSubmatch(v.Definition); m != nil {
-				redistest.Eventually(t, b.Title+" to have values of "+v.Name, func() bool { return p.hasLabel(chosen.Replace(m[1]), m[2]) })
-			}
-		}
-		for _, panel := range b.Panels {
-			for i, target := range panel.Targets {
-				if target.Datasource.Type == "prometheus" {
-					queries[fmt.Sprintf("%s, %s, %d", b.Title, panel.Title, i+1)] = target.Expr
+		for _, chosen := range p.choices(b) {
+			for _, panel := range b.Panels {
+				for i, target := range panel.Targets {
+					if name := fmt.Sprintf("%s, %s, %d", b.Title, panel.Title, i+1); target.Datasource.Type == "prometheus" {
+						queries[name] = append(queries[name], chosen.fill(target.Expr, 30*time.Second))
+					}
 				}
 			}
 		}
@@ -88,12 +86,11 @@ func TestEveryQueryReturnsData(t *testing.T) {
 	}
 	for _, rule := range p.rules() {
 		for i, part := range compared(rule.Query) {
-			queries[fmt.Sprintf("%s, part %d", rule.Name, i+1)] = part
+			queries[fmt.Sprintf("%s, part %d", rule.Name, i+1)] = []string{part}
 		}
 	}
-	for name, query := range queries {
-		query = chosen.Replace(query)
-		redistest.Eventually(t, name+" to return data: "+query, func() bool { return p.returns(query) })
+	for name, variants := range queries {
+		redistest.Eventually(t, name+" to return data: "+variants[0], func() bool { return slices.ContainsFunc(variants, p.returns) })
 	}
 	if p.returns("parley_nothing") {
 		t.Error("any query returns data")
@@ -301,12 +298,19 @@ func (p prometheus) returns(query string) bool {
 	return false
 }
 
-// hasLabel reports whether series that a selector finds have a label.
-func (p prometheus) hasLabel(series, label string) bool {
+// sumAt adds up the results of a query at a moment that are numbers.
+func (p prometheus) sumAt(query string, at time.Time) (sum float64) {
 	p.t.Helper()
-	var values []string
-	p.get("label/"+label+"/values?match[]="+url.QueryEscape(series), &values)
-	return len(values) > 0
+	var data struct {
+		Result []struct{ Value [2]any }
+	}
+	p.get(fmt.Sprintf("query?time=%.3f&query=%s", float64(at.UnixMilli())/1000, url.QueryEscape(query)), &data)
+	for _, r := range data.Result {
+		if value, _ := strconv.ParseFloat(r.Value[1].(string), 64); !math.IsNaN(value) {
+			sum += value
+		}
+	}
+	return sum
 }
 
 // rule is an alarm as the server has read it.

@@ -91,3 +91,24 @@ plugins:
 		t.Error("the step whose failure was caught has lost its status")
 	}
 }
+
+func TestAnUnsampledMessageThatFailsTwiceHasAllThreeAttempts(t *testing.T) {
+	t.Setenv("OTEL_TRACES_SAMPLER", "parentbased_traceidratio")
+	t.Setenv("OTEL_TRACES_SAMPLER_ARG", "0")
+	s := start(t, `
+queues: [{name: plain, retry: {initial: 0s}}, {name: jobs, jobs: {}, retry: {initial: 0s}}]
+plugins: [{name: plain, source: ACTS, queue: plain}, {name: jobs, source: ACTS, queue: jobs}]
+`)
+	for _, body := range []string{"commit", "twice commit"} {
+		s.parley("send", "plain", "--body", body)
+		s.parley("job", "start", "jobs", "--body", body)
+	}
+	var all string
+	defer func() { t.Log(all) }()
+	s.eventually("the three attempts at each, and not the message that has committed at once", func() bool {
+		all = strings.Join(s.trees(), "\n")
+		return !slices.ContainsFunc([]string{"plain", "jobs"}, func(queue string) bool {
+			return strings.Count(all, "process "+queue+": rolled_back") != 2 || strings.Count(all, "process "+queue+": committed") != 1
+		})
+	})
+}

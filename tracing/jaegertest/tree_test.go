@@ -89,7 +89,7 @@ func write(b *strings.Builder, spans []span, names map[string]string, parent, in
 	for i := range spans {
 		at := ""
 		for _, r := range spans[i].References {
-			if r.RefType == "CHILD_OF" {
+			if r.RefType == "CHILD_OF" && names[r.SpanID] != "" { // an unsampled parent is missing
 				at = r.SpanID
 			}
 		}

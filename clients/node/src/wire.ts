@@ -13,6 +13,7 @@ export interface AttemptSpan {
   attributes?: Record<string, string>;
   depth: number;
   duration_seconds: number;
+  http_status?: number;
   last_error?: string;
   offset_seconds: number;
   span_kind: "span" | "http" | "sql" | (string & {});
@@ -221,6 +222,7 @@ export interface PluginFailure {
   duration_seconds?: number;
   host: string;
   is_truncated: boolean;
+  load_seconds?: number;
   message_id?: string;
   message_type?: string;
   omitted_spans?: number;
@@ -230,6 +232,7 @@ export interface PluginFailure {
   reason: string;
   sequence_number?: number;
   sha256?: string;
+  since_load_seconds?: number;
   spans?: Array<AttemptSpan> | null;
   stack_trace: string;
   text: string;

@@ -109,7 +109,7 @@ autoscaling:
   minReplicas: 2  # At least 1, because the hosts export the backlog.
   maxReplicas: 10
   backlogPerReplica: 1000
-  queues: []  # Default: the queues of the config's plugins.
+  queues: []  # Default: the queues of the config's plugins, and its templates, such as tenant-*.
   authenticationRef: {}  # A KEDA TriggerAuthentication for Prometheus: {name: prometheus}.
   authModes: ""          # Its kinds, such as bearer.
 

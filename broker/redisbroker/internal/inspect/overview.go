@@ -124,7 +124,7 @@ func (qs *Queues) readOverview(ctx context.Context, name string, a conn.AnswerOf
 
 // parseOverview reads a reply of overview; ok is false when there is no such queue.
 func parseOverview(f []string, known *catalog.Known) (q broker.QueueInfo, ok bool) {
-	if len(f) < 39 {
+	if len(f) < 40 {
 		return q, false
 	}
 	q.At, q.Oldest, q.Readers, q.Open, q.Ended = record.Time(f[0]), record.Time(f[2]), int(record.Int(f[3])), record.Int(f[4]), record.Int(f[5])
@@ -148,7 +148,12 @@ func parseOverview(f []string, known *catalog.Known) (q broker.QueueInfo, ok boo
 	for reason, target := range record.EachHold(f[38]) {
 		q.Holds = append(q.Holds, broker.Hold{Reason: reason, Target: cmp.Or(known.QueueBehind(target), record.Unescape(target))})
 	}
-	for t := range slices.Chunk(f[39:], 3) {
+	for line := range strings.SplitSeq(f[39], "\n") {
+		if s := strings.Split(line, "|"); len(s) == 4 {
+			q.Skipping = append(q.Skipping, broker.SkippingSchedule{Name: record.Unescape(s[0]), Skipped: record.Int(s[1]), Last: record.Time(s[2]), SequenceNumber: record.Int(s[3])})
+		}
+	}
+	for t := range slices.Chunk(f[40:], 3) {
 		i := broker.TransmitInfo{Target: record.Unescape(t[0]), Waiting: record.Int(t[2])}
 		i.NextTry, i.Status = record.ParseTransmission(t[1])
 		q.Transmit = append(q.Transmit, i)

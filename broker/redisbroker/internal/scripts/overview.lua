@@ -8,7 +8,8 @@
 --   how many workflows wait, and when one last failed; since when a message has waited for a worker (ms, '' when none does);
 --   how many suspects of a crash wait to be admitted; the bytes that count towards max_size, 0 without one;
 --   how many messages have expired without a dead letter, and when one last was unconsumed (see count_dropped); the numbers of a stalled and a snoozed message (see postpone);
---   1 if it has conversations, and none awaits a reply, '' if some may; its holds (see lazy/holdback.lua); then for each target of transmissions: its name, its record in txs, how many wait.
+--   1 if it has conversations, and none awaits a reply, '' if some may; its holds (see lazy/holdback.lua); see skipping_schedules;
+--   then for each target of transmissions: its name, its record in txs, how many wait.
 local call, P = redis.call, string.sub(KEYS[1], 1, -5)
 local SUB = {'ready', 'locked', 'retrying'}
 local FIELDS_IN_REPLY = 15
@@ -72,6 +73,19 @@ local function stalled_number(field)
   return tonumber(valid_until) > tonumber(now) and number or ''
 end
 
+-- skipping_schedules returns a line for each schedule that has skipped several runs in a row, and is not paused:
+-- name|how many|the planned time of its last run|the sequence number of that.
+local SEVERAL_SKIPS, MOST_SCHEDULES = 3, 10
+local function skipping_schedules(key)
+  local found, lines = call('ZREVRANGEBYSCORE', key, '+inf', SEVERAL_SKIPS, 'WITHSCORES', 'LIMIT', '0', MOST_SCHEDULES), {}
+  for i = 1, #found, 2 do
+    local kind, name = string.match(found[i], '^(%a+)|(.*)$')
+    local last_run = call('ZSCORE', P .. kind, name) and call('HGET', P .. kind .. 'l', name)
+    if last_run then lines[#lines + 1] = table.concat({name, found[i + 1], last_run, call('HGET', P .. kind .. 's', name) or ''}, '|') end
+  end
+  return table.concat(lines, '\n')
+end
+
 local open_count, slots = call('HLEN', P .. 'cv'), 0
 local readers = call('HGETALL', P .. 'sl')
 for i = 2, #readers, 2 do slots = slots + tonumber(readers[i]) end
@@ -84,9 +98,10 @@ for _, sub in ipairs({'d:', 't:'}) do
 end
 
 -- Most queues have none of these keys, and commands are most of this script's cost.
-local blocked_key, waiting_key, targets_key = P .. 'blocked', P .. JOB_KEY.index .. JOB_INDEX.waiting, P .. 'txs'
-local blocked_tasks, waiting_workflows, targets = '', '0', {}
-if call('EXISTS', blocked_key, waiting_key, targets_key) > 0 then
+local blocked_key, waiting_key, targets_key, skips_key = P .. 'blocked', P .. JOB_KEY.index .. JOB_INDEX.waiting, P .. 'txs', P .. 'skips'
+local blocked_tasks, waiting_workflows, targets, skipping = '', '0', {}, ''
+if call('EXISTS', blocked_key, waiting_key, targets_key, skips_key) > 0 then
+  skipping = skipping_schedules(skips_key)
   local blocked, lines = call('HGETALL', blocked_key), {}
   for i = 1, #blocked, 2 do lines[#lines + 1] = blocked[i] .. '|' .. blocked[i + 1] end
   table.sort(lines)
@@ -113,6 +128,7 @@ out[#out + 1] = stalled_number(stalled)
 out[#out + 1] = stalled_number(snoozed)
 out[#out + 1] = awaits_no_reply(open_count) and '1' or ''
 out[#out + 1] = held and string.match(held, '[^|]*$') or ''
+out[#out + 1] = skipping
 for i = 1, #targets, 2 do
   out[#out + 1] = targets[i]
   out[#out + 1] = targets[i + 1]

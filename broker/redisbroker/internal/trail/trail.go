@@ -29,10 +29,28 @@ func New(conn *conn.Client, dir *catalog.Directory) *Trail { return &Trail{conn:
 
 func (t *Trail) key(queue string) string { return t.conn.Keys().Prefix(queue) + "trail" }
 
-// failuresKey names a stream with copies of the failed steps, which commits would evict from the trail within seconds.
+// failuresKey names a stream with the steps of messages that have failed, which commits would evict from the trail within seconds.
 func (t *Trail) failuresKey(queue string) string { return t.conn.Keys().Prefix(queue) + "failures" }
 
 func isFailure(s *broker.Step) bool { return s.Reason != "" }
+
+func isRetry(s *broker.Step) bool {
+	return s.Attempt > 1 || s.Resubmitted != 0 || slices.ContainsFunc(s.Batch, func(m broker.BatchedMessage) bool { return m.Resubmitted != 0 })
+}
+
+// streamsOf returns where a step is kept. Only a failure is in both streams, because readers of release 0.9 would show any other copy twice.
+func (t *Trail) streamsOf(queue string, s *broker.Step) []string {
+	switch {
+	case isFailure(s):
+		return []string{t.key(queue), t.failuresKey(queue)}
+	case isRetry(s):
+		return []string{t.failuresKey(queue)}
+	}
+	return []string{t.key(queue)}
+}
+
+// batchedPerStep is how many messages of a batch take about as many bytes as a step.
+const batchedPerStep = 8
 
 // home returns the queue that stores a step: the parent of a sub-queue, or the queue of a conversation's handle.
 func (t *Trail) home(ctx context.Context, path string) (string, error) {
@@ -74,16 +92,13 @@ func (t *Trail) KeepSteps(ctx context.Context, steps []broker.Step) error {
 			if err != nil {
 				return err
 			}
-			add := redis.XAddArgs{Stream: t.key(queue), Approx: true, Values: []any{"step", text}}
+			add := redis.XAddArgs{Approx: true, Values: []any{"step", text}}
 			if byAge {
 				add.MinID = strconv.FormatInt(steps[i].At.Add(-broker.KeptFor).UnixMilli(), 10)
 			} else {
-				add.MaxLen = broker.KeptSteps
+				add.MaxLen = max(broker.KeptSteps/int64(1+len(steps[i].Batch)/batchedPerStep), 1)
 			}
-			pipe.XAdd(ctx, &add)
-			written[add.Stream] = true
-			if isFailure(&steps[i]) {
-				add.Stream = t.failuresKey(queue)
+			for _, add.Stream = range t.streamsOf(queue, &steps[i]) {
 				pipe.XAdd(ctx, &add)
 				written[add.Stream] = true
 			}
@@ -108,7 +123,7 @@ func (t *Trail) Steps(ctx context.Context, since time.Time, yield func(*broker.S
 	there := make([]*redis.IntCmd, len(queues))
 	_, err = t.conn.Redis().Pipelined(ctx, func(pipe redis.Pipeliner) error {
 		for i, queue := range queues {
-			there[i] = pipe.Exists(ctx, t.key(queue))
+			there[i] = pipe.Exists(ctx, t.key(queue), t.failuresKey(queue))
 		}
 		return nil
 	})

@@ -2,6 +2,7 @@ package monitorcmd
 
 import (
 	"fmt"
+	"strconv"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -22,11 +23,11 @@ func (g commands) trace() *cobra.Command {
 		Long: `Trace a message: its attempts, the messages its handlers sent and their outcomes, and its current location, with the
 command to act on it. WAITED is the time in the queue before an attempt, without delays and backoffs.
 
-Attempts that did not commit are kept for 24 hours, about 10,000 per queue. Committed attempts and sends are kept only
-if their trace is sampled, which requires a collector or OTEL_TRACES_SAMPLER=always_on on hosts and senders. Slow
-attempts are kept too, and under dev all are. A plugin's attempt shows its HTTP calls, SQL and own spans. A waiting or
-dead-lettered message is found, with its last ten failures, if it is among the oldest or newest 2,000 of its queue.
---queue searches one queue in full.`,
+Attempts that did not commit, and all later ones at their messages, are kept for 24 hours, about 10,000 per queue. Other
+commits and sends are kept only if their trace is sampled, which requires a collector or OTEL_TRACES_SAMPLER=always_on
+on hosts and senders. Slow attempts are kept too, and under dev all are. A plugin's attempt shows its HTTP calls, SQL
+and own spans. A waiting or dead-lettered message is found, with its last ten failures, if it is among the oldest or
+newest 2,000 of its queue. --queue searches one queue in full.`,
 		Args: cmdutil.Exactly("MESSAGE_ID|TRACE_ID"),
 		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, args []string) error {
 			steps, err := c.Admin.Trace(cmd.Context(), api.TraceRequest{ID: args[0], Queue: queue})
@@ -39,7 +40,7 @@ dead-lettered message is found, with its last ten failures, if it is among the o
 				if step.Failure != nil {
 					failures = append(failures, *step.Failure)
 				}
-				p.Row(step, branch(steps, i)+summary(steps, i), step.Time.Time(), waited(&step), step.Outcome+step.Status, step.Text, step.Command)
+				p.Row(step, branch(steps, i)+summary(steps, i), step.Time.Time(), waited(&step), outcome(&step), step.Text, step.Command)
 			}
 			if err := p.End(""); err != nil || p.JSON {
 				return err
@@ -49,6 +50,13 @@ dead-lettered message is found, with its last ten failures, if it is among the o
 	}
 	cmd.Flags().StringVar(&queue, "queue", "", "search only this queue for a waiting or dead-lettered message, but all of it")
 	return cmd
+}
+
+func outcome(step *api.TraceStep) string {
+	if step.Span != nil && step.Span.HTTPStatus != 0 {
+		return strconv.Itoa(step.Span.HTTPStatus)
+	}
+	return step.Outcome + step.Status
 }
 
 func waited(step *api.TraceStep) string {

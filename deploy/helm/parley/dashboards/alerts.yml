@@ -1,5 +1,6 @@
 # Alarms for Prometheus: name this file under rule_files in prometheus.yml. What to do about each stands in docs/operations/runbook.md, in the section that its runbook
 # names. Every host shows the same of a queue, so the rules take the greatest value. Change the numbers to what your queues can bear.
+# The name of a template ends in a star. Its series leave out the waits of a plugin that is off, so one such plugin must not silence a rule.
 groups:
   - name: parley
     rules:
@@ -97,7 +98,7 @@ groups:
         expr: |
           max by (service_namespace, messaging_destination_name) (queue:parley_queue_messages_age_seconds:held) > 900
           unless
-          max by (service_namespace, messaging_destination_name) (queue:parley_queue_off:held) > 0
+          max by (service_namespace, messaging_destination_name) (queue:parley_queue_off:held{messaging_destination_name!~".*[*]"}) > 0
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -113,7 +114,7 @@ groups:
           unless
           max by (service_namespace, messaging_destination_name) (queue:parley_queue_messages_age_seconds:held) == 0
           unless
-          max by (service_namespace, messaging_destination_name) (queue:parley_queue_off:held) > 0
+          max by (service_namespace, messaging_destination_name) (queue:parley_queue_off:held{messaging_destination_name!~".*[*]"}) > 0
         for: 10m
         labels: {severity: critical}
         annotations:
@@ -149,7 +150,7 @@ groups:
         expr: |
           max by (service_namespace, messaging_destination_name) (queue:parley_queue_timers:held{parley_state="late"}) > 0
           unless
-          max by (service_namespace, messaging_destination_name) (queue:parley_queue_off:held) > 0
+          max by (service_namespace, messaging_destination_name) (queue:parley_queue_off:held{messaging_destination_name!~".*[*]"}) > 0
         for: 1m
         labels: {severity: warning}
         annotations:
@@ -236,10 +237,7 @@ groups:
           summary: "{{ $value | humanizePercentage }} of the calls of plugin {{ $labels.parley_plugin }} to {{ $labels.server_address }} get a 5xx or no response"
           runbook: docs/operations/runbook.md#http-calls-fail
       - alert: ParleyRateLimitBacklog
-        expr: |
-          max by (service_namespace, messaging_destination_name) (queue:parley_queue_messages:held{parley_state="ready"})
-          /
-          max by (service_namespace, messaging_destination_name) (parley_queue_rate_limit) > 900
+        expr: max by (service_namespace, messaging_destination_name) (parley_queue_rate_limit_backlog_seconds) > 900
         for: 10m
         labels: {severity: warning}
         annotations:
@@ -263,6 +261,20 @@ groups:
         annotations:
           summary: "{{ $value | humanizePercentage }} of the jobs of queue {{ $labels.messaging_destination_name }} fail"
           runbook: docs/operations/runbook.md#jobs-or-workflow-steps-fail
+      - alert: ParleyRareJobFailed
+        expr: max by (service_namespace, messaging_destination_name) (max_over_time(parley_queue_jobs_last_failed[2m])) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "The latest workflow of queue {{ $labels.messaging_destination_name }} has failed, and none has completed since"
+          runbook: docs/operations/runbook.md#jobs-or-workflow-steps-fail
+      - alert: ParleyScheduleBlocked
+        expr: max by (service_namespace, messaging_destination_name) (max_over_time(parley_schedule_blocked[2m])) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "A schedule of queue {{ $labels.messaging_destination_name }} skips run after run, because an earlier one is unfinished"
+          runbook: docs/operations/runbook.md#a-schedule-skips-its-runs
       - alert: ParleyReloadFailed
         expr: max by (service_namespace, instance) (parley_reload_failed) > 0
         for: 5m

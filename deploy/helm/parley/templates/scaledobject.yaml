@@ -18,19 +18,25 @@
       {{- $queues = append $queues .queue }}
     {{- end }}
   {{- end }}
+  {{- range (include "parley.merged" $ | fromJson).plugin_templates }}
+    {{- if ne (toString .max_queue_readers) "0" }}
+      {{- $queues = append $queues .name }}
+    {{- end }}
+  {{- end }}
 {{- end }}
 {{- if not $queues }}
-{{- fail "config has no plugin whose queue could be scaled on; set autoscaling.queues" }}
+{{- fail "config has no plugin or template whose queue could be scaled on; set autoscaling.queues" }}
 {{- end }}
 {{- $patterns := list }}
 {{- range $queues }}
   {{- $patterns = append $patterns (regexReplaceAll "(?i)/subscriptions/([^/]+)$" . "/Subscriptions/${1}" | regexQuoteMeta) }}
 {{- end }}
-{{- $series := printf "service_namespace=%q,messaging_destination_name=~%q" (include "parley.namespace" $) (join "|" $patterns) }}
+{{- $hosts := printf "service_namespace=%q" (include "parley.namespace" $) }}
 {{- if $.Values.serviceMonitor.enabled }}
   {{- /* Another release, on another Redis, may have the same Parley namespace. */}}
-  {{- $series = printf "namespace=%q,service=\"%s-metrics\",%s" $.Release.Namespace (include "parley.name" $) $series }}
-{{- end -}}
+  {{- $hosts = printf "namespace=%q,service=\"%s-metrics\",%s" $.Release.Namespace (include "parley.name" $) $hosts }}
+{{- end }}
+{{- $series := printf "%s,messaging_destination_name=~%q" $hosts (join "|" $patterns) -}}
 
 apiVersion: keda.sh/v1alpha1
 kind: ScaledObject
@@ -50,13 +56,19 @@ spec:
         {{- with .authModes }}
         authModes: {{ quote . }}
         {{- end }}
-        {{- /* Every host exports the same counts, hence max. A queue that is off counts as empty. */}}
+        {{- /* Every host exports the same counts, hence max. A queue that is off counts as empty. A template, whose name ends in a star,
+        leaves out its stopped plugins by itself, and has no series before its first plugin. */}}
         query: |-
           sum(
             max by (messaging_destination_name, parley_state) (parley_queue_messages{ {{- $series }},parley_state=~"ready|locked"})
-            * on (messaging_destination_name) group_left ()
-            (1 - max by (messaging_destination_name) (parley_queue_off{ {{- $series -}} }))
+            unless on (messaging_destination_name)
+            parley_queue_off{ {{- $series }},messaging_destination_name!~".*[*]"} == 1
           )
+          {{- if contains "*" (join "" $queues) }}
+          or 0 * max(parley_hosts{ {{- $hosts -}} })
+          {{- else }}
+          or 0 * max(parley_queue_off{ {{- $series -}} })
+          {{- end }}
       {{- with .authenticationRef }}
       authenticationRef: {{ toJson . }}
       {{- end }}

@@ -23,6 +23,8 @@ type waterfallRow struct {
 	Waited           time.Duration // in the queue, to the resolution of Redis's clock; its bar ends at X
 	WaitX, WaitWidth float64
 
+	Ending string // of the one message of a send in the top row
+
 	start, end time.Time
 }
 
@@ -53,8 +55,8 @@ type Waterfall struct {
 func NewWaterfall(steps []api.TraceStep) (p Waterfall) {
 	p.More = max(len(steps)-maxTraceRows, 0)
 	var end time.Time
-	for _, s := range steps[:len(steps)-p.More] {
-		row := waterfallRow{TraceStep: s, Indent: make([]struct{}, min(s.Depth, 12)), Class: barClass(&s), Waited: time.Duration(s.Wait * float64(time.Second)).Round(time.Millisecond)}
+	for _, s := range withPauses(steps[:len(steps)-p.More]) {
+		row := waterfallRow{TraceStep: s, Indent: make([]struct{}, min(s.Depth, 12)), Class: barClass(&s), Waited: fromSeconds(s.Wait).Round(time.Millisecond)}
 		if at := s.Time.Time(); !at.IsZero() {
 			row.start, row.end = at.Add(-s.Duration), at
 			p.Start, end = earlier(p.Start, row.start.Add(-row.Waited)), slices.MaxFunc([]time.Time{end, at}, time.Time.Compare)
@@ -65,6 +67,7 @@ func NewWaterfall(steps []api.TraceStep) (p Waterfall) {
 		}
 	}
 	p.Duration = end.Sub(p.Start)
+	p.endTopRow()
 	for i := range p.Rows {
 		row := &p.Rows[i]
 		if row.Step == "message" {
@@ -79,6 +82,57 @@ func NewWaterfall(steps []api.TraceStep) (p Waterfall) {
 	}
 	return p
 }
+
+// endTopRow gives a send the outcome of its message, unless it has sent several.
+func (p *Waterfall) endTopRow() {
+	var endings []string
+	for i := 1; i < len(p.Rows) && p.Rows[i].Depth > 0; i++ {
+		if row := &p.Rows[i]; row.Depth == 1 && row.Step == "message" {
+			endings = append(endings, row.Outcome+row.Status)
+		}
+	}
+	if len(endings) == 1 {
+		p.Rows[0].Ending = endings[0]
+	}
+}
+
+// The steps that only a waterfall has.
+const (
+	stepBackoff = "backoff"
+	stepLoad    = "load"
+)
+
+// minBackoff hides the gap that the delay of Redis's replies leaves before an immediate retry.
+const minBackoff = 50 * time.Millisecond
+
+// withPauses adds a step before each attempt for the backoff that it followed, and for the load of its plugin that it waited for.
+func withPauses(steps []api.TraceStep) (all []api.TraceStep) {
+	type message struct {
+		queue, id string
+		number    int64
+	}
+	previous := map[message]api.TraceStep{}
+	for _, s := range steps {
+		if s.Step != broker.StepAttempt {
+			all = append(all, s)
+			continue
+		}
+		m, start := message{s.Queue, s.ID, s.Number}, s.Time.Time().Add(-s.Duration)
+		before, deliverable := previous[m], start.Add(-fromSeconds(s.Wait))
+		hasBackedOff := before.Outcome == "rolled_back" || before.Outcome == "postponed" || before.Outcome == "refused"
+		if pause := deliverable.Sub(before.Time.Time()); hasBackedOff && s.Delivery == before.Delivery+1 && pause >= minBackoff {
+			all = append(all, api.TraceStep{Depth: s.Depth, Step: stepBackoff, Summary: "backoff", Time: api.Time(deliverable), Duration: pause})
+		}
+		if s.Loading > 0 {
+			loaded := api.Time(start.Add(-fromSeconds(s.SinceLoad)))
+			all = append(all, api.TraceStep{Depth: s.Depth, Step: stepLoad, Summary: "loading the plugin", Time: loaded, Duration: fromSeconds(s.Loading)})
+		}
+		previous[m], all = s, append(all, s)
+	}
+	return all
+}
+
+func fromSeconds(seconds float64) time.Duration { return time.Duration(seconds * float64(time.Second)) }
 
 // spanChildren stretches the bar of the message in row i from its send to its last attempt.
 func (p *Waterfall) spanChildren(i int) {
@@ -109,6 +163,8 @@ func barClass(s *api.TraceStep) string {
 	switch {
 	case s.Step == "message":
 		return "series-muted lifetime"
+	case s.Step == stepBackoff, s.Step == stepLoad:
+		return "series-muted"
 	case s.Span != nil && s.Span.Error != "":
 		return "series-bad"
 	case s.Step != broker.StepAttempt:

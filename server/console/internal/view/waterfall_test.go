@@ -1,7 +1,9 @@
 package view
 
 import (
+	"fmt"
 	"math"
+	"slices"
 	"testing"
 	"time"
 
@@ -18,5 +20,23 @@ func TestAWaitIsDrawnBeforeItsAttempt(t *testing.T) {
 	}
 	if attempt.WaitX != 0 || math.Abs(attempt.WaitWidth-attempt.X) > 0.01 {
 		t.Errorf("the wait is drawn from %v for %v, and the attempt from %v", attempt.WaitX, attempt.WaitWidth, attempt.X)
+	}
+}
+
+func TestAWaterfallHasItsOutcomeOnTopAndBarsForALoadAndABackoff(t *testing.T) {
+	at := func(second int64) api.Time { return api.Time(time.Unix(100+second, 0)) }
+	attempt := func(n int, ends int64, outcome string) api.TraceStep {
+		return api.TraceStep{Depth: 2, Step: broker.StepAttempt, Delivery: n, Time: at(ends), Duration: time.Second, Outcome: outcome}
+	}
+	cold, late, immediate := attempt(1, 4, "rolled_back"), attempt(2, 11, "rolled_back"), attempt(3, 12, "committed")
+	cold.Wait, cold.Loading, cold.SinceLoad, late.Wait = 3, 1.5, 1, 2
+	p := NewWaterfall([]api.TraceStep{{Step: broker.StepSend, Time: at(0)}, {Depth: 1, Step: "message", Outcome: "committed"}, cold, late, immediate})
+	var got []string
+	for _, row := range p.Rows {
+		got = append(got, fmt.Sprint(row.Step, " ", row.Offset, "+", row.Duration))
+	}
+	want := []string{"send 0s+0s", "message 0s+0s", "load 500ms+1.5s", "attempt 3s+1s", "backoff 4s+4s", "attempt 10s+1s", "attempt 11s+1s"}
+	if !slices.Equal(got, want) || p.Rows[0].Ending != "committed" {
+		t.Errorf("got %q with the ending %q, want %q", got, p.Rows[0].Ending, want)
 	}
 }

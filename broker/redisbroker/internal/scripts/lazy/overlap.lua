@@ -34,6 +34,7 @@ end
 
 -- send_run sends a run as a plain message. No sender has checked that the queue takes it, so it may become a transfer dead letter.
 function send_run(queue, now, kind, name, rest, body)
+  end_skips(queue, kind, name)
   local message = {owner = '', ttl = '', delay = '', rest = rest, body = body, forwarded = true}
   message.may_overtake = queue.tx > 0 and skips_overlap(queue, kind, name) -- would_overlap could not find it in transmission
   local sequence_number = send_to(queue, now, namespace(queue.P), queue.direct, queue.name, message)

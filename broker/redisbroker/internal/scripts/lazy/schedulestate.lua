@@ -1,6 +1,7 @@
 -- link: lazy
 -- schedulestate: what a queue knows about the runs of a schedule. kind is sd for one of a config file and rsd for a run-time one, and begins
 -- the names of its keys. The hash <kind>s has name → the sequence number of the last run, name|skipped and name|missed.
+-- The sorted set skips has <kind>|name → the runs that it has skipped in a row.
 -- lib: instant
 local MISSED_EVENTS_PER_MINUTE = 100 -- an outage of many schedules must not push all other events out of the stream
 
@@ -26,12 +27,18 @@ function take_over(queue, kind, name, handover, timing)
   return true
 end
 
-function forget_runs(queue, kind, name) call('HDEL', queue.P .. kind .. 's', name, name .. '|skipped', name .. '|missed') end
+function end_skips(queue, kind, name) call('ZREM', queue.P .. 'skips', kind .. '|' .. name) end
+
+function forget_runs(queue, kind, name)
+  call('HDEL', queue.P .. kind .. 's', name, name .. '|skipped', name .. '|missed')
+  end_skips(queue, kind, name)
+end
 
 -- count_unsent counts runs for the schedule and for its queue. reason is skipped or missed.
 function count_unsent(queue, kind, name, reason, runs)
   call('HINCRBY', queue.P .. kind .. 's', name .. '|' .. reason, runs)
   call('HINCRBY', queue.P .. 'meta', 'runs_' .. reason, runs)
+  if reason == 'skipped' then call('ZINCRBY', queue.P .. 'skips', runs, kind .. '|' .. name) end
 end
 
 function report_missed(queue, now, kind, name, runs)

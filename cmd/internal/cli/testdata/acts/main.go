@@ -39,6 +39,11 @@ func do(u *sdk.Unit, m sdk.Message, act, rest string) error {
 			return errors.New("not yet")
 		}
 		return next(u, m, rest)
+	case "twice":
+		if m.Delivery() <= 2 {
+			return errors.New("not yet")
+		}
+		return next(u, m, rest)
 	case "wanted": // only once it was resubmitted
 		if m.Property("parley.resubmitted") == "" {
 			return sdk.DeadLetter("Unwanted", "not yet")

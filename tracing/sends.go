@@ -1,0 +1,90 @@
+package tracing
+
+import (
+	"slices"
+
+	"go.opentelemetry.io/otel/trace"
+
+	"parley/broker"
+)
+
+// This file gives the messages that an attempt stages their trace context.
+
+// send is a staged message with its own trace context, or an END or timer that will produce such a message.
+type send struct {
+	kind    string // broker.StepEnd or StepTimer; "" for a message
+	to      peer
+	id      trace.SpanID
+	live    trace.Span        // of Options.TracerProvider; it is ended only if the attempt commits
+	root    trace.SpanContext // its context if it starts a trace, because that of the attempt is full
+	message string            // its id, "" when the client will make one
+
+	messageType string
+	errorCode   int // of an END WITH ERROR
+}
+
+// injectInto gives each staged message, and each effect that makes the broker write one, the context of its own PRODUCER span. A context that the
+// handler set is kept if it belongs to this trace and is not just a copy of the incoming one.
+func (at *attempt) injectInto(u *broker.Unit, effects []broker.Effect) {
+	for i := range effects {
+		e := &effects[i]
+		kind, produces := produced(u, e)
+		if !produces {
+			continue
+		}
+		own := extract(e.Message.Properties)
+		isOwn := own.IsValid() && own.TraceID() == at.context.TraceID() && own.SpanID() != at.lead.sender.SpanID()
+		state, isFull := at.chainState(e)
+		if isOwn && !isFull {
+			if count := state.Get(chainKey); count != "" {
+				state, _ = own.TraceState().Insert(chainKey, count) // the entry is valid
+				e.Message.Properties = inject(e.Message.Properties, own.WithTraceState(state), "")
+			}
+			continue
+		}
+		s := send{kind: kind, id: childID(at.context, i), message: e.Message.MessageID, messageType: e.Message.Type, errorCode: e.Code}
+		sc, parent := contextOf(ids{at.context.TraceID(), s.id}, at.context.TraceFlags(), state), at.context
+		if isFull {
+			sc, parent = sc.WithTraceID(hashed(s.id[:]).trace), trace.SpanContext{}
+		}
+		if at.live != nil {
+			s.live = at.t.startLive(parent, s.operation(), trace.SpanKindProducer, at.ended)
+			sc = s.live.SpanContext().WithTraceState(state)
+			s.id = sc.SpanID()
+		}
+		if isFull {
+			s.root = sc
+		}
+		e.Message.Properties = inject(e.Message.Properties, sc, at.baggage)
+		if at.traced {
+			s.to = peerOf(e, u, effects)
+			at.sends = append(at.sends, s)
+		}
+	}
+}
+
+// chainState is extendChain for a message that the attempt stages.
+func (at *attempt) chainState(e *broker.Effect) (_ trace.TraceState, isFull bool) {
+	if !at.traced {
+		return at.context.TraceState(), false
+	}
+	spans := spansPerHop + len(at.result.Spans) + len(at.result.Calls) + len(at.result.Statements)
+	return extendChain(at.context.TraceState(), spans, e.Queue == at.queue || wasStaged(at.lead.sender))
+}
+
+// produced reports whether e results in a message, and the kind of step. Ending a conversation that the far side has already ended sends nothing.
+func produced(u *broker.Unit, e *broker.Effect) (kind string, ok bool) {
+	switch e.Kind {
+	case broker.EffectSend, broker.EffectSendTo, broker.EffectSignal, broker.EffectCancelJob:
+		return "", true
+	case broker.EffectChild:
+		return "", e.Text != broker.ChildCancel
+	case broker.EffectTimer:
+		return broker.StepTimer, e.After > 0 || e.Cron != ""
+	case broker.EffectEnd:
+		return broker.StepEnd, u == nil || !slices.ContainsFunc(u.Messages, func(m broker.Message) bool {
+			return m.Conversation == e.Conversation && (m.Kind == broker.KindEndDialog || m.Kind == broker.KindError)
+		})
+	}
+	return "", false
+}

@@ -15,11 +15,11 @@ import (
 // Bounds of a list of attempts.
 const (
 	listedAttempts    = 100
-	searchedSteps     = 1000 // of each queue's trail
+	searchedSteps     = 1000 // of each queue's trail, and of each log if they are grouped
 	attemptSearchTime = 3 * time.Second
 )
 
-// RecentAttempts returns the newest attempts that failed, were slow or were sampled, in the queues that the principal may read.
+// RecentAttempts returns the newest attempts that failed, followed a failure, were slow or were sampled, in the queues that the principal may read.
 func (a *Admin) RecentAttempts(ctx context.Context, req api.AttemptsRequest) (found api.RecentAttempts, err error) {
 	if req.Only != "" && req.Only != api.AttemptsFailed && req.Only != api.AttemptsSlow {
 		return found, broker.ErrInvalid.With("attempts can be %s or %s, got %.50q", api.AttemptsFailed, api.AttemptsSlow, req.Only)
@@ -82,13 +82,16 @@ func (s *attemptSearch) read(ctx context.Context, queue string) error {
 	}
 	isRecorded := map[attemptKey]bool{}
 	for _, logName := range logs {
+		seen := 0
 		err := s.broker.Activity().Scan(ctx, logName, "", func(e broker.ActivityEntry) bool {
 			var attempt api.RecentAttempt
 			if json.Unmarshal(e.Data, &attempt) != nil {
 				return true
 			}
 			isRecorded[keyOfAttempt(&attempt.AttemptRef)] = true
-			return s.offer(&attempt)
+			seen++
+			s.Incomplete = s.Incomplete || s.Grouped && seen == searchedSteps
+			return s.offer(&attempt) && !(s.Grouped && seen == searchedSteps)
 		})
 		if err != nil {
 			return err
@@ -97,10 +100,13 @@ func (s *attemptSearch) read(ctx context.Context, queue string) error {
 	if s.Only == api.AttemptsSlow || s.Attribute != "" || time.Now().After(s.deadline) {
 		return nil
 	}
-	// Only the trail has the failures that no handler has seen, such as a crash or an expired lock, and those beyond a host's rate limit.
+	// Only the trail has the failures that no handler has seen, such as a crash or an expired lock, those beyond a host's rate limit,
+	// and the quick commits of retries.
 	steps, err := s.broker.LatestSteps(ctx, queue, searchedSteps)
 	for i := range steps {
-		if attempt := attemptOfStep(&steps[i]); attempt.Reason != "" && !isRecorded[keyOfAttempt(&attempt.AttemptRef)] {
+		attempt := attemptOfStep(&steps[i])
+		endsRetries := s.Only == "" && steps[i].Outcome == outcomeCommitted && attempt.Attempt > 1
+		if (attempt.Reason != "" || endsRetries) && !isRecorded[keyOfAttempt(&attempt.AttemptRef)] {
 			s.offer(&attempt)
 		}
 	}
@@ -124,11 +130,31 @@ func (s *attemptSearch) offer(attempt *api.RecentAttempt) bool {
 		s.Incomplete = true
 		return false
 	}
-	if (s.MessageType == "" || s.MessageType == attempt.MessageType) && s.hasAttribute(&attempt.AttemptTrace) {
-		s.Incomplete = s.Incomplete || len(s.Attempts) == listedAttempts
-		s.Attempts = slices.Insert(s.Attempts[:min(len(s.Attempts), listedAttempts-1)], at, *attempt)
+	if s.MessageType != "" && s.MessageType != attempt.MessageType || !s.hasAttribute(&attempt.AttemptTrace) {
+		return true
 	}
+	if listed := s.listedLike(attempt); listed >= at {
+		attempt.Repeats = s.Attempts[listed].Repeats + 1
+		s.Attempts = slices.Delete(s.Attempts, listed, listed+1)
+	} else if listed >= 0 {
+		s.Attempts[listed].Repeats++
+		return true
+	}
+	s.Incomplete = s.Incomplete || len(s.Attempts) == listedAttempts
+	s.Attempts = slices.Insert(s.Attempts[:min(len(s.Attempts), listedAttempts-1)], at, *attempt)
 	return true
+}
+
+// listedLike returns the place of the attempt that stands for the group of this one, or -1.
+func (s *attemptSearch) listedLike(attempt *api.RecentAttempt) int {
+	isGroupable := func(a *api.RecentAttempt) bool { return a.Reason != "" || a.Attempt > 1 && !a.Slow }
+	if !s.Grouped || !isGroupable(attempt) {
+		return -1
+	}
+	pattern := broker.ErrorPattern(attempt.Text)
+	return slices.IndexFunc(s.Attempts, func(listed api.RecentAttempt) bool {
+		return listed.Queue == attempt.Queue && listed.Reason == attempt.Reason && isGroupable(&listed) && broker.ErrorPattern(listed.Text) == pattern
+	})
 }
 
 func (s *attemptSearch) hasAttribute(t *api.AttemptTrace) bool {

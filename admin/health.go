@@ -85,8 +85,20 @@ func (a *Admin) describeQueues(ctx context.Context, infos, all []broker.QueueInf
 		q.Incidents = slices.Concat(ofTopic[q.Name], backpressure(q, cycles[q.Name]))
 		setHealth(q, examiner.examine(ctx, q, monitors[q.Name], traffic))
 		addMemoryHealth(q, memoryOf(q.Name))
+		q.Template = a.broker.TemplatePlugins().GroupOf(q.Name)
+		for k := range q.Incidents {
+			q.Incidents[k].IsPluginsOwn = q.Template != "" && isPluginsOwn(q.Incidents[k])
+		}
 	}
 	return queues, nil
+}
+
+// sharedCauses are the sections of the runbook whose causes lie in Redis, a database or another queue.
+var sharedCauses = []string{runbookRedisDown, runbookFenced, runbookMaintenance, runbookTransmission, runbookHeldBack, runbookUndelivered}
+
+// isPluginsOwn reports whether the code, the values or the status of a queue's plugin cause an incident. A lack of hosts or of capacity is the system's.
+func isPluginsOwn(i api.Incident) bool {
+	return (i.StopsWork() || i.Health == api.HealthDisabled || i.Health == api.HealthFailing) && !slices.Contains(sharedCauses, i.Runbook)
 }
 
 // mayHaveDeadLetters is false once an operator has resubmitted or purged them all.

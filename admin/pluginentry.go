@@ -47,13 +47,24 @@ func (a *Admin) pluginEntry(ctx context.Context, name string) (pluginEntry, erro
 
 // pluginEntries returns a page of the plugins that the principal may see. Of templates' plugins it reads no others.
 func (a *Admin) pluginEntries(ctx context.Context, query api.PluginQuery) (entries []pluginEntry, next string, err error) {
+	entries, err = a.chosenEntries(ctx, query, func(names []string) []string {
+		if query.Limit > 0 && len(names) > query.Limit {
+			names, next = names[:query.Limit], names[query.Limit-1]
+		}
+		return names
+	})
+	return entries, next, err
+}
+
+// chosenEntries passes the sorted names that match a query to choose, and returns the plugins that this returns, in its order.
+func (a *Admin) chosenEntries(ctx context.Context, query api.PluginQuery, choose func(names []string) []string) ([]pluginEntry, error) {
 	created := a.broker.TemplatePlugins()
 	served, hostsErr := a.hostsByPlugin(ctx)
 	ofFiles, deploymentsErr := a.broker.Deployments(ctx)
 	names, namesErr := created.Names(ctx)
 	inScope, scopeErr := a.pluginScope(ctx)
 	if err := cmp.Or(hostsErr, deploymentsErr, namesErr, scopeErr); err != nil {
-		return nil, "", err
+		return nil, err
 	}
 	byName := map[string]broker.Deployment{}
 	for name := range served {
@@ -69,13 +80,10 @@ func (a *Admin) pluginEntries(ctx context.Context, query api.PluginQuery) (entri
 		return name <= query.After || query.Name != "" && name != query.Name || !strings.Contains(strings.ToLower(name), search) || !inScope(name)
 	})
 	slices.Sort(names)
-	names = slices.Compact(names)
-	if query.Limit > 0 && len(names) > query.Limit {
-		names, next = names[:query.Limit], names[query.Limit-1]
-	}
+	names = slices.DeleteFunc(choose(slices.Compact(names)), func(name string) bool { return !inScope(name) })
 	ofTemplates, err := created.Deployments(ctx, names)
 	if err != nil {
-		return nil, "", err
+		return nil, err
 	}
 	for _, d := range ofTemplates {
 		byName[d.Plugin] = d
@@ -86,8 +94,7 @@ func (a *Admin) pluginEntries(ctx context.Context, query api.PluginQuery) (entri
 			found = append(found, d)
 		}
 	}
-	entries, err = a.entriesOf(ctx, found, served)
-	return entries, next, err
+	return a.entriesOf(ctx, found, served)
 }
 
 // entriesOf gives deployments their hosts. served has those that report each plugin.

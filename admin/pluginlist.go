@@ -25,17 +25,34 @@ func (a *Admin) SearchPlugins(ctx context.Context, query api.PluginQuery) (api.P
 	if err != nil {
 		return api.PluginPage{}, err
 	}
+	plugins, err := a.describePlugins(ctx, entries)
+	return api.PluginPage{Plugins: plugins, Next: next}, err
+}
+
+// ChoosePlugins is SearchPlugins for another order than by name. choose gets the names that contain search, sorted, and returns those to read.
+func (a *Admin) ChoosePlugins(ctx context.Context, search string, choose func(names []string) []string) ([]api.Plugin, error) {
+	if err := mayList(ctx); err != nil {
+		return nil, err
+	}
+	entries, err := a.chosenEntries(ctx, api.PluginQuery{Search: search}, choose)
+	if err != nil {
+		return nil, err
+	}
+	return a.describePlugins(ctx, entries)
+}
+
+func (a *Admin) describePlugins(ctx context.Context, entries []pluginEntry) ([]api.Plugin, error) {
 	queues, err := a.broker.Queues(ctx)
 	if err != nil {
-		return api.PluginPage{}, err
+		return nil, err
 	}
-	page := api.PluginPage{Plugins: make([]api.Plugin, len(entries)), Next: next}
+	plugins := make([]api.Plugin, len(entries))
 	for i := range entries {
-		if page.Plugins[i], err = a.describePlugin(ctx, &entries[i].Deployment, entries[i].hosts, queues); err != nil {
-			return api.PluginPage{}, err
+		if plugins[i], err = a.describePlugin(ctx, &entries[i].Deployment, entries[i].hosts, queues); err != nil {
+			return nil, err
 		}
 	}
-	return page, nil
+	return plugins, nil
 }
 
 func (a *Admin) describePlugin(ctx context.Context, d *broker.Deployment, hosts pluginHosts, queues []string) (api.Plugin, error) {

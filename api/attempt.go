@@ -37,6 +37,7 @@ type AttemptsRequest struct {
 	MessageType string
 	Attribute   string // NAME=VALUE, or only a name, of the attempt or one of its spans
 	Only        string // AttemptsFailed or AttemptsSlow
+	Grouped     bool   // of the attempts on a queue that have the same error, or that have committed a retry, return only the newest
 }
 
 // The values of AttemptsRequest.Only.
@@ -54,6 +55,8 @@ type RecentAttempt struct {
 	Reason string `json:"reason,omitempty"` // why it failed; "" if it did not
 	Text   string `json:"text,omitempty"`
 	Slow   bool   `json:"is_slow,omitempty"`
+
+	Repeats int `json:"-"` // with AttemptsRequest.Grouped: how many older ones like it were found
 }
 
 // RecentAttempts are the newest that match a request.

@@ -9,15 +9,24 @@ type Incident struct {
 	Cause   string `json:"cause"`   // for people, like the next field
 	Remedy  string `json:"remedy"`  // the first step of the repair
 	Runbook string `json:"runbook"` // the heading of its section in parley docs runbook
+
+	// IsPluginsOwn says that it is the failure or the pause of one plugin of a template, and no fault of what all plugins share.
+	IsPluginsOwn bool `json:"is_plugins_own,omitempty"`
 }
 
 // StopsWork reports whether nothing moves until it is repaired.
 func (i Incident) StopsWork() bool { return i.Health == HealthOff || i.Health == HealthBlocked }
 
-// SortIncidents puts the worst first, and otherwise keeps their order.
+// SortIncidents puts the system's before those that are a plugin's own, the worst of each first, and otherwise keeps their order.
 func SortIncidents(incidents []Incident) {
 	worstFirst := []string{HealthOff, HealthBlocked, HealthDisabled, HealthNoHost, HealthLagging, HealthFailing, HealthLowMemory, HealthUnknown}
+	rank := func(i Incident) int {
+		if i.IsPluginsOwn {
+			return len(worstFirst) + slices.Index(worstFirst, i.Health)
+		}
+		return slices.Index(worstFirst, i.Health)
+	}
 	slices.SortStableFunc(incidents, func(a, b Incident) int {
-		return slices.Index(worstFirst, a.Health) - slices.Index(worstFirst, b.Health)
+		return rank(a) - rank(b)
 	})
 }

@@ -228,6 +228,8 @@ type QueueState struct {
 
 	Expired int64 `json:"expired,omitempty"` // total messages that were dropped at their time to live
 
+	Template string `json:"template,omitempty"` // that of its plugin, if it is the queue of a template's plugin
+
 	Incidents []Incident `json:"incidents,omitempty"`            // the worst first
 	Inbound   int64      `json:"inbound_transmission,omitempty"` // messages that wait for it in the transmission queues of others
 

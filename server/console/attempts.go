@@ -17,9 +17,12 @@ type attemptRow struct {
 	Longest *api.AttemptSpan // nil without spans
 }
 
+// Times counts the attempts that the row stands for.
+func (r attemptRow) Times() int { return r.Repeats + 1 }
+
 func listAttempts(v *visit) error {
 	param := func(name string) string { return strings.TrimSpace(v.Param(name)) }
-	req := api.AttemptsRequest{Queue: param("queue"), MessageType: param("type"), Attribute: param("attribute"), Only: param("only")}
+	req := api.AttemptsRequest{Queue: param("queue"), MessageType: param("type"), Attribute: param("attribute"), Only: param("only"), Grouped: param("each") == ""}
 	found, err := v.admin.RecentAttempts(v.ctx, req)
 	p := attemptsPage{Incomplete: found.Incomplete}
 	if err != nil {

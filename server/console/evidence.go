@@ -14,6 +14,7 @@ var evidencePages = map[string][]string{
 	"Messages stay in RETRYING":    {"failed attempts"},
 	"Messages expire":              {"hosts"},
 	"Work makes no progress":       {"hosts"},
+	"A schedule skips its runs":    {"schedules"},
 	"HTTP calls fail":              {"failed attempts"},
 	"HTTP calls are slow":          {"slow attempts"},
 	"Messages are not consumed":    {"hosts"},
@@ -30,6 +31,7 @@ func (v *visit) Evidence(queue string, incident api.Incident) (links []pageLink)
 		"failed jobs":     {"Failed jobs", v.url("jobs/search", "queue", queue, "status", "failed")},
 		"unanswered":      {"Unanswered conversations", v.url("conversations", "queue", queue, "unanswered", "1")},
 		"hosts":           {"Hosts and workers", v.url("hosts")},
+		"schedules":       {"Schedules", v.url("schedules")},
 		"queues":          {"The other queues", v.url("queues")},
 	}
 	r := v.Related(queue)

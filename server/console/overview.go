@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"parley/api"
-	"parley/broker"
 	"parley/server/console/internal/view"
 )
 
@@ -37,6 +36,7 @@ type overview struct {
 	Backlog, Dead           int64
 	Incidents               []incidentRow
 	MoreIncidents           int
+	Templates               []templateRow
 	Charts                  []view.Chart
 	Table                   queueTable
 }
@@ -63,6 +63,7 @@ func showOverview(v *visit) error {
 	if err != nil {
 		return err
 	}
+	o.Templates = troubledTemplates(rows)
 	o.Incidents, o.MoreIncidents = incidents[:min(len(incidents), overviewIncidents)], max(len(incidents)-overviewIncidents, 0)
 	if o.Charts, err = v.charts(scope); err != nil {
 		return err
@@ -73,35 +74,10 @@ func showOverview(v *visit) error {
 	return v.render("overview", "overview", "Overview", o)
 }
 
-// incidentRow is an incident with the page on which its repair begins.
-type incidentRow struct {
-	api.Incident
-	Queue *queueRow // nil: it is the namespace's
-}
-
-// incidents returns all that the user may see, the worst first.
-func (v *visit) incidents(s *snapshot) (rows []incidentRow, err error) {
-	shared, err := v.admin.NamespaceIncidents(v.ctx)
-	for _, incident := range shared {
-		rows = append(rows, incidentRow{Incident: incident})
-	}
-	seen := map[api.Incident]bool{} // queues can share one
-	for _, q := range s.queues {
-		for _, incident := range q.Incidents {
-			if v.Sees(q.Name) && !seen[incident] {
-				seen[incident] = true
-				rows = append(rows, incidentRow{incident, q})
-			}
-		}
-	}
-	slices.SortStableFunc(rows, func(a, b incidentRow) int { return severityOf(b.Health) - severityOf(a.Health) })
-	return rows, err
-}
-
 func showQueues(v *visit) error {
 	order, ok := queueOrders[v.Param("sort")]
 	if !ok {
-		return broker.ErrInvalid.With("sort must be name, backlog, oldest or dead, or absent to sort by trouble")
+		return errSortOrder
 	}
 	s, err := v.snapshot()
 	if err != nil {

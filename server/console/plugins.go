@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"slices"
-	"strings"
 	"time"
 
 	"parley/api"
@@ -15,79 +13,6 @@ import (
 
 // rolloutWait is how long a promotion or rollback waits for the hosts before the page shows how far they are.
 const rolloutWait = 5 * time.Second
-
-type pluginRow struct {
-	api.Plugin
-	Queues            []string
-	Running           string // the deployed version, or else the one that the hosts run
-	Committed, Failed int64  // since each host began to serve the plugin
-	Rejected          bool   // by some host
-}
-
-// OnTrial returns the digest of the canary or shadow, or "".
-func (p pluginRow) OnTrial() string {
-	if p.Trial == nil || p.Trial.Status == api.TrialAborted {
-		return ""
-	}
-	return p.Trial.SHA256
-}
-
-// IdleHosts counts the hosts that would load the plugin for a message.
-func (p pluginRow) IdleHosts() (n int) {
-	for _, h := range p.Hosts {
-		if h.Idle {
-			n++
-		}
-	}
-	return n
-}
-
-func (v *visit) findPlugins(query api.PluginQuery) (pluginsPage, error) {
-	s, err := v.snapshot()
-	if err != nil {
-		return pluginsPage{}, err
-	}
-	found, err := v.admin.SearchPlugins(v.ctx, query)
-	if err != nil {
-		return pluginsPage{}, err
-	}
-	rows, byName := make([]pluginRow, len(found.Plugins)), map[string]*pluginRow{}
-	for i, p := range found.Plugins {
-		rows[i] = pluginRow{Plugin: p, Running: p.SHA256, Rejected: slices.ContainsFunc(p.Hosts, func(h api.HostVersion) bool { return h.Refused != "" })}
-		if p.SHA256 == "" && len(p.Hosts) > 0 {
-			rows[i].Running = p.Hosts[0].SHA256
-		}
-		if rows[i].IdleHosts() > 0 { // which report no queue for it
-			rows[i].Queues = []string{p.Plugin}
-		}
-		byName[p.Plugin] = &rows[i]
-	}
-	for _, h := range s.hosts {
-		for i := range h.Monitors {
-			m := &h.Monitors[i]
-			if row := byName[m.Plugin]; row != nil {
-				row.Committed, row.Failed = row.Committed+m.Committed, row.Failed+m.RolledBack+m.DeadLettered
-				if !slices.Contains(row.Queues, m.Name) {
-					row.Queues = append(row.Queues, m.Name)
-				}
-			}
-		}
-	}
-	return pluginsPage{rows, found.Next}, nil
-}
-
-type pluginsPage struct {
-	Plugins []pluginRow
-	Next    string // the name after which the next page starts
-}
-
-func showPlugins(v *visit) error {
-	p, err := v.findPlugins(api.PluginQuery{Search: strings.TrimSpace(v.Param("q")), After: v.Param("from"), Limit: pageSize})
-	if err != nil {
-		return err
-	}
-	return v.render("plugins", "plugins", "Plugins", p)
-}
 
 type pluginPage struct {
 	pluginRow
@@ -105,7 +30,11 @@ type pluginPage struct {
 
 func showPlugin(v *visit) error {
 	name := v.Param("name")
-	found, err := v.findPlugins(api.PluginQuery{Name: name, Limit: 1})
+	s, err := v.snapshot()
+	if err != nil {
+		return err
+	}
+	found, err := v.admin.SearchPlugins(v.ctx, api.PluginQuery{Name: name, Limit: 1})
 	if err != nil {
 		return err
 	}
@@ -114,7 +43,7 @@ func showPlugin(v *visit) error {
 		return broker.ErrInvalid.With("tab must be activity or hosts")
 	}
 	if name != "" && len(found.Plugins) > 0 {
-		p.pluginRow = found.Plugins[0]
+		p.pluginRow = newPluginRow(&found.Plugins[0], s.workByPlugin()[name])
 	} else if !v.Unscoped() { // others can still see what a plugin left behind
 		return broker.ErrUnknownEntity.With("no host serves a plugin %q, and none was deployed", name)
 	}

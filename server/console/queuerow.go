@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"parley/api"
+	"parley/broker"
 )
 
 // healthOrder goes from the best to the worst.
@@ -71,6 +72,8 @@ func (q *queueRow) Tone() string {
 	}
 	return "warn"
 }
+
+var errSortOrder = broker.ErrInvalid.With("sort must be name, backlog, oldest or dead, or absent to sort by trouble")
 
 // queueOrders are the sort orders of the queue table. Ties keep the order of names.
 var queueOrders = map[string]func(a, b *queueRow) int{

@@ -30,13 +30,13 @@ func TestTemplatePluginsArePagedSearchedAndShownAsText(t *testing.T) {
 	}
 	b := s.login(api.RoleRead)
 	for target, want := range map[string][2]string{
-		"plugins": {"t-49", "t-50"}, "plugins?from=t-49": {"t-50", "t-49"}, "plugins?q=+T-5": {"t-50", "t-05"}, "plugins?q=x": {"No such plugin", "t-00"},
+		"plugins": {"t-49", "t-50"}, "plugins?page=2": {"t-50", "t-49"}, "plugins?q=+T-5": {"t-50", "t-05"}, "plugins?q=x": {"No such plugin", "t-00"},
 	} {
 		if text := b.get(target).want(200, want[0]).text(); strings.Contains(text, want[1]) {
 			t.Errorf("%s shows %s", target, want[1])
 		}
 	}
-	if page := b.get("plugins?q=t-").want(200, "template t-*"); !strings.Contains(page.body, "from=t-49&amp;q=t-") {
+	if page := b.get("plugins?q=t-").want(200, "template t-*"); !strings.Contains(page.body, "page=2&amp;q=t-") {
 		t.Error("no link continues the search")
 	}
 	if page := b.get("plugin?name=t-50").want(200, "t-*", "API_KEY", markup+"="+markup); strings.Contains(page.body, "<img src=x") || strings.Contains(page.body, "sealed") {

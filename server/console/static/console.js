@@ -66,7 +66,7 @@ function inUse(region) {
   if (performance.now() - pointerMovedAt < AIMING_MS && region.querySelector("tbody:hover")) return true;
   const selection = getSelection();
   if (selection && !selection.isCollapsed && region.contains(selection.anchorNode)) return true;
-  return region.querySelector("input:checked, :is(input:not([type=checkbox]), textarea, select):focus, .plot:hover, [data-pauses] > details[open]") !== null;
+  return region.querySelector("input:checked, :is(input:not([type=checkbox]), textarea, select):focus, .plot:hover") !== null;
 }
 
 /** @param {string} text the reason, or "" when the data is current again */

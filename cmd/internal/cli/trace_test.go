@@ -48,7 +48,7 @@ func TestTraceWithoutACollector(t *testing.T) {
 	s.must("send", "last", "--id", "m2", "--body", "error")
 	s.must("send", "sink", "--id", "m3", "--body", "x")
 	for id, want := range map[string]string{
-		"m1": "message soon\n  attempt soon | rolled_back | HandlerError: not yet\n",
+		"m1": "message soon | committed\n  attempt soon | rolled_back | HandlerError: not yet\n  attempt soon | committed\n",
 		"m2": "message last | dead | MaxDeliveryCountExceeded: the message could not be consumed after 1 delivery attempts | parley deadletter resubmit last 1\n" +
 			"  attempt last | dead_lettered | HandlerError: the body says so\n",
 		"m3": "message sink | ready | parley message show sink 1\n",
@@ -78,14 +78,14 @@ func TestTraceOfSampledMessages(t *testing.T) {
 	s.must("send", "acts", "--id", "m2", "--body", "send sink x")
 	want := map[string]string{
 		"m1": `send acts
-  message acts
+  message acts | committed
     attempt acts | committed
       send last
         message last | dead | MaxDeliveryCountExceeded: the message could not be consumed after 1 delivery attempts | parley deadletter resubmit last 1
           attempt last | dead_lettered | HandlerError: the body says so
 `,
 		"m2": `send acts
-  message acts
+  message acts | committed
     attempt acts | committed
       send sink
         message sink | ready | parley message show sink 1

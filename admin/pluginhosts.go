@@ -61,7 +61,8 @@ func (a *Admin) reportingHosts(ctx context.Context, plugin string) (pluginHosts,
 	return byPlugin(reports)[plugin], err
 }
 
-// hostsOfPlugin adds the idle hosts of a template's plugin, unless its new version has been rejected: they will not try that.
+// hostsOfPlugin adds the idle hosts of a template's plugin, unless enough others have tried a version that none has started.
+// That is a rejected one or a shadow, which the idle ones will not try.
 func (a *Admin) hostsOfPlugin(ctx context.Context, plugin string) (pluginHosts, error) {
 	loaded, err := a.reportingHosts(ctx, plugin)
 	if err != nil || loaded.areOfAFile() {
@@ -72,7 +73,9 @@ func (a *Admin) hostsOfPlugin(ctx context.Context, plugin string) (pluginHosts, 
 		return loaded, err
 	}
 	hosts, err := loaded.withIdle(&d, func() ([]hostsettings.Report, error) { return a.hostReports(ctx) })
-	if v, _ := d.Version(cmp.Or(d.OnTrial(), d.Digest)); v.Unstarted && len(hosts.refusals(v.Digest)) >= placement.Provers {
+	v, _ := d.Version(cmp.Or(d.OnTrial(), d.Digest))
+	tried := slices.DeleteFunc(slices.Clone(hosts), func(h pluginHost) bool { return h.Refused != v.Digest && h.OnTrial != v.Digest })
+	if v.Unstarted && len(tried) >= placement.Provers {
 		hosts = slices.DeleteFunc(hosts, func(h pluginHost) bool { return h.isIdle })
 	}
 	return hosts, err

@@ -82,7 +82,7 @@ func BenchmarkPluginsThatFitOnlyThreeHosts(b *testing.B) {
 	const plugins, period = 45, 3 * time.Second
 	eachKindOfFleet(b, func(b *testing.B, isRacing bool) {
 		x := newScaleRig(b)
-		hosts := x.startFleet(jobsTemplate("memory_budget: 128MiB"), 3, isRacing, plugins, mebibyteModule)
+		hosts := x.startFleet(jobsTemplate("memory_budget: 144MiB"), 3, isRacing, plugins, mebibyteModule)
 		var took []float64
 		for round := range 6 {
 			ticker := time.NewTicker(period / plugins)

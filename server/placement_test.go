@@ -45,6 +45,12 @@ func TestADeployIsTriedOnTwoHosts(t *testing.T) {
 			t.Errorf("%d hosts have tried %s", tried, plugin)
 		}
 	}
+	for plugin, req := range map[string]api.DeployRequest{"t-0": {Shadow: true}, "t-1": {Canary: 0.5}} {
+		req.Plugin, req.Module, req.Wait = plugin, []byte(module("next")), time.Minute
+		if result, err := x.admin.DeployPlugin(t.Context(), req, nil); err != nil || result.Incomplete != "" {
+			t.Errorf("the trial of %s gave %q, %v", plugin, result.Incomplete, err)
+		}
+	}
 }
 
 // idlePluginsRig has plugins that no host has loaded.

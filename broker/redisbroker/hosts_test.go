@@ -59,6 +59,26 @@ func (p published) wantLost(hosts ...any) {
 	}
 }
 
+func TestThePartialReadsOfHostsFindTheirMonitors(t *testing.T) {
+	t.Parallel()
+	for _, url := range []string{redistest.Shared(t).URL(), redistest.StartEmbedded(t).URL()} {
+		b, err := Open(t.Context(), Options{URL: url, Namespace: redistest.Namespace(t)})
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer b.Close()
+		own := []broker.MonitorReport{{Queue: "a b", Plugin: "p"}, {Queue: "c", Plugin: "p"}, {Queue: "p", Plugin: "p"}}
+		published{t, b}.publish("one", time.Hour, append(own, broker.MonitorReport{Queue: "d", Plugin: "p 2"})...)
+		published{t, b}.publish("two", time.Hour, broker.MonitorReport{Queue: "e", Plugin: "pp"})
+		ofPlugin, pluginErr := b.Fleet().HostsOfPlugin(t.Context(), "p")
+		ofQueues, queuesErr := b.hosts.OfQueues(t.Context(), []string{"p", "c", "a b", "none"})
+		want := []broker.HostReport{{Name: "one", Monitors: own}}
+		if diff := cmp.Diff(want, ofPlugin) + cmp.Diff(want, ofQueues); diff != "" || pluginErr != nil || queuesErr != nil {
+			t.Errorf("%v, %v (-want +got):\n%s", pluginErr, queuesErr, diff)
+		}
+	}
+}
+
 // TestHosts: what hosts publish is there until they fall silent or say good-bye, and a host that starts sweeps out the silent.
 func TestHosts(t *testing.T) {
 	b, err := Open(t.Context(), Options{URL: redistest.Shared(t).URL(), Namespace: redistest.Namespace(t)})

@@ -207,8 +207,12 @@ func (w *world) tenantLeftovers() (problems []string, err error) {
 	for _, node := range w.nodes {
 		c := node.Client(w.t)
 		keys, err := c.Keys(w.ctx, "*tenant-*").Result()
-		if err := errors.Join(err, c.Close()); err != nil {
+		payloads, payloadsErr := c.Keys(w.ctx, "*}:payload").Result()
+		if err := errors.Join(err, payloadsErr, c.Close()); err != nil {
 			return nil, err
+		}
+		if !w.has["faults"] && !w.has["small-memory"] && !w.has["release"] { // what a failed upload or an older host leaves goes only after an hour
+			keys = append(keys, payloads...)
 		}
 		for _, key := range slices.DeleteFunc(keys, func(key string) bool { return strings.Contains(key, router+"}:tx:") }) { // an empty stream stays
 			problems = append(problems, fmt.Sprintf("rule 5: the key %q of a deleted plugin is left", key))

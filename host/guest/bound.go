@@ -5,7 +5,6 @@ import (
 	"errors"
 	"reflect"
 	"runtime"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -99,6 +98,7 @@ type clock struct {
 	runningSince   int64       // mono: started, advanced by each wait
 	waited         int64       // time spent in block since started
 	paused         int64       // time that did not count, by which started and deadline have moved
+	forOthers      int64       // time spent waiting for other plugins' turns, by which only deadline has moved
 	errands        chan func() // what other goroutines need the guest to do while it waits; may be nil
 }
 
@@ -113,7 +113,7 @@ func (c *clock) begin(ctx context.Context, fuel uint64, deadline int64) {
 		busy.Add(1)
 	}
 	c.parent = ctx
-	c.started, c.excess, c.paused = mono(), 0, 0
+	c.started, c.excess, c.paused, c.forOthers = mono(), 0, 0, 0
 	c.resumed, c.runningSince, c.waited = c.started, c.started, 0
 	if deadline == 0 {
 		deadline = c.started + int64(c.plugin.opts.Limits.Time)
@@ -324,77 +324,15 @@ func (c *clock) resume(suspended int64) {
 	busy.Add(1)
 	took := mono() - suspended
 	c.started, c.resumed, c.runningSince, c.paused = c.started+took, c.resumed+took, c.runningSince+took, c.paused+took
-	c.lazy.mu.Lock()
-	defer c.lazy.mu.Unlock()
-	c.deadline += took
-	c.lazy.timed = nil // calls in flight keep the earlier deadline
+	c.extendDeadline(took)
 }
 
-// lazyContext is the context for host work on the guest's behalf. It ends at the guest's deadline, but creates its
-// timer only if a caller waits on it.
-type lazyContext struct {
-	clock  *clock
-	asked  atomic.Bool // a caller waited on it in this attempt
-	mu     sync.Mutex
-	timed  context.Context // nil until a caller waits; protected by mu
-	cancel context.CancelFunc
-}
-
-// context returns the underlying deadline context, creating it on first use.
-func (l *lazyContext) context() context.Context {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	l.asked.Store(true)
-	if l.timed == nil {
-		earlier := l.cancel // from before the clock was suspended
-		timed, cancel := context.WithDeadline(l.clock.parent, epoch.Add(time.Duration(l.clock.deadline)))
-		if l.timed, l.cancel = timed, cancel; earlier != nil {
-			l.cancel = func() { earlier(); cancel() }
-		}
-	}
-	return l.timed
-}
-
-// Deadline implements context.Context.
-func (l *lazyContext) Deadline() (time.Time, bool) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return epoch.Add(time.Duration(l.clock.deadline)), true
-}
-
-// Done implements context.Context.
-func (l *lazyContext) Done() <-chan struct{} { return l.context().Done() }
-
-// Err implements context.Context.
-func (l *lazyContext) Err() error {
-	if err := l.clock.parent.Err(); err != nil {
-		return err
-	}
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if mono() >= l.clock.deadline {
-		return context.DeadlineExceeded
-	}
-	return nil
-}
-
-// Value implements context.Context. Once the deadline context exists, it delegates to that, so that package context registers derived contexts
-// as its children. Otherwise that package would start a goroutine for each, which might call Done long after the attempt has ended.
-func (l *lazyContext) Value(key any) any {
-	if l.asked.Load() {
-		return l.context().Value(key)
-	}
-	return l.clock.parent.Value(key)
-}
-
-// end frees the timer when the attempt is over.
-func (l *lazyContext) end() {
-	if !l.asked.Load() {
+func (c *clock) extendDeadline(by int64) {
+	if by == 0 {
 		return
 	}
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	l.cancel()
-	l.timed, l.cancel = nil, nil
-	l.asked.Store(false)
+	c.lazy.mu.Lock()
+	defer c.lazy.mu.Unlock()
+	c.deadline += by
+	c.lazy.timed = nil // calls in flight keep the earlier deadline
 }

@@ -26,8 +26,7 @@ func (p *Plugin) runCommand(ctx context.Context, inv *host.Invocation) (res host
 	left := p.opts.Limits.Time
 	reported := &telemetry{isShared: true} // and so are its limits and the numbers of its spans
 	for i := range inv.Unit.Messages {
-		one := p.runMessage(ctx, inv, &inv.Unit.Messages[i], left, reported)
-		left -= one.Elapsed
+		one := p.runMessage(ctx, inv, &inv.Unit.Messages[i], &left, reported)
 		one.Settlement.Effects = append(res.Settlement.Effects, one.Settlement.Effects...)
 		one.Logs = append(res.Logs, one.Logs...)
 		one.Calls = append(res.Calls, one.Calls...)
@@ -44,8 +43,8 @@ func (p *Plugin) runCommand(ctx context.Context, inv *host.Invocation) (res host
 	return res
 }
 
-// runMessage runs the command for one message, within the remaining time left; instance startup does not count towards it.
-func (p *Plugin) runMessage(ctx context.Context, inv *host.Invocation, m *broker.Message, left time.Duration, reported *telemetry) host.Result {
+// runMessage runs the command for one message, and takes its time from left; instance startup does not count towards it.
+func (p *Plugin) runMessage(ctx context.Context, inv *host.Invocation, m *broker.Message, left *time.Duration, reported *telemetry) host.Result {
 	in, err := p.instantiate(ctx, inv, p.deadline(), messageVariables(inv, m, p.opts.Config))
 	in.telemetry = reported
 	if err != nil {
@@ -62,9 +61,10 @@ func (p *Plugin) runMessage(ctx context.Context, inv *host.Invocation, m *broker
 	main := in.module.ExportedFunction(abi.Start)
 	in.calls = callStack(main)
 	in.awaitTurnIfGreedy()
-	in.begin(ctx, p.opts.Limits.Fuel, mono()+int64(left))
+	in.begin(ctx, p.opts.Limits.Fuel, mono()+int64(*left))
 	err = main.CallWithStack(&in.call, nil)
 	res.Fuel, res.Elapsed = in.end()
+	*left -= res.Elapsed - time.Duration(in.forOthers)
 	in.endLines()
 	res.Settlement.Unit = inv.Unit
 	if err != nil {

@@ -44,6 +44,7 @@ type processors struct {
 	waiting int                  // guests, of all plugins
 	shares  map[pluginKey]*share // of the plugins that wait or are ahead
 	level   int64                // the highest share.held at which a plugin got a processor
+	total   int64                // for how long all plugins have held them
 }
 
 // share is one plugin's use of a semaphore.
@@ -105,6 +106,7 @@ func (p *processors) release(plugin pluginKey, held int64) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.shareOf(plugin).held += held
+	p.total += held
 	p.used--
 	p.grant()
 }
@@ -137,6 +139,22 @@ func (p *processors) grant() {
 	}
 }
 
+// await waits for a request of plugin. It returns how much of the wait was due to other plugins: their part of the turns that ended meanwhile.
+func (p *processors) await(plugin pluginKey, granted chan struct{}) (forOthers int64) {
+	p.mu.Lock()
+	own := p.shareOf(plugin)
+	began, ownBefore, totalBefore := mono(), own.held, p.total
+	p.mu.Unlock()
+	<-granted
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	all := p.total - totalBefore
+	if all == 0 {
+		return 0
+	}
+	return int64(float64(mono()-began) * float64(all-(own.held-ownBefore)) / float64(all))
+}
+
 // contended reports whether a guest waits for a processor.
 func (p *processors) contended() bool {
 	p.mu.Lock()
@@ -145,7 +163,7 @@ func (p *processors) contended() bool {
 }
 
 // shareProcessor has the guest wait for a processor when it has run for long without one, or when it held one for long and others wait. It returns
-// the time after the wait.
+// the time after the wait. Other plugins' turns do not count against its time limit.
 func (c *clock) shareProcessor(now int64) int64 {
 	switch {
 	case c.processorSince == 0 && now-c.runningSince < shortRun:
@@ -157,7 +175,9 @@ func (c *clock) shareProcessor(now int64) int64 {
 	c.plugin.noteRunning(now)
 	granted := allProcessors.request(c.plugin.key) // first, or a plugin with one attempt would be passed over
 	c.releaseProcessor()
-	<-granted
+	forOthers := allProcessors.await(c.plugin.key, granted)
+	c.forOthers += forOthers
+	c.extendDeadline(forOthers)
 	c.processorSince = mono()
 	return c.processorSince
 }

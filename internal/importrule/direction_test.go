@@ -90,7 +90,7 @@ var layers = append([]layer{
 	{"internal/jobcase", uses([]string{"host/cases", "host/config", "sdk"}), "it converts a journal, and reads nothing"},
 	{"internal/pending", nil, "it is only a type"},
 	{"internal/origin", []string{"broker"}, "it is only a list of properties and a context value"},
-	{"internal/ineffective", uses([]string{"host/config"}), "the command line and the HTTP API warn alike"},
+	{"internal/ineffective", uses([]string{"host/config", "host/guest"}), "the command line and the HTTP API warn alike"},
 	{"internal/numbering", nil, "it is only a context value"},
 	{"internal/workernote", nil, "it is only a type and a context value"},
 	{"internal/diskcache", nil, "it only lists and deletes files"},

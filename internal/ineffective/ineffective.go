@@ -10,6 +10,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/host/config"
+	"parley/host/guest"
 )
 
 // Lister is a use case that lists what is running.
@@ -45,6 +46,24 @@ func Settings(ctx context.Context, f *config.File, known *broker.Definitions, ho
 		}
 		if q.OnFullTarget == "wait" && !hasPlugin[q.Name] && !consumed()[q.Name] {
 			warnings = append(warnings, fmt.Sprintf("on_full_target on queue %q does nothing until a handler consumes that queue; it belongs on the queue that sends, not on the full one", q.Name))
+		}
+	}
+	return append(warnings, unboundedTargets(f, queues)...)
+}
+
+// unboundedTargets warns of the queues and subscriptions without a max_size that a template grants, where on_full_target bounds nothing.
+func unboundedTargets(f *config.File, queues []config.Queue) (warnings []string) {
+	for i := range queues {
+		q := &queues[i]
+		target := guest.ToQueue + guest.Capability(q.Name)
+		if topic, _, isSubscription := broker.SplitSubscription(q.Name); isSubscription {
+			target = guest.ToTopic + guest.Capability(topic)
+		}
+		grants := func(t config.PluginTemplate) bool {
+			return slices.ContainsFunc(t.Capabilities, func(grant string) bool { return guest.Capability(grant).Grants(target) })
+		}
+		if at := slices.IndexFunc(f.PluginTemplates, grants); at >= 0 && q.ForwardTo == "" && (q.MaxSize == nil || *q.MaxSize == 0) {
+			warnings = append(warnings, fmt.Sprintf("queue %q has no max_size, so the plugins of the template %q can fill Redis through it; give it one", q.Name, f.PluginTemplates[at].Name))
 		}
 	}
 	return warnings

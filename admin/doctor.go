@@ -185,10 +185,10 @@ func memoryFinding(s *redisbroker.ServerInfo) api.Finding {
 	f := api.Finding{Check: "memory", Level: api.LevelOK, Value: fmt.Sprintf("%d MiB used, limit %d MiB", s.UsedMemory>>20, s.MaxMemory>>20), Advice: ""}
 	switch {
 	case s.MaxMemory < 0:
-		f.Value, f.Level, f.Advice = "unknown", api.LevelWarning, "it could not be checked: grant the user +info"
+		f.Value, f.Level, f.Advice = "unknown", api.LevelWarning, "it could not be checked, so a template's plugin can fill Redis: grant the user +info"
 	case s.MaxMemory == 0:
 		f.Value, f.Level = fmt.Sprintf("%d MiB used, no limit", s.UsedMemory>>20), api.LevelWarning
-		f.Advice = "set maxmemory below the machine's memory: at the limit Redis rejects writes, but without one it may be OOM-killed"
+		f.Advice = "set maxmemory below the machine's memory: at the limit Redis rejects writes, but without one it may be OOM-killed, and no template's plugin is bounded"
 	default:
 		if warning := memoryWarning(broker.ServerMemory{Used: s.UsedMemory, Limit: s.MaxMemory}); warning != "" {
 			f.Level, f.Advice = api.LevelWarning, warning+"; "+memoryAdvice

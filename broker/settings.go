@@ -344,8 +344,8 @@ type QueueInfo struct {
 
 // Hold says that a queue is held back because its sends to a target have no room.
 type Hold struct {
-	Reason string // full_target, transmission, transfer_dead_letters or redis_full
-	Target string // a queue or topic
+	Reason string // full_target, transmission, transfer_dead_letters, redis_full or memory_share
+	Target string // a queue or topic; for memory_share, the queue that has most of the plugin's bytes
 }
 
 // LongestWait is the time since WaitingSince, or 0 if no message waits for a worker.

@@ -40,12 +40,22 @@ type attemptLimits interface {
 	IsLastAttempt(context.Context, *broker.Unit) bool
 }
 
+// memoryShare is a broker.Reader that keeps a template's plugin from filling the broker.
+type memoryShare interface {
+	HasMemoryShare() bool
+	MayStart() bool
+	MaySettle(context.Context, *broker.Settlement) bool
+}
+
 // of returns the function that runs the units of rd. retired is closed when rd stops receiving.
 func (a *attempts) of(rd broker.Reader, slots int, retired <-chan struct{}) runUnit {
 	slot := attemptSlot{inv: a.template, reader: rd.Name(), currentName: rd.Name, retired: retired}
 	slot.outages, _ = rd.(broker.OutageReader)
 	if limits, ok := rd.(attemptLimits); ok {
 		slot.inv.IsLastAttempt = limits.IsLastAttempt
+	}
+	if share, ok := rd.(memoryShare); ok && share.HasMemoryShare() {
+		slot.share = share
 	}
 	all := slices.Repeat([]attemptSlot{slot}, slots)
 	return func(ctx context.Context, slot int, u *broker.Unit) finished { return a.runAll(ctx, &all[slot], u) }
@@ -57,6 +67,7 @@ type attemptSlot struct {
 	reader      string              // its first name, for spans
 	currentName func() string       // of the reader, which changes when it recovers from a lost reply
 	outages     broker.OutageReader // the reader, or nil if it is not an OutageReader
+	share       memoryShare         // the reader, or nil if its queue has no share
 	retired     <-chan struct{}
 
 	inv  Invocation
@@ -77,7 +88,7 @@ func (s *attemptSlot) ranVersion() *broker.Ran {
 // run makes one attempt at u. ctx ends it: at the end of the drain, or when the reader loses its lease.
 func (a *attempts) run(ctx context.Context, own *attemptSlot, u *broker.Unit) finished {
 	before := a.breaker.state()
-	if before != 0 && a.breaker.open() || a.gate != nil && !a.gate.MayRun(ctx) {
+	if before != 0 && a.breaker.open() || a.gate != nil && !a.gate.MayRun(ctx) || own.share != nil && !own.share.MayStart() {
 		return released(u)
 	}
 	throttled, admitted := a.throttle.admit(ctx, own.retired)
@@ -124,6 +135,9 @@ func (a *attempts) attempt(ctx context.Context, own *attemptSlot, u *broker.Unit
 		a.workflows.CountFarFailure(ctx, p.trial, inv.Digest, &res.Settlement)
 	}
 	broker.AutoEnd(&res.Settlement)
+	if own.share != nil && handlerRan && !own.share.MaySettle(ctx, &res.Settlement) {
+		res.Settlement = broker.Settlement{Unit: u, Verdict: broker.VerdictRelease}
+	}
 	if span != nil {
 		if reported := res.Telemetry; reported != nil {
 			reported.Stable = reported.Digest == a.plugin.Load().digest

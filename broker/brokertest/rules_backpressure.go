@@ -213,6 +213,21 @@ var fullStoreRules = forEachConsumer([]consumerTest{
 		e.keepFor(2 * time.Second)
 		e.equal("with room", []any{len(take(4)), e.queue(plainQueue).Holds}, "[4 []]")
 	}},
+	{"a queue whose state grows stops, and one whose state does not goes on (FC-9)", func(e *env, take consumer) {
+		put := func(key string) broker.Effect {
+			return broker.Effect{Kind: broker.EffectPutState, Key: key, Value: make([]byte, largeSize)}
+		}
+		e.sendSession(plainQueue, "cart", numbered("m", 6)...)
+		take(1)[0](put("a"))
+		e.h.Full(true)
+		defer e.h.Full(false)
+		take(1)[0](put("a"))
+		take(1)[0](put("b"), broker.Effect{Kind: broker.EffectDeleteState, Key: "a"})
+		e.equal("replaced", e.queue(plainQueue).Holds, "[]")
+		take(1)[0](put("c"), put("d"))
+		e.keepFor(2 * time.Second)
+		e.equal("grown", []any{len(take(1)), e.queue(plainQueue).Holds}, "[0 [{redis_full plain}]]")
+	}},
 	{"a queue that feeds itself stops (FC-9)", func(e *env, take consumer) {
 		e.send(plainQueue, "m")
 		e.h.Full(true)

@@ -19,6 +19,7 @@ import (
 	"parley/broker/redisbroker/internal/inspect"
 	"parley/broker/redisbroker/internal/jobs"
 	"parley/broker/redisbroker/internal/maintain"
+	"parley/broker/redisbroker/internal/memoryshare"
 	"parley/broker/redisbroker/internal/migrate"
 	"parley/broker/redisbroker/internal/promote"
 	"parley/broker/redisbroker/internal/publish"
@@ -53,6 +54,7 @@ type Broker struct {
 	receiver      *turn.Receiver
 	messages      *inspect.Messages
 	queues        *inspect.Queues
+	shares        *memoryshare.Guard
 	conversations *inspect.Conversations
 	archive       *archive.Archive
 	deadletters   *deadletter.DeadLetters
@@ -102,6 +104,8 @@ func assemble(c *conn.Client) *Broker {
 	b.receiver = turn.NewReceiver(b.hub, c, b.dir, b.replicas, b.promoter, b.effects, b.readers)
 	b.messages = inspect.NewMessages(c, b.dir, b.endpoints, b.promoter)
 	b.queues = inspect.NewQueues(c, b.dir, b.promoter, b.messages)
+	b.shares = memoryshare.New(c, b.dir, b.queues)
+	b.readers.Shares = b.shares
 	b.conversations = inspect.NewConversations(c, b.dir, b.endpoints, b.promoter, b.dialogs, b.messages)
 	b.archive = archive.New(c, b.dir)
 	b.deadletters = deadletter.New(c, b.dir, b.messages, b.topics)
@@ -140,7 +144,8 @@ func (b *Broker) administer() {
 	b.maintainer.SetNamespaceTasks(map[string]maintain.NamespaceTask{
 		"reconcile": reconciler, "migrate": b.migrator, "schedule changes": schedule.NewCompleter(b.registry),
 		"drop empty nodes": maintain.NewEmptyNodes(b.conn, b.dir), "evict finished jobs": reclaimer, "maintain archives": b.archive,
-		"remove unused modules": deployment.NewCollector(b.deployments, func() bool { return len(b.dir.Now().PluginsOf(broker.PluginTemplate{})) > 0 }),
+		"remove unused modules":       deployment.NewCollector(b.deployments, func() bool { return len(b.dir.Now().PluginsOf(broker.PluginTemplate{})) > 0 }),
+		"bound the memory of plugins": b.shares,
 	})
 	b.readers.OnPublished(b.maintainer.Published)
 	b.sweeper = maintain.NewSweeper(b.conn)

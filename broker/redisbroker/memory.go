@@ -5,6 +5,7 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker/internal/activitylog"
+	"parley/broker/redisbroker/internal/inspect"
 )
 
 // ServerMemory returns the memory of the server, or of each master of a Cluster. One that does not report it is omitted.
@@ -20,7 +21,12 @@ func (b *Broker) ServerOf(ctx context.Context, queue string) string {
 // QueueMemory estimates the memory of every queue. It scans the names of all keys, and reads only samples. Unreadable ones are omitted and reported
 // in the error.
 func (b *Broker) QueueMemory(ctx context.Context) ([]broker.QueueMemory, error) {
-	return b.queues.Memory(ctx)
+	queues, err := b.queues.Usage(ctx, inspect.ThoroughSample)
+	var all []broker.QueueMemory
+	for i := range queues {
+		all = append(all, queues[i].QueueMemory)
+	}
+	return all, err
 }
 
 // ActivitySizes returns the bytes that each of the named activity logs takes.

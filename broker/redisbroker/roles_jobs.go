@@ -51,6 +51,9 @@ func (b *Broker) RetryJob(ctx context.Context, queue, id, uid string) (broker.Jo
 
 // ReportJobs implements broker.Jobs.
 func (b *Broker) ReportJobs(ctx context.Context, queue string, reports []broker.JobReport) ([]error, error) {
+	for i := range reports {
+		b.shares.CountProgress(queue, reports[i].Progress)
+	}
 	return b.jobs.ReportJobs(ctx, queue, reports)
 }
 

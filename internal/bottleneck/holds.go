@@ -15,10 +15,16 @@ const (
 	Transmission        = "transmission"
 	TransferDeadLetters = "transfer_dead_letters"
 	RedisFull           = "redis_full"
+	MemoryShare         = "memory_share"
 )
 
 // lackOfRoom returns a hold of q, unless nothing waits because of it. A full target goes first, since it causes the others.
 func lackOfRoom(q *broker.QueueInfo) *Bottleneck {
+	if len(q.Holds) > 0 && q.Holds[0].Reason == MemoryShare { // it rejects sends, so it may have nothing waiting
+		return &Bottleneck{Limit: MemoryShare, Setting: "maxmemory", Target: q.Holds[0].Target, Detail: fmt.Sprintf(
+			"its plugin has more than its share of Redis, mostly in %[1]s, so it takes no sends, and its attempts pause while it grows; "+
+				"raise maxmemory, or remove what parley queue memory shows for %[1]s", q.Holds[0].Target)}
+	}
 	if len(q.Holds) == 0 || q.Counts.Ready+q.Counts.Transmission == 0 {
 		return nil
 	}
@@ -38,7 +44,7 @@ func lackOfRoom(q *broker.QueueInfo) *Bottleneck {
 		found.Detail = fmt.Sprintf("Redis is full and its sends to %[1]s add more than its commits free, so it gets one unit at a time while %[1]s is empty; "+
 			"have %[1]s consumed or purge it, or raise maxmemory", hold.Target)
 		if hold.Target == q.Name {
-			found.Detail = "Redis is full and its sends to itself add more than its commits free; fix its handler or purge it, and give it a max_size"
+			found.Detail = "Redis is full and its state or its sends to itself add more than its commits free; fix its handler, and raise maxmemory or remove what parley queue memory shows"
 		}
 	}
 	return found

@@ -82,6 +82,13 @@ func startNeighbourhood(t testing.TB, hasTemplate bool) *neighbourhood {
 	}
 	n.redisDo("CONFIG", "SET", "maxmemory", "64mb")
 	n.apiStatus.Store(0)
+	n.startSenders(culprits)
+	return n
+}
+
+// startSenders keeps good busy, and the plugins that are the keys of others.
+func (n *neighbourhood) startSenders(others map[string]string) {
+	t := n.TB
 	ctx, cancel := context.WithCancel(t.Context())
 	var senders sync.WaitGroup
 	every := func(interval time.Duration, send func()) {
@@ -94,7 +101,7 @@ func startNeighbourhood(t testing.TB, hasTemplate bool) *neighbourhood {
 	n.stopSenders = func() { cancel(); senders.Wait() }
 	t.Cleanup(n.stopSenders)
 	every(200*time.Millisecond, func() {
-		for queue := range culprits {
+		for queue := range others {
 			_, _ = n.broker.Send(ctx, n.prefix+queue, broker.Outgoing{}) // it may be full
 		}
 	})
@@ -106,7 +113,6 @@ func startNeighbourhood(t testing.TB, hasTemplate bool) *neighbourhood {
 		}
 		n.sent++
 	})
-	return n
 }
 
 // reply is what good has committed for a message.

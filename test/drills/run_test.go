@@ -27,6 +27,7 @@ type drill struct {
 	config  string // of the first host; see site.write
 
 	redisUser    string // the ACL of the hosts; "": none
+	otherRedis   string // the URL of servers that the drill has started itself
 	ownsPostgres bool
 
 	cause  func(*site)

@@ -75,8 +75,12 @@ func (s *site) ok(err error) {
 
 func newSite(t testing.TB, d *drill, shared *tools) *site {
 	s := &site{TB: t, drill: d, tools: shared, dir: t.TempDir(), postgres: shared.sharedPostgres}
-	s.redis = redistest.Start(t, redistest.Persistent(), redistest.Config("appendfsync no"))
-	if s.redisURL = s.redis.URL(); d.redisUser != "" {
+	url := d.otherRedis
+	if url == "" {
+		s.redis = redistest.Start(t, redistest.Persistent(), redistest.Config("appendfsync no"))
+		url = s.redis.URL()
+	}
+	if s.redisURL = url; d.redisUser != "" {
 		s.redisURL = s.redis.User(t, "hosts", strings.Fields(d.redisUser)...)
 	}
 	s.apiStatus.Store(http.StatusOK)
@@ -97,7 +101,7 @@ func newSite(t testing.TB, d *drill, shared *tools) *site {
 	s.operator = created.Token
 	s.serve(d.config)
 	var err error
-	s.broker, err = redisbroker.Open(t.Context(), redisbroker.Options{URL: s.redis.URL()})
+	s.broker, err = redisbroker.Open(t.Context(), redisbroker.Options{URL: url})
 	s.ok(err)
 	t.Cleanup(func() { _ = s.broker.Close() })
 	s.login()

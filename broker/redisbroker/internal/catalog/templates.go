@@ -9,6 +9,9 @@ import (
 	"parley/broker"
 )
 
+// HasTemplates reports whether the namespace has a plugin template.
+func (d *Known) HasTemplates() bool { return len(d.templates) > 0 }
+
 // Templates are the plugin templates, sorted by name.
 func (d *Known) Templates() []broker.PluginTemplate { return byName(d.templates) }
 

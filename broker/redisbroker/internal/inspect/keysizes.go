@@ -10,13 +10,15 @@ import (
 	"parley/broker/redisbroker/internal/record"
 )
 
-// The sample of a family of keys ends at either bound.
+// How many keys of a family are measured. A thorough sample also finds a few large keys among many small ones.
 const (
-	sampledKeys  = 1000
-	sampledBytes = 32 << 20
+	QuickSample    = 500
+	ThoroughSample = 50_000
+
+	bytesPerSampledKey = 4 << 10 // a sample of larger keys ends sooner
 )
 
-// keyFamily is the keys of one queue whose names are equal up to the first colon.
+// keyFamily is the keys of one queue whose names are equal up to the first colon, and have as many colons, up to two.
 type keyFamily struct {
 	column *int64
 	count  int64
@@ -29,6 +31,7 @@ type keyFamily struct {
 type scannedQueue struct {
 	memory   *broker.QueueMemory
 	families map[string]*keyFamily
+	sample   int
 }
 
 // isCountedByUsage reports whether usage.lua estimates a key from the queue's counters.
@@ -72,21 +75,22 @@ func (q *scannedQueue) add(name string) {
 	if name == "d:meta" || name == "t:meta" { // a queue without dead letters has these too
 		family = "meta"
 	}
-	f := q.families[family]
+	shape := family + "::"[:min(strings.Count(name, ":"), 2)] // an index such as early:all is far larger than the many keys beside it
+	f := q.families[shape]
 	if f == nil {
 		f = &keyFamily{column: columnOf(q.memory, family)}
-		q.families[family] = f
+		q.families[shape] = f
 	}
-	if f.count++; len(f.sample) < sampledKeys {
+	if f.count++; len(f.sample) < q.sample {
 		f.sample = append(f.sample, name)
 	}
 }
 
 // addScannedKeys adds all keys that usage.lua leaves out. Only a scan finds them: nothing lists the sessions that have state, for example.
-func (qs *Queues) addScannedKeys(ctx context.Context, all []broker.QueueMemory) error {
+func (qs *Queues) addScannedKeys(ctx context.Context, all []Usage, sample int) error {
 	byPrefix := map[string]*scannedQueue{}
 	for i := range all {
-		byPrefix[qs.conn.Keys().Prefix(all[i].Queue)] = &scannedQueue{memory: &all[i], families: map[string]*keyFamily{}}
+		byPrefix[qs.conn.Keys().Prefix(all[i].Queue)] = &scannedQueue{memory: &all[i].QueueMemory, families: map[string]*keyFamily{}, sample: sample}
 	}
 	failed := qs.conn.EachKey(ctx, qs.conn.Keys().Queues(), func(keys []string) error {
 		for _, key := range keys {
@@ -117,7 +121,7 @@ func (qs *Queues) measureSamples(ctx context.Context, prefix string, q *scannedQ
 		var owners []*keyFamily
 		for _, f := range q.families {
 			for _, name := range f.sample[f.measured:] {
-				if f.measuredBytes < sampledBytes && len(owners) < record.BudgetEntries {
+				if f.measuredBytes < int64(q.sample)*bytesPerSampledKey && len(owners) < record.BudgetEntries {
 					args, owners = append(args, name), append(owners, f)
 				}
 			}

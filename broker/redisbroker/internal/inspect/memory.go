@@ -3,6 +3,7 @@ package inspect
 import (
 	"cmp"
 	"context"
+	"slices"
 
 	"github.com/redis/go-redis/v9"
 
@@ -53,8 +54,26 @@ func (qs *Queues) finishedJobs(ctx context.Context, queue string) (broker.Finish
 	return finished, nil
 }
 
-// Memory estimates the memory of every queue. One that cannot be read is omitted and reported in the error.
-func (qs *Queues) Memory(ctx context.Context) (all []broker.QueueMemory, failed error) {
+// Mark is what scripts/lazy/outgrown.lua does to a template's plugin.
+type Mark int
+
+// The marks.
+const (
+	Unmarked Mark = iota
+	Closed        // its queue takes only its own sends
+	Stopped       // and delivers nothing
+)
+
+// Usage is the memory of a queue, with what package memoryshare needs besides.
+type Usage struct {
+	broker.QueueMemory
+	FinishedJobs int64            // the part of History that is evicted when Redis needs it
+	BySender     map[string]int64 // the messages of those templates' plugins that have sent a notable part
+	Mark         Mark
+}
+
+// Usage estimates the memory of every queue, from that many keys of each kind. One that cannot be read is omitted and reported in the error.
+func (qs *Queues) Usage(ctx context.Context, sample int) (all []Usage, failed error) {
 	names, err := qs.dir.QueueNames(ctx)
 	if err != nil {
 		return nil, err
@@ -63,12 +82,19 @@ func (qs *Queues) Memory(ctx context.Context) (all []broker.QueueMemory, failed 
 	for _, name := range names {
 		prefix := qs.conn.Keys().Prefix(name)
 		failed = cmp.Or(failed, qs.conn.Fault("estimate the memory of queue "+name, answers[prefix].Err))
-		if bytes := conn.ToStrings(answers[prefix].Value); len(bytes) == 5 {
-			all = append(all, broker.QueueMemory{
-				Queue: name, Server: qs.conn.HomeOf(ctx, prefix), Backlog: record.Int(bytes[0]), Workflows: record.Int(bytes[1]),
-				History: record.Int(bytes[2]), DeadLetters: record.Int(bytes[3]), Logs: record.Int(bytes[4]),
-			})
+		reply := conn.ToStrings(answers[prefix].Value)
+		if len(reply) < 7 {
+			continue
 		}
+		usage := Usage{FinishedJobs: record.Int(reply[2]), BySender: map[string]int64{}, Mark: map[string]Mark{"closed": Closed, "stopped": Stopped}[reply[6]]}
+		usage.QueueMemory = broker.QueueMemory{
+			Queue: name, Server: qs.conn.HomeOf(ctx, prefix), Backlog: record.Int(reply[0]), Workflows: record.Int(reply[1]),
+			History: usage.FinishedJobs + record.Int(reply[3]), DeadLetters: record.Int(reply[4]), Logs: record.Int(reply[5]),
+		}
+		for sender := range slices.Chunk(reply[7:], 2) {
+			usage.BySender[record.Unescape(sender[0])] = record.Int(sender[1])
+		}
+		all = append(all, usage)
 	}
-	return all, cmp.Or(failed, qs.addScannedKeys(ctx, all))
+	return all, cmp.Or(failed, qs.addScannedKeys(ctx, all, sample))
 }

@@ -8,7 +8,7 @@
 -- RETURNS OK and the sequence number of the first that is stored, behind it a comma and the place (from 0) of each that was dropped as a duplicate,
 --   then &place=record for each send whose idempotency key is known (its messages count as dropped; see lib/idempotency.lua),
 --   and 'behind' when a queue that forwards has kept them behind its backlog; for a
---   repeat SAME and the same again; OFF; FULL, a text and the size of the messages; NOENT; DUP when the counter
+--   repeat SAME and the same again; OFF; FULL, a text and the size of the messages; OUTGROWN (lazy/outgrown.lua); NOENT; DUP when the counter
 --   is older than the last call of this producer.
 -- Messages that wait for the recovery fence have no sequence numbers yet, and the answer has 0.
 -- In a call with times, the last message may be a signal (job/jobsignal.lua), alone or after the start of its job. It counts as dropped.
@@ -80,6 +80,11 @@ local function anything()
     for i in pairs(known) do dropped[i] = true end
     local rejection = signal and n == 2 and start_signal_rejection(c, rests[1], dropped[1], signal)
     if rejection then return {'REJECTED', rejection} end
+    if c.outgrown and is_outgrown(c) then
+      local is_new = signal and not job_with_id(c, signal_job_id(signal))
+      for i = 1, n do is_new = is_new or not dropped[i] end
+      if is_new then return {'OUTGROWN'} end
+    end
     for i = 1, n do size = size + (dropped[i] and 0 or bytes_of(rests[i], ARGV[9 + each * (i - 1)])) end
     local is_only_awaited_signal = signal and size == 0 and dropped[1]
     if is_only_awaited_signal then call('HDEL', KEYS[1], '_') end -- a full Redis takes it too, as in job_signal

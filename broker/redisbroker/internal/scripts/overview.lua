@@ -15,8 +15,8 @@ local SUB = {'ready', 'locked', 'retrying'}
 local FIELDS_IN_REPLY = 15
 local meta = call('HMGET', KEYS[1],
   'status', 'off', 'ready', 'locked', 'retrying', 'scheduled', 'tx', 'retained', 'bytes', 'lost', 'parked', 'nextdue', 'lanes', 'deferred', JOB_META.early_count,
-  'state', JOB_META.workflow_failed, 'maxsize', 'schb', JOB_META.early_bytes, 'expired', 'unconsumed', 'tokens_committed', 'stalled', 'snoozed', 'held')
-local state, workflow_failed, max_size, scheduled_bytes, early_bytes, expired_count, unconsumed, committed, stalled, snoozed, held = unpack(meta, FIELDS_IN_REPLY + 1)
+  'state', JOB_META.workflow_failed, 'maxsize', 'schb', JOB_META.early_bytes, 'expired', 'unconsumed', 'tokens_committed', 'stalled', 'snoozed', 'held', 'outgrown')
+local state, workflow_failed, max_size, scheduled_bytes, early_bytes, expired_count, unconsumed, committed, stalled, snoozed, held, outgrown = unpack(meta, FIELDS_IN_REPLY + 1)
 meta[1] = meta[1] or state
 if not meta[1] then return 'NOENT' end
 local now = ARGV[1]
@@ -127,7 +127,9 @@ out[#out + 1] = committed_then == (committed or '') and expired_at or ''
 out[#out + 1] = stalled_number(stalled)
 out[#out + 1] = stalled_number(snoozed)
 out[#out + 1] = awaits_no_reply(open_count) and '1' or ''
-out[#out + 1] = held and string.match(held, '[^|]*$') or ''
+local mark_ends, mostly_in = string.match(outgrown or '', '^(%d+)|.*|(.*)$')
+local memory_hold = mark_ends and tonumber(mark_ends) > tonumber(now) and 'memory_share queue:' .. mostly_in .. ',' or ''
+out[#out + 1] = memory_hold .. (held and string.match(held, '[^|]*$') or '')
 out[#out + 1] = skipping
 for i = 1, #targets, 2 do
   out[#out + 1] = targets[i]

@@ -1,68 +1,140 @@
 -- usage: estimate the memory of a queue from its counters and a few samples. It writes nothing, and reads no more of a long queue than of a short one.
 -- isCountedByUsage in internal/inspect lists the keys that it covers; key_sizes measures all others.
--- lib: names base jobhash flow
+-- lib: names base size jobhash flow outgrown
 -- KEYS 1: meta of the queue; its sub-queues are counted too.
--- ARGV 1: now in ms, unused  2: the bytes of a job's record, without its result, input and journal.
--- RETURNS the bytes of the backlog, of waiting workflows, of history, of dead letters and of logs. Or an empty list.
-local SAMPLES = 16
-local MESSAGE_BYTES, SCHEDULED_BYTES = 100, 300 -- what Redis needs for one, beyond the body and the sender's properties
+-- ARGV 1: now in ms, '' for the server's  2: the bytes of a job's record, without its result, input and journal.
+-- RETURNS the bytes of the backlog, of waiting workflows, of finished jobs, of the archive, of dead letters and of logs; stopped, closed or '' (lazy/outgrown.lua); then for each
+--   template's plugin that has sent a notable part of the messages: its name and their bytes. Or an empty list.
+local SAMPLES = 100
+local NOTABLE_SAMPLES = 3 -- fewer say too little about their sender
+local ENTRY_BYTES, PENDING_BYTES, SCHEDULED_BYTES, SIGNAL_BYTES = 40, 120, 300, 100 -- what Redis needs for one, beyond its header and body
+local SIGNAL_INDEX_BYTES = 400 -- key_sizes counts these, but cannot tell the sender
+local UNFINISHED_SHARE = 0.5 -- of a finished job's record, which has more fields
 local ARCHIVE_INDEX_BYTES = 550 -- for each conversation
 local record_bytes = tonumber(ARGV[2])
+clock(ARGV[1])
 local c = open(sub(KEYS[1], 1, -5))
 if not c then return {} end
-local P = c.P
+local P, senders = c.P, {}
 
--- sampled estimates the sum of size over a sorted set, from evenly spaced members.
-local function sampled(key, size)
-  local count = call('ZCARD', key)
-  local wanted, taken, sum = math.min(count, SAMPLES), 0, 0
+-- sampled estimates a sum over count elements from evenly spaced ones. measure gets a position between 0 and 1. For a message it also returns the
+-- header, and all the bytes that the message takes.
+local function sampled(count, measure)
+  local wanted, taken, sum, sent = math.min(count, SAMPLES), 0, 0, {}
   while taken < wanted and (taken == 0 or not exhausted()) do
-    local rank = int(floor((taken + 0.5) * count / wanted))
-    sum, taken = sum + size(call('ZRANGE', key, rank, rank)[1]), taken + 1
+    local bytes, header, whole = measure((taken + 0.5) / wanted)
+    local plugin = header and string.match(header, '[|&]parley%.plugin=([^&|\n]+)')
+    if plugin then sent[#sent + 1] = {plugin = plugin, bytes = whole} end
+    sum, taken = sum + bytes, taken + 1
+  end
+  for _, sample in ipairs(sent) do
+    local sender = senders[sample.plugin] or {samples = 0, bytes = 0}
+    sender.samples, sender.bytes = sender.samples + SAMPLES / taken, sender.bytes + sample.bytes / taken * count
+    senders[sample.plugin] = sender
   end
   return taken > 0 and sum / taken * count or 0
 end
 
--- stream_bytes takes the newest entry as typical.
-local function stream_bytes(key)
-  local newest = not exhausted() and call('XREVRANGE', key, '+', '-', 'COUNT', '1')[1]
-  local bytes = newest and #table.concat(newest[2]) or MESSAGE_BYTES
-  charge(1, bytes)
-  return bytes * call('XLEN', key)
+local function sampled_members(key, measure)
+  local count = call('ZCARD', key)
+  return sampled(count, function(position)
+    local rank = int(floor(position * count))
+    return measure(call('ZRANGE', key, rank, rank)[1])
+  end)
 end
 
+-- sampled_entries passes the fields of a stream's entries to measure.
+local function sampled_entries(key, measure)
+  local count = call('XLEN', key)
+  if count == 0 then return 0 end
+  local function number_at_end(command, from, to) return tonumber(string.match(call(command, key, from, to, 'COUNT', '1')[1][1], '^%d+')) end
+  local first, last = number_at_end('XRANGE', '-', '+'), number_at_end('XREVRANGE', '+', '-')
+  return sampled(count, function(position)
+    local from = fmt('%.0f', math.min(floor(first + position * (last - first + 1)), last))
+    local entry = call('XRANGE', key, from, '+', 'COUNT', '1')[1] -- none if a foreign id is too large for a Lua number
+    local texts = entry and entry[2] or {'', ''}
+    charge(1, #texts[1] + #texts[2])
+    return measure(texts)
+  end)
+end
+
+local function stream_bytes(key)
+  return sampled_entries(key, function(texts) return ENTRY_BYTES + #table.concat(texts) end)
+end
+
+-- message_bytes takes the bodies from the exact counter, since a sample would miss a few large ones. That counts them uncompressed.
+local function message_bytes(queue, per_message)
+  if not queue then return 0 end
+  local headers, stored, counted = 0, 1, 1
+  for lane in string.gmatch(lanes_of(queue), '[^,]+') do
+    headers = headers + sampled_entries(queue.P .. 's:' .. lane, function(texts)
+      local header, body = texts[1], texts[2]
+      stored, counted = stored + #body, counted + size_of(header, body)
+      return ENTRY_BYTES + #header, header, per_message + ENTRY_BYTES + #header + #body
+    end)
+  end
+  return headers + queue.bytes * stored / counted + PENDING_BYTES * (queue.locked + queue.retrying + (queue.deferred or 0))
+end
+
+local per_job = c.jobs and UNFINISHED_SHARE * record_bytes or 0
+
 local function scheduled_bytes(number)
-  local bytes = #(call('HGET', P .. 'schm', number) or '')
-  charge(1, bytes)
-  return SCHEDULED_BYTES + bytes
+  local stored = call('HGET', P .. 'schm', number) or ''
+  charge(1, #stored)
+  return SCHEDULED_BYTES + #stored, string.match(stored, '^[^\n]*\n[^\n]*\n([^\n]*)'), per_job + SCHEDULED_BYTES + #stored
+end
+
+-- signal_bytes leaves out the body, which has a counter.
+local function signal_bytes(number)
+  local stored = call('HGET', P .. JOB_KEY.early, number) or ''
+  local header = string.match(stored, '^[^\n]*\n[^\n]*\n([^\n]*)') or ''
+  charge(1, #stored)
+  return SIGNAL_BYTES + #header, header, SIGNAL_INDEX_BYTES + SIGNAL_BYTES + #stored
 end
 
 local function job_bytes(number)
   local job = record_of(P, number)
-  local flow, mail, output, copied, input = unpack(read_fields(job, FIELD.flow, FIELD.mail, FIELD.output, FIELD.copied, FIELD.input))
+  local flow, mail, output, copied, input, progress, errors = unpack(read_fields(job, FIELD.flow, FIELD.mail, FIELD.output, FIELD.copied, FIELD.input,
+    FIELD.progress, FIELD.errors))
+  local texts = #(progress or '') + #(errors or '')
   job.flow = flow
-  charge(1, #(input or ''))
-  return record_bytes + (flow and flow_of(job).bytes or 0) + (mail or 0) + (output or 0) + (copied or #(input or ''))
-end
-
-local function message_bytes(queue)
-  return queue and queue.bytes + MESSAGE_BYTES * (queue.ready + queue.locked + queue.retrying + (queue.deferred or 0)) or 0
+  charge(1, #(input or '') + texts)
+  return UNFINISHED_SHARE * record_bytes + texts + (flow and flow_of(job).bytes or 0) + (mail or 0) + (output or 0) + (copied or #(input or ''))
 end
 
 local function index(name) return P .. JOB_KEY.index .. name end
 
-local finished_bytes, input_bytes, early_bytes = unpack(call('HMGET', KEYS[1], JOB_META.finished_bytes, JOB_META.input_bytes, JOB_META.early_bytes))
-local backlog = message_bytes(c) + (early_bytes or 0) + sampled(index(JOB_INDEX.active), job_bytes)
-local workflows = sampled(index(JOB_INDEX.waiting), function(number) return SCHEDULED_BYTES + job_bytes(number) end)
-if c.jobs then -- its other scheduled messages are those of waiting workflows
-  backlog = backlog + sampled(index(JOB_INDEX.scheduled), function(number)
-    return job_bytes(number) + scheduled_bytes(read_field(record_of(P, number), FIELD.message) or '')
-  end)
-else
-  backlog = backlog + sampled(P .. 'sch', scheduled_bytes)
+-- part gives each figure a budget of its own, so that large messages of one leave samples for the next.
+local function part(bytes)
+  entries_left, bytes_left = BUDGET_ENTRIES, PAGE_BYTES
+  return bytes
 end
-local history = (finished_bytes or 0) + (input_bytes or 0) + record_bytes * call('LLEN', P .. JOB_KEY.finished) + stream_bytes(P .. 'archive')
-history = history + ARCHIVE_INDEX_BYTES * call('ZCARD', P .. 'archive:order')
-local dead = message_bytes(open(P .. 'd:')) + message_bytes(open(P .. 't:')) + (c.jobs and record_bytes * call('ZCARD', P .. 'd:ix') or 0)
+
+local finished_bytes, input_bytes, early_bytes = unpack(call('HMGET', KEYS[1], JOB_META.finished_bytes, JOB_META.input_bytes, JOB_META.early_bytes))
+local backlog = part(message_bytes(c, per_job)) + (early_bytes or 0) + sampled_members(P .. JOB_KEY.early_all, signal_bytes)
+backlog = backlog + part(sampled_members(index(JOB_INDEX.active), job_bytes))
+if c.jobs then -- its other scheduled messages are those of waiting workflows
+  backlog = backlog + part(sampled_members(index(JOB_INDEX.scheduled), function(number)
+    local bytes, header, whole = scheduled_bytes(read_field(record_of(P, number), FIELD.message) or '')
+    return job_bytes(number) + bytes, header, whole
+  end))
+else
+  backlog = backlog + part(sampled_members(P .. 'sch', scheduled_bytes))
+end
+local workflows = part(sampled_members(index(JOB_INDEX.waiting), function(number) return SCHEDULED_BYTES + job_bytes(number) end))
+local finished = (finished_bytes or 0) + (input_bytes or 0) + record_bytes * call('LLEN', P .. JOB_KEY.finished)
+local dead = part(message_bytes(open(P .. 'd:'), per_job) + message_bytes(open(P .. 't:'), 0))
+local dead_jobs = c.jobs and call('ZCARD', P .. 'd:ix') or 0
+if dead_jobs > 0 then
+  local failed = call('ZCARD', index(JOB_INDEX.failed))
+  dead = dead + dead_jobs * math.max(record_bytes, part(sampled_members(index(JOB_INDEX.failed), job_bytes)) / math.max(failed, 1))
+end
+local archive = stream_bytes(P .. 'archive') + ARCHIVE_INDEX_BYTES * call('ZCARD', P .. 'archive:order')
 local logs = stream_bytes(P .. 'events') + stream_bytes(P .. 'trail')
-return {int(floor(backlog)), int(floor(workflows)), int(history), int(dead), int(logs)}
+
+local mark = is_stopped_for_memory(c) and 'stopped' or is_outgrown(c) and 'closed' or ''
+local reply = {int(floor(backlog)), int(floor(workflows)), int(finished), int(floor(archive)), int(floor(dead)), int(floor(logs)), mark}
+for plugin, sender in pairs(senders) do
+  if sender.samples >= NOTABLE_SAMPLES then reply[#reply + 1], reply[#reply + 2] = plugin, int(floor(sender.bytes)) end
+end
+return reply

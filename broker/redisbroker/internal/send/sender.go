@@ -306,6 +306,9 @@ func (s *sender) call(f *flight) (answer, error) {
 		return answer{}, broker.ErrQueueDisabled.With("nothing can be sent to %q, which is %s", s.queue, r[1]).WithHint(": parley queue show tells why, parley queue enable turns it on")
 	case "FULL":
 		return answer{}, broker.ErrQuota.With("nothing is stored: queue %s, and this has %s: receive or purge some of it, or of its dead letters, or raise its max_size", record.Unescape(r[1]), r[2])
+	case "OUTGROWN":
+		return answer{}, broker.ErrQuota.With("nothing is stored: plugin %s has more than its share of Redis and still grows: raise maxmemory, or remove some of what it keeps", s.queue).
+			WithHint(", which parley queue memory shows")
 	case "REJECTED":
 		return answer{}, signalRejection(r[1], s.queue, f.jobs[0].ids[0])
 	case "NOENT":

@@ -13,6 +13,27 @@ import (
 
 // Memory asks the server, or each master of a Cluster, how much memory it uses and may use. One that does not report it is omitted.
 func (s *Server) Memory(ctx context.Context) ([]broker.ServerMemory, error) {
+	return s.memoryOfMasters(ctx, func(info map[string]string) int64 { return number(info["used_memory"]) })
+}
+
+// CountedMemory is NodeMemory for all masters, by their names in HomeOf.
+func (s *Server) CountedMemory(ctx context.Context) (map[string]broker.ServerMemory, error) {
+	all, err := s.memoryOfMasters(ctx, countedBytes)
+	byName := map[string]broker.ServerMemory{}
+	for _, node := range all {
+		if !s.cluster {
+			node.Addr = ""
+		}
+		byName[node.Addr] = node
+	}
+	return byName, err
+}
+
+func countedBytes(info map[string]string) int64 {
+	return number(info["used_memory"]) - max(0, number(info["mem_not_counted_for_evict"]))
+}
+
+func (s *Server) memoryOfMasters(ctx context.Context, usedBytes func(info map[string]string) int64) ([]broker.ServerMemory, error) {
 	if s.noInfo.Load() {
 		return nil, nil // each denied call would add an entry to the ACL LOG
 	}
@@ -26,7 +47,7 @@ func (s *Server) Memory(ctx context.Context) ([]broker.ServerMemory, error) {
 		m := parseInfo(text)
 		mu.Lock()
 		defer mu.Unlock()
-		if used := number(m["used_memory"]); used >= 0 {
+		if used := usedBytes(m); used >= 0 {
 			all = append(all, broker.ServerMemory{Addr: c.Options().Addr, Used: used, Limit: max(0, number(m["maxmemory"]))})
 		}
 		return nil
@@ -56,6 +77,6 @@ func (s *Server) NodeMemory(ctx context.Context, prefix string) (memory broker.S
 		return memory, false, s.Fault("ask for the memory", err)
 	}
 	m := parseInfo(text)
-	used := number(m["used_memory"])
-	return broker.ServerMemory{Used: used - max(0, number(m["mem_not_counted_for_evict"])), Limit: max(0, number(m["maxmemory"]))}, used >= 0, nil
+	used := countedBytes(m)
+	return broker.ServerMemory{Used: used, Limit: max(0, number(m["maxmemory"]))}, used >= 0, nil
 }

@@ -70,6 +70,9 @@ func (t *Trail) isOfDeletedPlugin(queue string, s *broker.Step) bool {
 	return matches
 }
 
+// keptStepsOfPlugin is for a template's plugin, of which there may be thousands. So few need no trimming by age, since their stream expires.
+const keptStepsOfPlugin = 300
+
 // KeepSteps implements broker.Trail.
 func (t *Trail) KeepSteps(ctx context.Context, steps []broker.Step) error {
 	// XADD trims either by count or by age, so calls alternate between the two.
@@ -93,10 +96,14 @@ func (t *Trail) KeepSteps(ctx context.Context, steps []broker.Step) error {
 				return err
 			}
 			add := redis.XAddArgs{Approx: true, Values: []any{"step", text}}
-			if byAge {
+			kept := int64(broker.KeptSteps)
+			if entry, _ := t.dir.Now().Queue(queue); entry.IsPlugin {
+				kept = keptStepsOfPlugin
+			}
+			if byAge && kept == broker.KeptSteps {
 				add.MinID = strconv.FormatInt(steps[i].At.Add(-broker.KeptFor).UnixMilli(), 10)
 			} else {
-				add.MaxLen = max(broker.KeptSteps/int64(1+len(steps[i].Batch)/batchedPerStep), 1)
+				add.MaxLen = max(kept/int64(1+len(steps[i].Batch)/batchedPerStep), 1)
 			}
 			for _, add.Stream = range t.streamsOf(queue, &steps[i]) {
 				pipe.XAdd(ctx, &add)

@@ -6,42 +6,13 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
-	"sync/atomic"
 	"time"
 
 	"parley/broker"
-	"parley/broker/redisbroker/internal/catalog"
-	"parley/broker/redisbroker/internal/conn"
-	"parley/broker/redisbroker/internal/effect"
-	"parley/broker/redisbroker/internal/promote"
 	"parley/broker/redisbroker/internal/record"
 	"parley/broker/redisbroker/internal/server"
 	"parley/internal/workernote"
 )
-
-// Readers opens readers, and releases in the background the units of those whose server did not answer.
-type Readers struct {
-	conn      *conn.Client
-	dir       *catalog.Directory
-	endpoints *catalog.Endpoints
-	replicas  *catalog.Replicas
-	promoter  *promote.Promoter
-	effects   *effect.Encoder
-
-	onPublished func(topic string)
-
-	readerN atomic.Int64
-	owed    owed
-
-	largeState  sync.Map // queues that warnOfLargeState has warned about
-	cappedDelay sync.Map // the same for warnOfCappedDelay
-}
-
-// NewReaders returns a Readers with no open reader.
-func NewReaders(conn *conn.Client, dir *catalog.Directory, endpoints *catalog.Endpoints, replicas *catalog.Replicas, promoter *promote.Promoter, effects *effect.Encoder) *Readers {
-	return &Readers{conn: conn, dir: dir, endpoints: endpoints, replicas: replicas, promoter: promoter, effects: effects}
-}
 
 // Reader implements broker.Reader. It tracks its name and its units, and recovers from calls with an unknown outcome.
 type Reader struct {
@@ -50,6 +21,7 @@ type Reader struct {
 	key       string
 	entity    string // the queue, also of a reader of dead letters
 	dead      bool   // it reads dead letters
+	hasShare  bool   // see HasMemoryShare
 	slots     int
 	limit     int // max_queue_readers
 	lease     time.Duration
@@ -137,6 +109,8 @@ func (rs *Readers) ReaderNamed(name, prefix, path string, lease time.Duration) *
 		readers: rs, Prefix: prefix, key: prefix + "meta", entity: p.Entity, dead: p.Sub != broker.SubNone, lease: lease, wantsEps: true,
 		identity: identity{queue: path, current: name}, holdings: holdings{held: map[uint64]*held{}, streaks: map[string]*streak{}},
 	}
+	entry, _ := rs.dir.Now().Queue(p.Entity)
+	r.hasShare = entry.IsPlugin && !r.dead
 	r.decode = func(m *broker.Message, ref, head string, body []byte) bool {
 		return rs.dir.DecodeOf(p.Entity, m, ref, head, body)
 	}
@@ -154,6 +128,9 @@ func (r *Reader) Slots() int { return r.slots }
 
 // Turn implements broker.Reader. On a durable queue, settlements count even if the replicas do not confirm them.
 func (r *Reader) Turn(ctx context.Context, req broker.TurnRequest) (broker.TurnReply, error) {
+	if r.hasShare && len(req.Settle) > 0 {
+		defer r.readers.Shares.Settling(r.entity, r)()
+	}
 	if len(req.Settle) == 0 {
 		rep, err := r.turn(ctx, req)
 		r.returnWaitingSuspects(ctx, &rep)

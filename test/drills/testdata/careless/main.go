@@ -59,6 +59,8 @@ func handle(u *sdk.Unit) error {
 	case "waits":
 		_, err := u.HTTP(sdk.Request{URL: u.Config("api")})
 		return err
+	default:
+		return store(u)
 	}
 	return nil
 }

@@ -424,6 +424,7 @@ function apply.D() end -- turn does it, behind all other effects
 function apply.F() end -- what settles the unit does it
 function apply.P(c, X, g, key, value)
   if c.left and c.left[g] or c.jobs and not unfinished(job_with_id(c, sub(g, 3))) then return end
+  if X.is_redis_full then weigh_state(c, X, g, key, value) end
   call('HSET', c.P .. 'st:' .. g, key, value)
   if not c.hasstate then
     call('HSET', c.P .. 'meta', 'hasstate', '1')
@@ -432,6 +433,7 @@ function apply.P(c, X, g, key, value)
   c.dirty = true
 end
 function apply.Z(c, X, g, key)
+  if X.is_redis_full then weigh_state(c, X, g, key) end
   call('HDEL', c.P .. 'st:' .. g, key)
   c.dirty = true
 end

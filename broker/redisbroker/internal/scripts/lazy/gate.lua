@@ -3,7 +3,7 @@
 -- d, duplicate detection. dd: message id → when the first message with it was accepted. For ddw ms from then
 -- on others with it are dropped, whatever became of the first (DD-3). An id that has a comma behind it was not the sender's, or is that of a
 -- resubmitted message: it is neither looked for nor remembered.
--- lib: jobstart signalquota room
+-- lib: jobstart signalquota room outgrown
 local SLACK = 10000 -- ms that ids are kept longer, so that many go at once
 
 -- duplicates says which messages are some: place → true. rests is what stands behind the kind in their headers. It only reads.
@@ -96,8 +96,11 @@ function unschedule_bytes(c, rest, body)
   call('HSET', c.P .. 'meta', 'schb', int(math.max(left, 0)))
 end
 
--- overfills is no_room for one message.
-function overfills(c, now, rest, body, claim) return no_room(c, now, bytes_of(rest, body), claim) end
+-- overfills is no_room for one message. An outgrown plugin still has room for its own, which its trials need.
+function overfills(c, now, rest, body, claim)
+  if c.outgrown and is_outgrown(c) and string.match(rest, '[|&]parley%.plugin=([^&]*)') ~= c.name then return c.name .. ' has outgrown its share of Redis' end
+  return no_room(c, now, bytes_of(rest, body), claim)
+end
 
 -- first_claim is ahead of all reservations. It is for what a queue's own work sends to it: that cannot wait, and the queue may need it to drain.
 function first_claim() return {source = '', since = 0} end

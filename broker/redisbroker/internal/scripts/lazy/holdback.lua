@@ -8,6 +8,8 @@
 -- A relay (lazy/relay.lua) is held back from taking waiting sends instead, with full_target, until it passes something on.
 -- meta.held is window|next review|pause between reviews|round|growth|holds. The window is how many messages may be locked, and is empty for any
 -- number. When the last hold ends it grows from 1 with each commit, so that readers do not fill the target with a whole prefetch again.
+-- A plugin that is stopped for its memory (lazy/outgrown.lua) has a closed window and no hold, so that a host of 0.9 lifts it.
+-- lib: outgrown
 local STREAM_ENTRIES, STREAM_BYTES = 1000, 2097152 -- above either, a stream is long
 local MOST_HOLDS = 16
 local SHORTEST_PAUSE, LONGEST_PAUSE = 10, 1000 -- ms between two reviews. The window is lifted after the longest
@@ -56,6 +58,13 @@ function open_window(queue, window)
   publish(queue, 'w ' .. queue.P)
 end
 
+function close_window(queue)
+  if hold_state(queue).window then return end
+  hold_state(queue).window = 0
+  plan_review(queue, the_time + LONGEST_PAUSE)
+  save_holds(queue)
+end
+
 function hold_back(queue, reason, target)
   local state = hold_state(queue)
   for _, hold in ipairs(state.holds) do
@@ -89,7 +98,7 @@ function limit_to_window(hand)
   local state = hold_state(queue)
   if not state.window then return #hand.tokens end
   setdue(queue, math.max(state.review_at, the_time)) -- the script due of an older host forgets it
-  local places = math.max(state.window - queue.locked, 0)
+  local places = is_stopped_for_memory(queue) and 0 or math.max(state.window - queue.locked, 0)
   hand.places = math.min(hand.places, places)
   hand.n = math.min(hand.n, places)
   return places
@@ -167,16 +176,25 @@ function weigh_send(effects, target, size)
   if not targets[target] then targets[target], targets[#targets + 1] = true, target end
 end
 
+-- weigh_state is for a change of state on a full Redis. value is nil for a deletion.
+function weigh_state(queue, effects, group, key, value)
+  local before = call('HGET', queue.P .. 'st:' .. group, key)
+  local change = (value and #key + #value + MESSAGE_OVERHEAD or 0) - (before and #key + #before + MESSAGE_OVERHEAD or 0)
+  effects.added, effects.state_added = (effects.added or 0) + change, (effects.state_added or 0) + change
+end
+
 -- account_commits is for a call that has consumed count messages of that many bytes, and has applied its effects.
 function account_commits(queue, effects, count, bytes)
   local state = hold_state(queue)
   if state.window and not state.holds[1] then state.window = state.window + count end
-  local growth = (state.growth or 0) + (effects.added or 0) - bytes - count * MESSAGE_OVERHEAD
+  local freed = bytes + count * MESSAGE_OVERHEAD
+  local growth = (state.growth or 0) + (effects.added or 0) - freed
   state.growth = effects.is_redis_full and math.min(growth, 2 * ALLOWED_GROWTH) or nil
   if (state.growth or 0) <= 0 then
     lift_holds(queue, function(hold) return hold.reason == 'redis_full' end)
   elseif state.growth > ALLOWED_GROWTH then
     for _, target in ipairs(effects.targets or {}) do hold_back(queue, 'redis_full', target) end
+    if (effects.state_added or 0) > freed then hold_back(queue, 'redis_full', 'queue:' .. queue.name) end -- no consumer frees state
   end
   if count > 0 and queue.locked == 0 and state.holds[1] and IS_PROBED[state.holds[1].reason] then plan_review(queue, the_time) end
   save_holds(queue)
@@ -210,6 +228,8 @@ function review_holds(queue, is_redis_full)
     state.pause = is_polled and math.min(math.max(2 * state.pause, SHORTEST_PAUSE), LONGEST_PAUSE) or LONGEST_PAUSE
     state.review_at = the_time + state.pause
     review = (is_quiet(queue, state) and state.round or '') .. '|' .. holds_text(state)
+  elseif is_due and state.window and is_stopped_for_memory(queue) then
+    state.review_at = the_time + LONGEST_PAUSE
   elseif is_due and state.window then
     open_window(queue, nil)
   end

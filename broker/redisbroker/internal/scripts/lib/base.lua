@@ -38,7 +38,7 @@ local function int(n) return n == 1 and '1' or n == 0 and '0' or n == 2 and '2' 
 -- What few calls need of meta, read when the first of these is asked for.
 local rest_of = {__index = function(c, field)
   local v = call('HMGET', c.P .. 'meta', 'epoch', 'retrying', 'scheduled', 'retained', 'maxdel', 'poison', 'pscope', 'ri', 'rm', 'rx',
-    'rj', 'dttl', 'qn', 'lost', 'odl', 'name', 'archive', 'notify', 'parked', 'act', 'actq', 'ddw', 'maxsize', 'keep', 'fwd', 'ndl', 'throttled')
+    'rj', 'dttl', 'qn', 'lost', 'odl', 'name', 'archive', 'notify', 'parked', 'act', 'actq', 'ddw', 'maxsize', 'keep', 'fwd', 'ndl', 'throttled', 'outgrown')
   local retrying, scheduled, retained = tonumber(v[2] or 0), tonumber(v[3] or 0), tonumber(v[4] or 0)
   c.was = {retrying = retrying, scheduled = scheduled, retained = retained}
   -- They are a table of their own, made in one step: in c they would have that grow, which costs more than reading them.
@@ -47,7 +47,7 @@ local rest_of = {__index = function(c, field)
     ri = tonumber(v[8] or 0), rm = tonumber(v[9] or 0), rx = tonumber(v[10] or 2), rj = tonumber(v[11] or 0), lost = tonumber(v[14] or 0),
     archive = v[17] == '1', notify = v[18], parked = v[19] and tonumber(v[19]), act = v[20], actq = v[21] ~= '' and v[21],
     ddw = tonumber(v[22] or 0), maxsize = tonumber(v[23] or 0), keep = tonumber(v[24] or 0), fwd = (v[25] or '') ~= '' and v[25],
-    ndl = (v[26] or '') ~= '' and v[26], throttled = tonumber(v[27] or 0)}
+    ndl = (v[26] or '') ~= '' and v[26], throttled = tonumber(v[27] or 0), outgrown = v[28]}
   setmetatable(c, {__index = rest})
   return rest[field]
 end}

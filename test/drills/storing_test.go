@@ -45,7 +45,7 @@ func TestPluginsThatStoreWithoutEnd(t *testing.T) {
 	})
 	t.Run("cluster", func(t *testing.T) {
 		cluster := redistest.StartCluster(t)
-		drillHoarders(t, "redis-cluster://"+strings.Join(cluster.Addrs(), ","), "64mb", cluster.Nodes...)
+		drillHoarders(t, "redis-cluster://"+strings.Join(cluster.Addrs(), ","), "48mb", cluster.Nodes...)
 	})
 }
 

@@ -80,7 +80,7 @@ local function anything()
     for i in pairs(known) do dropped[i] = true end
     local rejection = signal and n == 2 and start_signal_rejection(c, rests[1], dropped[1], signal)
     if rejection then return {'REJECTED', rejection} end
-    if c.outgrown and is_outgrown(c) then
+    if find(c.gate, 'q', 1, true) and c.outgrown and is_outgrown(c) then -- a template's plugin always has a quota
       local is_new = signal and not job_with_id(c, signal_job_id(signal))
       for i = 1, n do is_new = is_new or not dropped[i] end
       if is_new then return {'OUTGROWN'} end

@@ -98,7 +98,8 @@ end
 
 -- overfills is no_room for one message. An outgrown plugin still has room for its own, which its trials need.
 function overfills(c, now, rest, body, claim)
-  if c.outgrown and is_outgrown(c) and string.match(rest, '[|&]parley%.plugin=([^&]*)') ~= c.name then return c.name .. ' has outgrown its share of Redis' end
+  local is_closed = c.gate and find(c.gate, 'q', 1, true) and c.outgrown and is_outgrown(c)
+  if is_closed and string.match(rest, '[|&]parley%.plugin=([^&]*)') ~= c.name then return c.name .. ' has outgrown its share of Redis' end
   return no_room(c, now, bytes_of(rest, body), claim)
 end
 

@@ -274,9 +274,6 @@ func (t *templateRollout) heldVersions(ctx context.Context) (held []broker.Deplo
 	q, queueErr := t.broker.Queue(ctx, t.req.Plugin)
 	all, heldErr := t.broker.TemplatePlugins().HeldVersions(ctx, t.req.Plugin)
 	for _, v := range all {
-		if v.Plugin != t.req.Plugin {
-			continue
-		}
 		held = append(held, v.DeployedVersion)
 		isRun := slices.ContainsFunc(hosts, func(h pluginHost) bool { return h.Digest == v.Digest || h.OnTrial == v.Digest })
 		if v.Jobs > 0 || isRun || q.Counts.Ready+q.Counts.Locked > 0 {

@@ -14,13 +14,13 @@ import (
 // nameClaim is as long as a heartbeat lasts.
 const nameClaim = 15 * time.Second
 
+var (
+	processName = sync.OnceValue(workernote.NewHostName)
+	unnamed     atomic.Int64 // counts servers with a default name
+)
+
 // ProcessName returns HOSTNAME-RANDOM:PID, which is the same at each call. Containers can share both a host name and a process id.
 func ProcessName() string { return processName() }
-
-var processName = sync.OnceValue(workernote.NewHostName)
-
-// unnamed counts servers with a default name.
-var unnamed atomic.Int64
 
 func defaultName() string {
 	if n := unnamed.Add(1); n > 1 {

@@ -2,7 +2,6 @@ package server
 
 import (
 	"cmp"
-	"context"
 
 	"parley/broker"
 	"parley/host"
@@ -25,13 +24,4 @@ func (s *Server) place(f *config.File) {
 		templates = append(templates, placement.Template{Name: t.Name, MaxReaders: *cmp.Or(t.MaxReaders, new(host.DefaultMaxReaders))})
 	}
 	s.placement.Serve(queues, templates)
-}
-
-// joinPlacement comes before the host first looks for work. A hidden host takes no part, and acts on every wake-up.
-func (s *Server) joinPlacement(ctx context.Context) error {
-	if !s.opt.NoHeartbeat {
-		s.placement.Join(ctx)
-		s.tasks = append(s.tasks, s.placement.Run)
-	}
-	return nil
 }

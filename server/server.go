@@ -91,7 +91,7 @@ func Open(ctx context.Context, opt Options) (*Server, error) {
 	s.mayConnect = true
 	for _, step := range []func(context.Context) error{
 		s.prepareReloads, s.listen, s.listenAPI, s.load, s.connect, s.checkEnvironment, s.checkQueues, s.openDatabases, s.compile, s.claimName,
-		s.startTelemetry, s.newHost, s.startTemplates, s.newAPI, s.apply, s.announce, s.joinPlacement,
+		s.startTelemetry, s.newHost, s.startTemplates, s.newAPI, s.apply, s.announce,
 	} {
 		if err := step(ctx); err != nil {
 			s.Close()
@@ -180,6 +180,10 @@ func (s *Server) announce(ctx context.Context) error {
 	s.telemetry.WatchPools(s.pools)
 	s.publishSettings(ctx, s.opt.Config)
 	s.callRoll()
+	if !s.opt.NoHeartbeat { // a hidden host takes no part, and acts on every wake-up
+		s.placement.Join(ctx)
+		s.tasks = append(s.tasks, s.placement.Run)
+	}
 	s.tasks = append(s.tasks, s.renewSettings)
 	s.host.Heartbeat(ctx)
 	if s.plugins.Started() {

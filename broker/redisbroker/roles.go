@@ -66,7 +66,7 @@ func (b *Broker) RollCall(ctx context.Context, host string) (heard func() []stri
 }
 
 // Fleet returns what hosts use to divide their work. It is part of Parley's implementation: use package server.
-func (b *Broker) Fleet() hosts.Fleet { return b.hosts.Fleet() }
+func (b *Broker) Fleet() *hosts.Hosts { return b.hosts }
 
 // ForgetHost implements broker.Hosts.
 func (b *Broker) ForgetHost(ctx context.Context, name string) error {

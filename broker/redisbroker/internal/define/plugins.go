@@ -190,12 +190,12 @@ func (ps *Plugins) rejectWaitingSends(ctx context.Context, name string) error {
 
 // StoreModule stores a version of a plugin, packed unless an older host is live. current is the digest of the plugin's version, or "".
 func (ps *Plugins) StoreModule(ctx context.Context, code []byte, current string, hasOlderHosts bool) error {
-	return ps.deployments.StorePacked(ctx, code, deployment.Packing{Current: current, HasOlderHosts: hasOlderHosts})
+	return ps.deployments.StorePacked(ctx, code, current, hasOlderHosts)
 }
 
 // RepairModule stores a plugin's current version again if it is damaged, or if a live host cannot read its layout.
 func (ps *Plugins) RepairModule(ctx context.Context, code []byte, hasOlderHosts bool) (isRepaired bool, err error) {
-	return ps.deployments.Repair(ctx, code, deployment.Packing{HasOlderHosts: hasOlderHosts})
+	return ps.deployments.Repair(ctx, code, hasOlderHosts)
 }
 
 // PayloadBytes returns what Redis stores for each packed module, by its digest and then by payload. Versions can share a payload.

@@ -39,7 +39,7 @@ type upload struct {
 	digest  string
 	code    []byte
 	mayPack bool
-	current string // see Packing
+	current string // the digest of the plugin's version, whose base a delta would use
 }
 
 func (ds *Deployments) newUpload(code []byte) upload {
@@ -130,9 +130,9 @@ func (u upload) errPartRemoved() error {
 	return broker.ErrUnknownModule.With("a part of module %s was removed during its upload: deploy it again", broker.ShortDigest(u.digest))
 }
 
-// requireRoom rejects an upload that would fill the node of a prefix. It passes if Redis does not report its memory.
-func (u upload) requireRoom(ctx context.Context, prefix string, missingBytes int64, bytesPerCall int) error {
-	memory, known, err := u.conn.NodeMemory(ctx, prefix)
+// requireRoom rejects an upload that would fill the node of a key. It passes if Redis does not report its memory.
+func (u upload) requireRoom(ctx context.Context, key string, missingBytes int64, bytesPerCall int) error {
+	memory, known, err := u.conn.NodeMemory(ctx, key)
 	if err != nil || !known || memory.Limit == 0 {
 		return err
 	}

@@ -17,41 +17,27 @@ import (
 // A packed module keeps its key in the namespace's slot, with its count of uses, but its only chunk is a pointer to a payload. That is the
 // module compressed, in a slot of its own. A payload is either a base, or a delta against a base.
 
-// payloadChunkBytes is just below a size class of Redis's allocator.
-const payloadChunkBytes = 128<<10 - 64
-
-// smallestPacked is the size from which compression saves more than a pointer and a listed payload take.
-const smallestPacked = 2 << 10
-
-// slotsToTry is how many random slots of a Cluster an upload tries for a node that has room.
-const slotsToTry = 16
+const (
+	payloadChunkBytes = 128<<10 - 64 // just below a size class of Redis's allocator
+	smallestPacked    = 2 << 10      // below it, compression saves less than a pointer and a listed payload take
+	slotsToTry        = 16           // random slots of a Cluster, to find a node that has room
+)
 
 // pointer names a payload, and its base if it is a delta. payload_upload.lua writes it.
 type pointer struct{ id, base string }
 
 var pointerText = regexp.MustCompile(`^packed (\w+) (\w*)$`)
 
-// Packing says how a template's module may be stored.
-type Packing struct {
-	Current       string // the digest of the plugin's current version, or ""
-	HasOlderHosts bool   // a host of release 0.9 would have to load it
-}
-
-// StorePacked is StoreModule for a template's plugin. While a client of release 0.9 is live, it stores the module as that release does.
-func (ds *Deployments) StorePacked(ctx context.Context, code []byte, p Packing) error {
-	u, err := ds.packedUpload(ctx, code, p)
-	if err != nil {
-		return err
-	}
+// StorePacked is StoreModule for a template's plugin, whose version is current, or "". Beside release 0.9, it stores the module as that does.
+func (ds *Deployments) StorePacked(ctx context.Context, code []byte, current string, hasOlderHosts bool) error {
+	u := ds.packedUpload(ctx, code, hasOlderHosts)
+	u.current = current
 	return u.run(ctx)
 }
 
 // Repair stores a deployed module again if it is damaged, or if StorePacked would now avoid its layout.
-func (ds *Deployments) Repair(ctx context.Context, code []byte, p Packing) (isRepaired bool, err error) {
-	u, err := ds.packedUpload(ctx, code, p)
-	if err != nil {
-		return false, err
-	}
+func (ds *Deployments) Repair(ctx context.Context, code []byte, hasOlderHosts bool) (isRepaired bool, err error) {
+	u := ds.packedUpload(ctx, code, hasOlderHosts)
 	if _, isStored, err := u.inspect(ctx); isStored || err != nil {
 		return false, err
 	}
@@ -59,11 +45,12 @@ func (ds *Deployments) Repair(ctx context.Context, code []byte, p Packing) (isRe
 	return true, u.run(ctx)
 }
 
-func (ds *Deployments) packedUpload(ctx context.Context, code []byte, p Packing) (upload, error) {
-	hasOlder, err := wake.FindPayloadless(ctx, ds.conn)
+// packedUpload may pack only if every master says that it has no older client.
+func (ds *Deployments) packedUpload(ctx context.Context, code []byte, hasOlderHosts bool) upload {
+	hasOlderClients, err := wake.FindPayloadless(ctx, ds.conn)
 	u := ds.newUpload(code)
-	u.mayPack, u.current = len(code) >= smallestPacked && !hasOlder && !p.HasOlderHosts, p.Current
-	return u, ds.conn.Fault("check for older hosts", err)
+	u.mayPack = err == nil && !hasOlderClients && !hasOlderHosts && len(code) >= smallestPacked
+	return u
 }
 
 // writePacked lists the payload before it writes any of it, so that a payload whose upload was interrupted is found and removed.
@@ -76,7 +63,7 @@ func (u upload) writePacked(ctx context.Context, isDamaged bool) (err error) {
 	}
 	for range slotsToTry {
 		to.id = rand.Text()
-		err = u.requireRoom(ctx, u.payloadPrefix(to.id), int64(len(payload)), payloadChunkBytes)
+		err = u.requireRoom(ctx, u.payloadKey(to.id), int64(len(payload)), payloadChunkBytes)
 		if !errors.Is(err, broker.ErrQuota) || !u.conn.Clustered() {
 			break
 		}
@@ -121,16 +108,12 @@ func (u upload) writePayload(ctx context.Context, id string, payload []byte) err
 	return u.conn.Fault("store module "+broker.ShortDigest(u.digest), err)
 }
 
-// baseOf returns the base of a packed module, or nothing if that cannot be read. The next version is then a base itself.
+// baseOf returns the base of a packed module, without code if that cannot be read. The next version is then a base itself.
 func (ds *Deployments) baseOf(ctx context.Context, digest string) (id string, code []byte) {
-	h, err := ds.readHead(ctx, digest)
-	p, isPacked := h.pointer()
-	if err != nil || !isPacked {
-		return "", nil
-	}
-	id = cmp.Or(p.base, p.id)
-	if code, err = ds.unpack(ctx, digest, pointer{id: id}); err != nil {
-		return "", nil
+	h, _ := ds.readHead(ctx, digest)
+	if p, isPacked := h.pointer(); isPacked {
+		id = cmp.Or(p.base, p.id)
+		code, _ = ds.unpack(ctx, digest, pointer{id: id})
 	}
 	return id, code
 }

@@ -17,18 +17,15 @@ import (
 const (
 	payloadsPerCheck = 50
 	collectEvery     = time.Minute
-	// scanEvery is also how long an unlisted payload stays, in case the node with the list is restored.
-	scanEvery = 24 * time.Hour
+	scanEvery        = 24 * time.Hour // an unlisted payload stays as long again, in case the node with the list is restored
 )
 
 // payloadMark begins the id in a payload's hash tag. No queue's tag has it, because it is escaped there.
 const payloadMark = "="
 
-func (ds *Deployments) payloadPrefix(id string) string {
-	return ds.conn.Keys().Queues() + payloadMark + id + "}:"
+func (ds *Deployments) payloadKey(id string) string {
+	return ds.conn.Keys().Queues() + payloadMark + id + "}:payload"
 }
-
-func (ds *Deployments) payloadKey(id string) string { return ds.payloadPrefix(id) + "payload" }
 
 // FreePayloads follows the removal of a module, so that its payload goes at once. What it leaves, a Collector removes.
 func (ds *Deployments) FreePayloads(ctx context.Context) {

@@ -9,15 +9,6 @@ import (
 	"parley/broker/redisbroker/internal/record"
 )
 
-// Fleet is what the hosts of a namespace need to tell each other apart, and to divide their work.
-type Fleet struct {
-	conn  *conn.Client
-	hosts *Hosts
-}
-
-// Fleet returns the fleet of these hosts.
-func (hs *Hosts) Fleet() Fleet { return Fleet{hs.conn, hs} }
-
 func (hs *Hosts) claimKey(name string) string {
 	return hs.conn.Keys().Key("hosts:claim:" + record.Escape(name))
 }
@@ -32,10 +23,10 @@ redis.call('SET', KEYS[1], ARGV[2], 'PX', ARGV[3])
 return 1`
 
 // ClaimName reports whether no live or starting host has a name. It then keeps the name for ttl, within which the first heartbeat must come.
-func (f Fleet) ClaimName(ctx context.Context, name string, ttl time.Duration) (bool, error) {
-	keys := []string{f.hosts.claimKey(name), f.hosts.hostKey(name), f.hosts.pluginlessKey()}
-	isFree, err := f.conn.Redis().Eval(ctx, claimName, keys, name, rand.Text(), ttl.Milliseconds()).Bool()
-	return isFree, f.conn.Fault("claim the host name "+name, err)
+func (hs *Hosts) ClaimName(ctx context.Context, name string, ttl time.Duration) (bool, error) {
+	keys := []string{hs.claimKey(name), hs.hostKey(name), hs.pluginlessKey()}
+	isFree, err := hs.conn.Redis().Eval(ctx, claimName, keys, name, rand.Text(), ttl.Milliseconds()).Bool()
+	return isFree, hs.conn.Fault("claim the host name "+name, err)
 }
 
 // renewPeer removes before it adds, because a full Redis rejects only a script's first write.
@@ -51,28 +42,28 @@ end
 return redis.call('ZRANGE', KEYS[1], '0', '-1')`
 
 // RenewPeer implements placement.Store.
-func (f Fleet) RenewPeer(ctx context.Context, peer string, ttl time.Duration) ([]string, error) {
-	peers, err := f.conn.Redis().Eval(ctx, renewPeer, []string{f.conn.Keys().Key("hosts:peers")}, peer, ttl.Milliseconds()).StringSlice()
-	return peers, f.conn.Fault("list the hosts that share work", err)
+func (hs *Hosts) RenewPeer(ctx context.Context, peer string, ttl time.Duration) ([]string, error) {
+	peers, err := hs.conn.Redis().Eval(ctx, renewPeer, []string{hs.conn.Keys().Key("hosts:peers")}, peer, ttl.Milliseconds()).StringSlice()
+	return peers, hs.conn.Fault("list the hosts that share work", err)
 }
 
 // Backlog implements placement.Store. A queue that does not exist is not awake.
-func (f Fleet) Backlog(ctx context.Context, queue string) (isAwake, hasReady bool, err error) {
-	prefix, _ := f.conn.Keys().PathPrefix(queue)
-	fields, err := f.conn.Redis().HMGet(ctx, prefix+"meta", "asleep", "ready").Result()
+func (hs *Hosts) Backlog(ctx context.Context, queue string) (isAwake, hasReady bool, err error) {
+	prefix, _ := hs.conn.Keys().PathPrefix(queue)
+	fields, err := hs.conn.Redis().HMGet(ctx, prefix+"meta", "asleep", "ready").Result()
 	if err != nil {
-		return false, false, f.conn.Fault("check for waiting work", err)
+		return false, false, hs.conn.Fault("check for waiting work", err)
 	}
 	texts := conn.ToStrings(fields)
 	return texts[0] == "0", record.Int(texts[1]) > 0, nil
 }
 
 // WorkingHosts implements placement.Store.
-func (f Fleet) WorkingHosts(ctx context.Context, queue string) (int, error) {
-	readers, err := f.conn.Redis().HKeys(ctx, f.conn.Keys().Prefix(queue)+"sl").Result()
+func (hs *Hosts) WorkingHosts(ctx context.Context, queue string) (int, error) {
+	readers, err := hs.conn.Redis().HKeys(ctx, hs.conn.Keys().Prefix(queue)+"sl").Result()
 	processes := map[string]bool{}
 	for _, reader := range readers {
 		processes[record.ProcessPrefix(reader)] = true
 	}
-	return len(processes), f.conn.Fault("count the hosts of a queue", err)
+	return len(processes), hs.conn.Fault("count the hosts of a queue", err)
 }

@@ -178,9 +178,25 @@ func (hs *Hosts) ListHosts(ctx context.Context) ([]broker.HostReport, error) {
 	if err != nil {
 		return nil, err
 	}
-	var hosts []broker.HostReport
 	known, _ := hs.decoded.Load().(map[string]*broker.MonitorReport)
 	decoded := make(map[string]*broker.MonitorReport, len(known))
+	hosts, err := decodeHosts(names, found, known, decoded)
+	if err != nil {
+		return nil, err
+	}
+	hs.decoded.Store(decoded)
+	pluginless, err := hs.listPluginless(ctx)
+	for _, name := range pluginless {
+		at, listed := slices.BinarySearchFunc(hosts, name, func(h broker.HostReport, name string) int { return strings.Compare(h.Name, name) })
+		if !listed {
+			hosts = slices.Insert(hosts, at, broker.HostReport{Name: name})
+		}
+	}
+	return hosts, err
+}
+
+// decodeHosts takes the monitors that it can from known, by their JSON, and adds all to decoded.
+func decodeHosts(names []string, found []map[string]string, known, decoded map[string]*broker.MonitorReport) (hosts []broker.HostReport, err error) {
 	for i, n := range names {
 		if len(found[i]) == 0 {
 			continue
@@ -200,42 +216,21 @@ func (hs *Hosts) ListHosts(ctx context.Context) ([]broker.HostReport, error) {
 		}
 		hosts = append(hosts, h)
 	}
-	hs.decoded.Store(decoded)
-	pluginless, err := hs.listPluginless(ctx)
-	for _, name := range pluginless {
-		at, listed := slices.BinarySearchFunc(hosts, name, func(h broker.HostReport, name string) int { return strings.Compare(h.Name, name) })
-		if !listed {
-			hosts = slices.Insert(hosts, at, broker.HostReport{Name: name})
-		}
-	}
-	return hosts, err
+	return hosts, nil
 }
 
 // hostHashes returns every host's name, sorted, and its hash, which is empty when it has expired.
 func (hs *Hosts) hostHashes(ctx context.Context) ([]string, []map[string]string, error) {
 	names, err := hs.names(ctx)
-	if err != nil || len(names) == 0 {
+	if err != nil {
 		return nil, nil, err
 	}
-	replies := make([]*redis.MapStringStringCmd, len(names))
-	_, err = hs.conn.Redis().Pipelined(ctx, func(pipe redis.Pipeliner) error {
-		for i, n := range names {
-			replies[i] = pipe.HGetAll(ctx, hs.hostKey(n))
-		}
-		return nil
-	})
-	if err != nil {
-		return nil, nil, hs.conn.Fault("list hosts", err)
-	}
-	found := make([]map[string]string, len(names))
-	for i, r := range replies {
-		found[i] = r.Val()
-	}
-	return names, found, nil
+	found, err := hs.readHashes(ctx, names, func(string) []string { return nil })
+	return names[:len(found)], found, err
 }
 
 // Count is how many hosts publish queue monitors. One that was lost counts until another notices.
 func (hs *Hosts) Count(ctx context.Context) (int, error) {
-	names, err := hs.conn.Redis().SMembers(ctx, hs.conn.Keys().Key("hosts")).Result()
-	return len(names), hs.conn.Fault("count hosts", err)
+	names, err := hs.names(ctx)
+	return len(names), err
 }

@@ -2,15 +2,12 @@ package hosts
 
 import (
 	"context"
-	"encoding/json"
-	"maps"
 	"slices"
 	"strings"
 
 	"github.com/redis/go-redis/v9"
 
 	"parley/broker"
-	"parley/broker/redisbroker/internal/conn"
 	"parley/broker/redisbroker/internal/record"
 )
 
@@ -63,8 +60,8 @@ func (hs *Hosts) OfQueues(ctx context.Context, queues []string) ([]broker.HostRe
 }
 
 // HostsOfPlugin is ListHosts with the monitors of one plugin. It may include others.
-func (f Fleet) HostsOfPlugin(ctx context.Context, plugin string) ([]broker.HostReport, error) {
-	hs, prefix := f.hosts, record.Escape(plugin)+" "
+func (hs *Hosts) HostsOfPlugin(ctx context.Context, plugin string) ([]broker.HostReport, error) {
+	prefix := record.Escape(plugin) + " "
 	names, err := hs.names(ctx)
 	if err != nil {
 		return nil, err
@@ -89,41 +86,42 @@ func (f Fleet) HostsOfPlugin(ctx context.Context, plugin string) ([]broker.HostR
 	})
 }
 
-// readMonitors reads all monitors of a host for which queuesOf returns nil.
-func (hs *Hosts) readMonitors(ctx context.Context, names []string, queuesOf func(host string) []string) (hosts []broker.HostReport, err error) {
+func (hs *Hosts) readMonitors(ctx context.Context, names []string, queuesOf func(host string) []string) ([]broker.HostReport, error) {
+	hashes, err := hs.readHashes(ctx, names, queuesOf)
+	if err != nil {
+		return nil, err
+	}
+	return decodeHosts(names, hashes, nil, map[string]*broker.MonitorReport{})
+}
+
+// readHashes returns the monitors of some queues of each host, or all of them if queuesOf returns nil. An expired host has none.
+func (hs *Hosts) readHashes(ctx context.Context, names []string, queuesOf func(host string) []string) ([]map[string]string, error) {
 	const queuesPerRead = 1000
-	pipe, all, some := hs.conn.Redis().Pipeline(), map[string]*redis.MapStringStringCmd{}, map[string][]*redis.SliceCmd{}
-	for _, name := range names {
+	pipe, hashes := hs.conn.Redis().Pipeline(), make([]map[string]string, len(names))
+	var takeReplies []func()
+	for i, name := range names {
 		queues := queuesOf(name)
+		hashes[i] = map[string]string{}
 		if queues == nil {
-			all[name] = pipe.HGetAll(ctx, hs.hostKey(name))
+			reply := pipe.HGetAll(ctx, hs.hostKey(name))
+			takeReplies = append(takeReplies, func() { hashes[i] = reply.Val() })
 		}
-		for chunk := range slices.Chunk(queues, queuesPerRead) {
-			some[name] = append(some[name], pipe.HMGet(ctx, hs.hostKey(name), chunk...))
+		for some := range slices.Chunk(queues, queuesPerRead) {
+			reply := pipe.HMGet(ctx, hs.hostKey(name), some...)
+			takeReplies = append(takeReplies, func() {
+				for at, value := range reply.Val() {
+					if text, isFound := value.(string); isFound {
+						hashes[i][some[at]] = text
+					}
+				}
+			})
 		}
 	}
 	if _, err := pipe.Exec(ctx); err != nil {
 		return nil, hs.conn.Fault("list hosts", err)
 	}
-	for _, name := range names {
-		var texts []string
-		if reply := all[name]; reply != nil {
-			texts = slices.Collect(maps.Values(reply.Val()))
-		}
-		for _, reply := range some[name] {
-			texts = append(texts, conn.ToStrings(reply.Val())...)
-		}
-		texts = slices.DeleteFunc(texts, func(text string) bool { return text == "" })
-		monitors := make([]broker.MonitorReport, len(texts))
-		for i, text := range texts {
-			if err := json.Unmarshal([]byte(text), &monitors[i]); err != nil {
-				return nil, broker.ErrCorrupt.With("a monitor of host %s: %v", name, err)
-			}
-		}
-		slices.SortFunc(monitors, func(a, b broker.MonitorReport) int { return strings.Compare(a.Queue, b.Queue) })
-		if len(monitors) > 0 {
-			hosts = append(hosts, broker.HostReport{Name: name, Monitors: monitors})
-		}
+	for _, take := range takeReplies {
+		take()
 	}
-	return hosts, nil
+	return hashes, nil
 }

@@ -134,6 +134,9 @@ func (hs *Hosts) storeMonitors(ctx context.Context, name string, ttl time.Durati
 
 // sweepHosts removes hosts that vanished without unregistering, and emits an event for each.
 func (hs *Hosts) sweepHosts(ctx context.Context) error {
+	if err := hs.listIdleAsLost(ctx); err != nil {
+		return hs.conn.Fault("look for lost hosts", err)
+	}
 	names, err := hs.conn.Redis().SMembers(ctx, hs.conn.Keys().Key("hosts")).Result()
 	if err != nil || len(names) == 0 {
 		return hs.conn.Fault("look for lost hosts", err)

@@ -77,7 +77,7 @@ end
 -- name|how many|the planned time of its last run|the sequence number of that.
 local SEVERAL_SKIPS, MOST_SCHEDULES = 3, 10
 local function skipping_schedules(key)
-  local found, lines = call('ZREVRANGEBYSCORE', key, '+inf', SEVERAL_SKIPS, 'WITHSCORES', 'LIMIT', '0', MOST_SCHEDULES), {}
+  local found, lines = call('ZRANGEBYSCORE', key, SEVERAL_SKIPS, '+inf', 'WITHSCORES', 'LIMIT', '0', MOST_SCHEDULES), {}
   for i = 1, #found, 2 do
     local kind, name = string.match(found[i], '^(%a+)|(.*)$')
     local last_run = call('ZSCORE', P .. kind, name) and call('HGET', P .. kind .. 'l', name)

@@ -38,7 +38,9 @@ end
 function count_unsent(queue, kind, name, reason, runs)
   call('HINCRBY', queue.P .. kind .. 's', name .. '|' .. reason, runs)
   call('HINCRBY', queue.P .. 'meta', 'runs_' .. reason, runs)
-  if reason == 'skipped' then call('ZINCRBY', queue.P .. 'skips', runs, kind .. '|' .. name) end
+  if reason ~= 'skipped' then return end
+  local key, member = queue.P .. 'skips', kind .. '|' .. name
+  call('ZADD', key, int((call('ZSCORE', key, member) or 0) + runs), member) -- ZINCRBY is not among the rights of existing ACL users
 end
 
 function report_missed(queue, now, kind, name, runs)

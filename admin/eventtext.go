@@ -10,6 +10,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/bottleneck"
 	"parley/internal/english"
 )
 
@@ -27,6 +28,9 @@ var eventTexts = map[string]func(eventFields) string{
 		return fmt.Sprintf("fills up: %d of %d bytes", f.number("bytes"), f.number("max_size"))
 	},
 	"held_back": func(f eventFields) string {
+		if f.text("reason") == bottleneck.MemoryShare {
+			return "held back by memory_share, for what it keeps in " + f.text("target")
+		}
 		return "held back by " + f.text("reason") + ", for its sends to " + f.text("target")
 	},
 	"queue_deleted": func(f eventFields) string { return "deleted with " + f.count("messages", "message") + f.by() },

@@ -74,7 +74,8 @@ var habits = map[string]habit{
 	"EffectSendTo a shared queue": {keeps: "shared", stage: staging(func() broker.Effect {
 		return broker.Effect{Kind: broker.EffectSendTo, Queue: "shared", Message: broker.Outgoing{Body: largeValue[:1000]}}
 	})},
-	"EffectSendTo a bounded queue": {keeps: "bounded", stage: staging(func() broker.Effect { return broker.Effect{Kind: broker.EffectSendTo, Queue: "bounded"} })},
+	"EffectSendTo a bounded queue":   {keeps: "bounded", stage: staging(func() broker.Effect { return broker.Effect{Kind: broker.EffectSendTo, Queue: "bounded"} })},
+	"EffectSendTo in large messages": {keeps: "shared", stage: once(broker.Effect{Kind: broker.EffectSendTo, Queue: "shared", Message: broker.Outgoing{Body: largeValue}})},
 	"EffectSendTo as jobs": {keeps: runaway, hasJobs: true, stage: staging(func() broker.Effect {
 		return broker.Effect{Kind: broker.EffectSendTo, Queue: runaway, Message: broker.Outgoing{Delay: time.Hour}}
 	})},

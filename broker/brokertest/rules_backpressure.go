@@ -213,20 +213,27 @@ var fullStoreRules = forEachConsumer([]consumerTest{
 		e.keepFor(2 * time.Second)
 		e.equal("with room", []any{len(take(4)), e.queue(plainQueue).Holds}, "[4 []]")
 	}},
-	{"a queue whose state grows stops, and one whose state does not goes on (FC-9)", func(e *env, take consumer) {
-		put := func(key string) broker.Effect {
-			return broker.Effect{Kind: broker.EffectPutState, Key: key, Value: make([]byte, largeSize)}
+	{"a queue whose state grows stops, even if it is empty, and one whose state does not goes on (FC-9)", func(e *env, take consumer) {
+		put := func(keys ...string) (effects []broker.Effect) {
+			for _, key := range keys {
+				effects = append(effects, broker.Effect{Kind: broker.EffectPutState, Key: key, Value: make([]byte, largeSize)})
+			}
+			return effects
 		}
-		e.sendSession(plainQueue, "cart", numbered("m", 6)...)
-		take(1)[0](put("a"))
+		e.sendSession(plainQueue, "cart", numbered("m", 4)...)
+		take(1)[0](put(numbered("a", 12)...)...)
 		e.h.Full(true)
 		defer e.h.Full(false)
-		take(1)[0](put("a"))
-		take(1)[0](put("b"), broker.Effect{Kind: broker.EffectDeleteState, Key: "a"})
-		e.equal("replaced", e.queue(plainQueue).Holds, "[]")
-		take(1)[0](put("c"), put("d"))
-		e.keepFor(2 * time.Second)
+		take(1)[0](put(numbered("a", 12)...)...)
+		take(1)[0](put(numbered("b", 6)...)...)
+		e.equal("replaced, and grown a little", e.queue(plainQueue).Holds, "[]")
+		later := broker.Effect{Kind: broker.EffectSendTo, Queue: plainQueue, Message: broker.Outgoing{Delay: 5 * time.Second}}
+		take(1)[0](append(put(numbered("c", 6)...), later)...)
+		e.keepFor(7 * time.Second)
 		e.equal("grown", []any{len(take(1)), e.queue(plainQueue).Holds}, "[0 [{redis_full plain}]]")
+		e.h.Full(false)
+		e.keepFor(2 * time.Second)
+		e.equal("with room", len(take(1)), 1)
 	}},
 	{"a queue that feeds itself stops (FC-9)", func(e *env, take consumer) {
 		e.send(plainQueue, "m")

@@ -28,6 +28,8 @@ func TestQueueMemoryCountsEveryKey(t *testing.T) {
 		rewind, key := x.snapshot(), x.b.conn.Keys().Prefix("q")+name
 		if name == "events" || name == "trail" || name == "archive" {
 			x.do(t, "XADD", key, "*", "filling", filling)
+		} else if name == "dd" {
+			x.do(t, "ZADD", key, 1, filling)
 		} else {
 			x.do(t, "HSET", key, "filling", filling)
 		}

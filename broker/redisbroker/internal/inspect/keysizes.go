@@ -25,11 +25,12 @@ type keyFamily struct {
 	sample []string // in the order of SCAN, which is that of their hashes
 
 	measured, measuredBytes int64
+	bySender                map[string]int64 // of the measured bytes
 }
 
 // scannedQueue collects the keys of a queue that usage.lua does not count.
 type scannedQueue struct {
-	memory   *broker.QueueMemory
+	memory   *Usage
 	families map[string]*keyFamily
 	sample   int
 }
@@ -78,7 +79,7 @@ func (q *scannedQueue) add(name string) {
 	shape := family + "::"[:min(strings.Count(name, ":"), 2)] // an index such as early:all is far larger than the many keys beside it
 	f := q.families[shape]
 	if f == nil {
-		f = &keyFamily{column: columnOf(q.memory, family)}
+		f = &keyFamily{column: columnOf(&q.memory.QueueMemory, family), bySender: map[string]int64{}}
 		q.families[shape] = f
 	}
 	if f.count++; len(f.sample) < q.sample {
@@ -90,7 +91,7 @@ func (q *scannedQueue) add(name string) {
 func (qs *Queues) addScannedKeys(ctx context.Context, all []Usage, sample int) error {
 	byPrefix := map[string]*scannedQueue{}
 	for i := range all {
-		byPrefix[qs.conn.Keys().Prefix(all[i].Queue)] = &scannedQueue{memory: &all[i].QueueMemory, families: map[string]*keyFamily{}, sample: sample}
+		byPrefix[qs.conn.Keys().Prefix(all[i].Queue)] = &scannedQueue{memory: &all[i], families: map[string]*keyFamily{}, sample: sample}
 	}
 	failed := qs.conn.EachKey(ctx, qs.conn.Keys().Queues(), func(keys []string) error {
 		for _, key := range keys {
@@ -110,9 +111,19 @@ func (qs *Queues) addScannedKeys(ctx context.Context, all []Usage, sample int) e
 		}
 		for _, f := range q.families {
 			*f.column += f.measuredBytes * f.count / f.measured
+			for sender, bytes := range f.bySender {
+				q.memory.BySender[sender] += bytes * f.count / f.measured
+			}
 		}
 	}
 	return failed
+}
+
+// senderOfState relies on the prefix that a template's plugin gets for its sessions in other queues.
+func senderOfState(key string) (plugin string, ok bool) {
+	session, isState := strings.CutPrefix(key, "st:s:")
+	plugin, _, hasPrefix := strings.Cut(session, ":")
+	return plugin, isState && hasPrefix
 }
 
 func (qs *Queues) measureSamples(ctx context.Context, prefix string, q *scannedQueue) error {
@@ -134,8 +145,12 @@ func (qs *Queues) measureSamples(ctx context.Context, prefix string, q *scannedQ
 			return err
 		}
 		for i, size := range sizes {
-			owners[i].measured++
-			owners[i].measuredBytes += record.Int(size)
+			f := owners[i]
+			if sender, ok := senderOfState(f.sample[f.measured]); ok {
+				f.bySender[sender] += record.Int(size)
+			}
+			f.measured++
+			f.measuredBytes += record.Int(size)
 		}
 	}
 }

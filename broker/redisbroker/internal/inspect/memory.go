@@ -68,7 +68,7 @@ const (
 type Usage struct {
 	broker.QueueMemory
 	FinishedJobs int64            // the part of History that is evicted when Redis needs it
-	BySender     map[string]int64 // the messages of those templates' plugins that have sent a notable part
+	BySender     map[string]int64 // what templates' plugins have caused, if that is a notable part; it may have other names too
 	Mark         Mark
 }
 

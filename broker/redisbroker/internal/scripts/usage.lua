@@ -5,11 +5,12 @@
 -- ARGV 1: now in ms, '' for the server's  2: the bytes of a job's record, without its result, input and journal.
 -- RETURNS the bytes of the backlog, of waiting workflows, of finished jobs, of the archive, of dead letters and of logs; stopped, closed or '' (lazy/outgrown.lua); then for each
 --   template's plugin that has sent a notable part of the messages: its name and their bytes. Or an empty list.
-local SAMPLES = 100
+local SAMPLE_BITS, SAMPLES = 7, 128
 local NOTABLE_SAMPLES = 3 -- fewer say too little about their sender
 local ENTRY_BYTES, PENDING_BYTES, SCHEDULED_BYTES, SIGNAL_BYTES = 40, 120, 300, 100 -- what Redis needs for one, beyond its header and body
 local SIGNAL_INDEX_BYTES = 400 -- key_sizes counts these, but cannot tell the sender
 local UNFINISHED_SHARE = 0.5 -- of a finished job's record, which has more fields
+local ID_BYTES = 110 -- in the set of duplicate detection
 local ARCHIVE_INDEX_BYTES = 550 -- for each conversation
 local record_bytes = tonumber(ARGV[2])
 clock(ARGV[1])
@@ -17,19 +18,34 @@ local c = open(sub(KEYS[1], 1, -5))
 if not c then return {} end
 local P, senders = c.P, {}
 
--- sampled estimates a sum over count elements from evenly spaced ones. measure gets a position between 0 and 1. For a message it also returns the
--- header, and all the bytes that the message takes.
+local function sender_in(header) return string.match(header or '', '[|&]parley%.plugin=([^&|\n]+)') end
+
+-- sender_of_id relies on the prefix that a template's plugin gets for its ids in other queues.
+local function sender_of_id(id) return string.match(id or '', '^([^:]+):') end
+
+-- spread_out reverses the bits of a number below SAMPLES. A sample in that order covers the whole range, however soon its budget ends.
+local function spread_out(number)
+  local reversed = 0
+  for _ = 1, SAMPLE_BITS do reversed, number = 2 * reversed + number % 2, floor(number / 2) end
+  return reversed
+end
+
+-- sampled estimates a sum over count elements from evenly spaced ones. measure gets a position between 0 and 1. It may also return the plugin that
+-- has sent the element, and all the bytes that this has caused.
 local function sampled(count, measure)
   local wanted, taken, sum, sent = math.min(count, SAMPLES), 0, 0, {}
-  while taken < wanted and (taken == 0 or not exhausted()) do
-    local bytes, header, whole = measure((taken + 0.5) / wanted)
-    local plugin = header and string.match(header, '[|&]parley%.plugin=([^&|\n]+)')
-    if plugin then sent[#sent + 1] = {plugin = plugin, bytes = whole} end
-    sum, taken = sum + bytes, taken + 1
+  for number = 0, SAMPLES - 1 do
+    if taken == wanted or taken > 0 and exhausted() then break end
+    local place = spread_out(number)
+    if place < wanted then
+      local bytes, plugin, caused = measure((place + 0.5) / wanted)
+      if plugin then sent[#sent + 1] = {plugin = plugin, bytes = caused} end
+      sum, taken = sum + bytes, taken + 1
+    end
   end
   for _, sample in ipairs(sent) do
     local sender = senders[sample.plugin] or {samples = 0, bytes = 0}
-    sender.samples, sender.bytes = sender.samples + SAMPLES / taken, sender.bytes + sample.bytes / taken * count
+    sender.samples, sender.bytes = sender.samples + 1, sender.bytes + sample.bytes / taken * count
     senders[sample.plugin] = sender
   end
   return taken > 0 and sum / taken * count or 0
@@ -47,8 +63,8 @@ end
 local function sampled_entries(key, measure)
   local count = call('XLEN', key)
   if count == 0 then return 0 end
-  local function number_at_end(command, from, to) return tonumber(string.match(call(command, key, from, to, 'COUNT', '1')[1][1], '^%d+')) end
-  local first, last = number_at_end('XRANGE', '-', '+'), number_at_end('XREVRANGE', '+', '-')
+  local first = tonumber(string.match(call('XRANGE', key, '-', '+', 'COUNT', '1')[1][1], '^%d+'))
+  local last = tonumber(string.match(call('XREVRANGE', key, '+', '-', 'COUNT', '1')[1][1], '^%d+'))
   return sampled(count, function(position)
     local from = fmt('%.0f', math.min(floor(first + position * (last - first + 1)), last))
     local entry = call('XRANGE', key, from, '+', 'COUNT', '1')[1] -- none if a foreign id is too large for a Lua number
@@ -70,7 +86,7 @@ local function message_bytes(queue, per_message)
     headers = headers + sampled_entries(queue.P .. 's:' .. lane, function(texts)
       local header, body = texts[1], texts[2]
       stored, counted = stored + #body, counted + size_of(header, body)
-      return ENTRY_BYTES + #header, header, per_message + ENTRY_BYTES + #header + #body
+      return ENTRY_BYTES + #header, sender_in(header), per_message + ENTRY_BYTES + #header + #body
     end)
   end
   return headers + queue.bytes * stored / counted + PENDING_BYTES * (queue.locked + queue.retrying + (queue.deferred or 0))
@@ -81,7 +97,7 @@ local per_job = c.jobs and UNFINISHED_SHARE * record_bytes or 0
 local function scheduled_bytes(number)
   local stored = call('HGET', P .. 'schm', number) or ''
   charge(1, #stored)
-  return SCHEDULED_BYTES + #stored, string.match(stored, '^[^\n]*\n[^\n]*\n([^\n]*)'), per_job + SCHEDULED_BYTES + #stored
+  return SCHEDULED_BYTES + #stored, sender_in(string.match(stored, '^[^\n]*\n[^\n]*\n([^\n]*)')), per_job + SCHEDULED_BYTES + #stored
 end
 
 -- signal_bytes leaves out the body, which has a counter.
@@ -89,45 +105,51 @@ local function signal_bytes(number)
   local stored = call('HGET', P .. JOB_KEY.early, number) or ''
   local header = string.match(stored, '^[^\n]*\n[^\n]*\n([^\n]*)') or ''
   charge(1, #stored)
-  return SIGNAL_BYTES + #header, header, SIGNAL_INDEX_BYTES + SIGNAL_BYTES + #stored
+  return SIGNAL_BYTES + #header, sender_in(header), SIGNAL_INDEX_BYTES + SIGNAL_BYTES + #stored
 end
 
 local function job_bytes(number)
   local job = record_of(P, number)
-  local flow, mail, output, copied, input, progress, errors = unpack(read_fields(job, FIELD.flow, FIELD.mail, FIELD.output, FIELD.copied, FIELD.input,
-    FIELD.progress, FIELD.errors))
-  local texts = #(progress or '') + #(errors or '')
+  local flow, mail, output, copied, input, progress, errors, header = unpack(read_fields(job, FIELD.flow, FIELD.mail, FIELD.output, FIELD.copied, FIELD.input,
+    FIELD.progress, FIELD.errors, FIELD.header))
+  local texts = #(progress or '') + #(errors or '') + #(header or '')
   job.flow = flow
   charge(1, #(input or '') + texts)
-  return UNFINISHED_SHARE * record_bytes + texts + (flow and flow_of(job).bytes or 0) + (mail or 0) + (output or 0) + (copied or #(input or ''))
+  return UNFINISHED_SHARE * record_bytes + texts + (flow and flow_of(job).bytes or 0) + (mail or 0) + (output or 0) + (copied or #(input or '')), sender_in(header)
 end
+
+local function record_only(number) return (job_bytes(number)) end -- its message names the sender
 
 local function index(name) return P .. JOB_KEY.index .. name end
 
 -- part gives each figure a budget of its own, so that large messages of one leave samples for the next.
 local function part(bytes)
-  entries_left, bytes_left = BUDGET_ENTRIES, PAGE_BYTES
+  entries_left, bytes_left = BUDGET_ENTRIES, BUDGET_BYTES
   return bytes
 end
 
 local finished_bytes, input_bytes, early_bytes = unpack(call('HMGET', KEYS[1], JOB_META.finished_bytes, JOB_META.input_bytes, JOB_META.early_bytes))
 local backlog = part(message_bytes(c, per_job)) + (early_bytes or 0) + sampled_members(P .. JOB_KEY.early_all, signal_bytes)
-backlog = backlog + part(sampled_members(index(JOB_INDEX.active), job_bytes))
+backlog = backlog + part(sampled_members(index(JOB_INDEX.active), record_only))
 if c.jobs then -- its other scheduled messages are those of waiting workflows
   backlog = backlog + part(sampled_members(index(JOB_INDEX.scheduled), function(number)
-    local bytes, header, whole = scheduled_bytes(read_field(record_of(P, number), FIELD.message) or '')
-    return job_bytes(number) + bytes, header, whole
+    local bytes, sender, caused = scheduled_bytes(read_field(record_of(P, number), FIELD.message) or '')
+    return job_bytes(number) + bytes, sender, caused
   end))
 else
   backlog = backlog + part(sampled_members(P .. 'sch', scheduled_bytes))
 end
-local workflows = part(sampled_members(index(JOB_INDEX.waiting), function(number) return SCHEDULED_BYTES + job_bytes(number) end))
+local workflows = part(sampled_members(index(JOB_INDEX.waiting), function(number)
+  local bytes, sender = job_bytes(number)
+  return SCHEDULED_BYTES + bytes, sender, SCHEDULED_BYTES + bytes
+end))
+sampled_members(P .. 'dd', function(id) return 0, sender_of_id(id), ID_BYTES + #id end) -- key_sizes counts these too
 local finished = (finished_bytes or 0) + (input_bytes or 0) + record_bytes * call('LLEN', P .. JOB_KEY.finished)
 local dead = part(message_bytes(open(P .. 'd:'), per_job) + message_bytes(open(P .. 't:'), 0))
 local dead_jobs = c.jobs and call('ZCARD', P .. 'd:ix') or 0
 if dead_jobs > 0 then
   local failed = call('ZCARD', index(JOB_INDEX.failed))
-  dead = dead + dead_jobs * math.max(record_bytes, part(sampled_members(index(JOB_INDEX.failed), job_bytes)) / math.max(failed, 1))
+  dead = dead + dead_jobs * math.max(record_bytes, part(sampled_members(index(JOB_INDEX.failed), record_only)) / math.max(failed, 1))
 end
 local archive = stream_bytes(P .. 'archive') + ARCHIVE_INDEX_BYTES * call('ZCARD', P .. 'archive:order')
 local logs = stream_bytes(P .. 'events') + stream_bytes(P .. 'trail')

@@ -15,6 +15,7 @@ local MOST_HOLDS = 16
 local SHORTEST_PAUSE, LONGEST_PAUSE = 10, 1000 -- ms between two reviews. The window is lifted after the longest
 local MESSAGE_OVERHEAD = 128 -- bytes that a message takes in Redis beside its body and properties
 local ALLOWED_GROWTH = 65536 -- bytes on a full Redis, so that an occasional larger send holds nothing back
+local ALLOWED_STATE = 1048576 -- bytes of state on a full Redis, beyond what its commits have freed. meta.state_growth counts them
 local IS_PROBED = {transfer_dead_letters = true, redis_full = true}
 
 function hold_state(queue)
@@ -180,7 +181,18 @@ end
 function weigh_state(queue, effects, group, key, value)
   local before = call('HGET', queue.P .. 'st:' .. group, key)
   local change = (value and #key + #value + MESSAGE_OVERHEAD or 0) - (before and #key + #before + MESSAGE_OVERHEAD or 0)
-  effects.added, effects.state_added = (effects.added or 0) + change, (effects.state_added or 0) + change
+  effects.added, effects.state_added = effects.added or 0, (effects.state_added or 0) + change
+end
+
+local function state_growth(queue) return tonumber(call('HGET', queue.P .. 'meta', 'state_growth') or 0) end
+
+-- account_state is for a commit on a full Redis that has freed so many bytes beyond its sends. It reports whether the queue keeps too much.
+-- No consumer frees state, so no probe admits a unit then.
+local function account_state(queue, added, freed)
+  local before = state_growth(queue)
+  local growth = math.max(before + added - math.max(freed, 0), 0)
+  if growth ~= before then call('HSET', queue.P .. 'meta', 'state_growth', int(growth)) end
+  return growth > ALLOWED_STATE
 end
 
 -- account_commits is for a call that has consumed count messages of that many bytes, and has applied its effects.
@@ -190,11 +202,12 @@ function account_commits(queue, effects, count, bytes)
   local freed = bytes + count * MESSAGE_OVERHEAD
   local growth = (state.growth or 0) + (effects.added or 0) - freed
   state.growth = effects.is_redis_full and math.min(growth, 2 * ALLOWED_GROWTH) or nil
-  if (state.growth or 0) <= 0 then
+  if effects.is_redis_full and account_state(queue, effects.state_added or 0, freed - (effects.added or 0)) then
+    hold_back(queue, 'redis_full', 'queue:' .. queue.name)
+  elseif (state.growth or 0) <= 0 then
     lift_holds(queue, function(hold) return hold.reason == 'redis_full' end)
   elseif state.growth > ALLOWED_GROWTH then
     for _, target in ipairs(effects.targets or {}) do hold_back(queue, 'redis_full', target) end
-    if (effects.state_added or 0) > freed then hold_back(queue, 'redis_full', 'queue:' .. queue.name) end -- no consumer frees state
   end
   if count > 0 and queue.locked == 0 and state.holds[1] and IS_PROBED[state.holds[1].reason] then plan_review(queue, the_time) end
   save_holds(queue)
@@ -204,7 +217,7 @@ end
 
 -- is_quiet reports whether the targets have all that the queue has sent them, and can get no more before a probe ends.
 local function is_quiet(queue, state)
-  if queue.locked > 0 or state.window > 0 then return false end
+  if queue.locked > 0 or state.window > 0 or state_growth(queue) > ALLOWED_STATE then return false end
   for _, hold in ipairs(state.holds) do
     if not IS_PROBED[hold.reason] or stream_length(queue, hold.target) > 0 then return false end
   end
@@ -215,7 +228,10 @@ end
 -- is to follow, the round in which a unit may be admitted ('' for none), | and the holds.
 function review_holds(queue, is_redis_full)
   local state, review = hold_state(queue), ''
-  if not is_redis_full then state.growth = nil end
+  if not is_redis_full then
+    state.growth = nil
+    call('HDEL', queue.P .. 'meta', 'state_growth')
+  end
   lift_holds(queue, function(hold)
     if hold.reason == 'redis_full' then return not is_redis_full end
     if hold.reason == 'transfer_dead_letters' then return not has_excess_dead_letters(queue) end

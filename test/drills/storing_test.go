@@ -25,15 +25,15 @@ var hoarders = map[string]struct{ fills, remedy string }{
 	"t-buries":    {"t-buries", "deadletter purge t-buries --yes"},
 	"t-hoards":    {"t-hoards", "session state clear t-hoards"},
 	"t-spills":    {"spilled", "queue purge spilled --yes"},
-	"t-crumbles":  {"crumbs", "queue purge crumbs --yes"},
+	"t-crumbles":  {"scraps", "queue purge scraps --yes"},
 	"j-sleeps":    {"j-sleeps", "job bulk cancel j-sleeps --status waiting --yes"},
 	"j-signals":   {"j-signals", "queue purge j-signals --yes"},
 	"j-postdates": {"j-postdates", "queue purge j-postdates --yes"},
 }
 
-const hoardersConfig = `queues: [{name: done}, {name: spilled}, {name: crumbs, max_size: 8MiB}]
+const hoardersConfig = `queues: [{name: done}, {name: spilled}, {name: scraps, max_size: 8MiB}]
 plugin_templates:
-  - {name: "t-*", secret_key: "file:KEY_FILE", capabilities: ["queue:done", "queue:spilled", "queue:crumbs"]}
+  - {name: "t-*", secret_key: "file:KEY_FILE", capabilities: ["queue:done", "queue:spilled", "queue:scraps"]}
   - {name: "j-*", secret_key: "file:KEY_FILE", capabilities: ["queue:done"], queue: {jobs: {}, max_message_size: 1MiB}}`
 
 func TestPluginsThatStoreWithoutEnd(t *testing.T) {
@@ -45,7 +45,7 @@ func TestPluginsThatStoreWithoutEnd(t *testing.T) {
 	})
 	t.Run("cluster", func(t *testing.T) {
 		cluster := redistest.StartCluster(t)
-		drillHoarders(t, "redis-cluster://"+strings.Join(cluster.Addrs(), ","), "48mb", cluster.Nodes...)
+		drillHoarders(t, "redis-cluster://"+strings.Join(cluster.Addrs(), ","), "96mb", cluster.Nodes...)
 	})
 }
 

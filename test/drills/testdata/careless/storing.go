@@ -44,7 +44,7 @@ func store(u *sdk.Unit) error {
 	case "spills":
 		err = send(u, "spilled", 20)
 	case "crumbles":
-		err = times(100, func() error { return u.Send("crumbs", sdk.Outgoing{Type: strings.Repeat("t", 120)}) })
+		err = times(100, func() error { return u.Send("scraps", sdk.Outgoing{Type: strings.Repeat("t", 120)}) })
 	default:
 		return nil
 	}

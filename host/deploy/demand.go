@@ -251,6 +251,7 @@ func (mgr *Manager) noteLackOfRoom(now time.Time) {
 	}
 	if served := mgr.demand.served.Load(); served != nil {
 		served.AwaitRoom.Store(&names)
+		served.Placement.SetFull(len(names) > 0)
 	}
 }
 

@@ -22,6 +22,9 @@ const (
 
 	// Provers is how many hosts try a version of a plugin that they have not loaded.
 	Provers = 2
+
+	// fullGroup has the hosts on which some plugin waits for memory. No other group has that name, since groupOf writes no hyphen.
+	fullGroup = "no-room"
 )
 
 // Store is the broker's part.
@@ -47,8 +50,9 @@ type Placement struct {
 	name   string
 	checks chan struct{} // semaphore
 
-	mu        sync.Mutex           // guards everything below
-	hasJoined bool                 // and has not left
+	mu        sync.Mutex // guards everything below
+	hasJoined bool       // and has not left
+	isFull    bool
 	wokenAt   map[string]time.Time // has each queue of the config file
 	fileGroup string
 	templates []Template
@@ -83,6 +87,13 @@ func (p *Placement) SetLoaded(plugin string, isLoaded bool) {
 	}
 }
 
+// SetFull says whether a plugin waits for room in the host's memory. Another host then tries new versions too.
+func (p *Placement) SetFull(isFull bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.isFull = isFull
+}
+
 // Join lists the host, and learns of the others.
 func (p *Placement) Join(ctx context.Context) {
 	p.mu.Lock()
@@ -112,6 +123,9 @@ func (p *Placement) renew(ctx context.Context, ttl time.Duration) {
 	groups, hasJoined := []string{p.fileGroup}, p.hasJoined
 	for _, t := range p.templates {
 		groups = append(groups, groupOf(t.Name))
+	}
+	if p.isFull {
+		groups = append(groups, fullGroup)
 	}
 	p.hasJoined = hasJoined && ttl > 0
 	p.mu.Unlock()
@@ -143,7 +157,10 @@ func (p *Placement) Proves(ctx context.Context, plugin string) bool {
 	p.renew(ctx, peerTTL)
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.rank(groupOf(p.templateOf(plugin).Name), plugin) < Provers
+	withRoom := slices.DeleteFunc(slices.Clone(p.peers[groupOf(p.templateOf(plugin).Name)]), func(peer uint64) bool {
+		return slices.Contains(p.peers[fullGroup], peer)
+	})
+	return p.rankAmong(withRoom, plugin) < Provers
 }
 
 // templateOf returns one without a name if none matches. The caller holds mu.
@@ -157,10 +174,12 @@ func (p *Placement) templateOf(plugin string) Template {
 }
 
 // rank counts the hosts of a group that come before this one for a queue. The caller holds mu.
-func (p *Placement) rank(group, queue string) (rank int) {
+func (p *Placement) rank(group, queue string) int { return p.rankAmong(p.peers[group], queue) }
+
+func (p *Placement) rankAmong(peers []uint64, queue string) (rank int) {
 	ofQueue := hash(queue)
 	own := mix(hash(p.name) ^ ofQueue)
-	for _, peer := range p.peers[group] {
+	for _, peer := range peers {
 		if mix(peer^ofQueue) > own {
 			rank++
 		}

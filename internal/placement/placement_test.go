@@ -229,6 +229,26 @@ func TestTheNextHostTakesThePlaceOfOneThatDrainsOrDies(t *testing.T) {
 	})
 }
 
+func TestAFullHostLeavesItsTryOfAVersionToTheNext(t *testing.T) {
+	inFleet(t, 4, "t-a", func(f *fleet) {
+		provers := func() (ranks []int) {
+			for rank, p := range f.hosts {
+				if p.Proves(f.t.Context(), "t-a") {
+					ranks = append(ranks, rank)
+				}
+			}
+			return ranks
+		}
+		if got := provers(); !slices.Equal(got, []int{0, 1}) {
+			t.Errorf("with room, %v try it", got)
+		}
+		f.hosts[0].SetFull(true)
+		if got := provers(); !slices.Equal(got, []int{0, 1, 2}) {
+			t.Errorf("when the first is full, %v try it", got)
+		}
+	})
+}
+
 func TestHostsAreRankedOnlyAmongThoseThatServeAQueue(t *testing.T) {
 	inFleet(t, 3, "q", func(f *fleet) {
 		other := f.join("other", "q", "r")

@@ -11,6 +11,7 @@ import (
 
 // readStrictly rejects unknown fields and missing ones, also in the options of panels and in queries.
 func readStrictly(text string) error {
+	//lint:ignore SA1019 the dashboards have the schema that every supported Grafana imports
 	var d dashboard.Dashboard
 	for _, err := range []error{d.UnmarshalJSONStrict([]byte(text)), d.Validate()} {
 		if err != nil && err.Error() != "" { // the SDK returns an empty list of errors as an error

@@ -233,7 +233,7 @@ func (g commands) printDeployed(cmd *cobra.Command, d *api.Deployed) error {
 		before = broker.ShortDigest(d.Before)
 	}
 	return g.Out.Object(cmd, d, "plugin", d.Plugin, "module", module, "version", broker.ShortDigest(d.SHA256), "status", rolloutText[d.Status], "before", before,
-		"may now", orNone(d.Added), "may no more", orNone(d.Dropped), "runs on", cmp.Or(hostsText(d.Hosts, d.SHA256), "none; those that start run it"),
+		"may now", orNone(d.Added), "may no more", orNone(d.Dropped), "runs on", cmp.Or(runsOn(d.Hosts, d.SHA256), "none; those that start run it"),
 		"on other versions", pinned)
 }
 

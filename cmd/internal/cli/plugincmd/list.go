@@ -68,7 +68,7 @@ func (g commands) printPlugins(cmd *cobra.Command, plugins []api.Plugin, empty s
 		}
 		cells := []any{
 			plugin.Plugin, broker.ShortDigest(plugin.SHA256), plugin.Deployed.Time(), plugin.Client, plugin.Versions,
-			runsOn(&plugin), plugin.Trial.Text(), cmp.Or(rejection, plugin.Error),
+			runsOn(plugin.Hosts, plugin.SHA256), plugin.Trial.Text(), cmp.Or(rejection, plugin.Error),
 		}
 		if hasTemplates {
 			cells = slices.Insert(cells, 1, any(plugin.Template))
@@ -79,9 +79,9 @@ func (g commands) printPlugins(cmd *cobra.Command, plugins []api.Plugin, empty s
 }
 
 // runsOn is hostsText, with the hosts that have not loaded the plugin counted apart.
-func runsOn(p *api.Plugin) string {
-	loaded := slices.DeleteFunc(slices.Clone(p.Hosts), func(h api.HostVersion) bool { return h.Idle })
-	text, idle := hostsText(loaded, p.SHA256), len(p.Hosts)-len(loaded)
+func runsOn(hosts []api.HostVersion, digest string) string {
+	loaded := slices.DeleteFunc(slices.Clone(hosts), func(h api.HostVersion) bool { return h.Idle })
+	text, idle := hostsText(loaded, digest), len(hosts)-len(loaded)
 	if idle == 0 {
 		return text
 	}

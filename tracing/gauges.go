@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"go.opentelemetry.io/otel/metric"
+	"go.opentelemetry.io/otel/metric/noop"
 
 	"parley/broker"
 	"parley/host"
@@ -87,8 +88,26 @@ func (t *Telemetry) observe(meter metric.Meter, g *gauges) error {
 	g.build = k.gauge(metricNames.Build, "1, and the version that runs")
 	g.reloadFailed = k.gauge(metricNames.ReloadFailed, "1 if the latest reload of the config file, secrets or certificates failed")
 	g.exportFails = k.gauge(metricNames.ExportFails, "1 if the collector has failed the latest request with spans, or log records wait for a retry")
+	g.takeBaseline(t.life)
 	err := t.register(meter, g.read, k.all...)
 	return errors.Join(append(k.errs, err)...)
+}
+
+// takeBaseline reads the counts of groups before this host handles a message. By the first collection it may have drained a backlog.
+func (g *gauges) takeBaseline(ctx context.Context) {
+	if g.t.opt.Measure == nil || g.m.groups == nil {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, measureLimit)
+	defer cancel()
+	known, err := g.t.opt.Measure(ctx)
+	for i := range known.Queues {
+		if s := g.ofQueues.subject(noop.Observer{}, known.Queues[i].Name, ""); s.isInGroup() {
+			g.readQueue(&known.Queues[i], &g.m.reasons, s)
+		}
+	}
+	g.ofQueues.flush(noop.Observer{}, err == nil)
+	g.ofQueues.showsZeros = true
 }
 
 // register registers a callback until Shutdown, because a caller's meter outlives t.

@@ -86,6 +86,7 @@ type groupTotals struct {
 	// skipsHistory starts the counters at 0, for members whose counts are older than the host. Their sum lacks those that have been deleted, so it
 	// may be just below where the host's last run has ended, and a rate query would count all of it again.
 	skipsHistory bool
+	showsZeros   bool // the next collection is the first, whose samples a rate query does not count, so it leaves the increases to the second
 }
 
 // memberKey has no group, so that a member brings no history when its template is removed or comes back.
@@ -116,8 +117,9 @@ func (t *groupTotals) flush(o metric.Observer, hasSeenAll bool) {
 	}
 	if t.hasBegun = t.hasBegun || hasSeenAll; t.hasBegun {
 		for k, value := range t.counters {
-			k.observe(o, value)
+			k.observe(o, value*float64(oneIf(!t.showsZeros)))
 		}
+		t.showsZeros = false
 	}
 	clear(t.gauges)
 	maps.DeleteFunc(t.last, func(_ memberKey, c memberCount) bool { return hasSeenAll && !c.isCurrent })
@@ -132,6 +134,7 @@ type subject struct {
 	observer      metric.Observer
 	queue, plugin string // as in metrics
 	member        member // zero unless it is in a group
+	isStopped     bool   // it is a member that is off or paused, whose flags would hide those of the others
 }
 
 func (t *groupTotals) subject(o metric.Observer, queue, plugin string) *subject {
@@ -163,7 +166,7 @@ func (s *subject) sum(i metric.Observable, value int64, more ...attribute.KeyVal
 }
 
 func (s *subject) anyOf(i metric.Observable, isTrue bool, more ...attribute.KeyValue) {
-	s.worst(i, float64(oneIf(isTrue)), more...)
+	s.worst(i, float64(oneIf(isTrue && !s.isStopped)), more...)
 }
 
 func (s *subject) worst(i metric.Observable, value float64, more ...attribute.KeyValue) {

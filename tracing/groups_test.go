@@ -147,3 +147,38 @@ func TestTheCountersOfJobsStartAtZero(t *testing.T) {
 	wantSamples(t, b, `^parley_job_duration_seconds_count.*"failed"`, "destination_name", "t-* 0", "nightly 0")
 	wantSamples(t, b, `^parley_readers\{`, "parley_plugin", "t-* 0", "p 0")
 }
+
+func TestAGroupCountsWhatHappensBeforeTheFirstScrape(t *testing.T) {
+	var q broker.QueueMeasures
+	q.Name, q.DeadReasons = "t-a", []broker.ReasonCount{{Reason: "Bug", Ever: 50}}
+	b := setup(t, func(o *Options) {
+		o.Prometheus, o.GroupOf = "127.0.0.1:0", groupOfTenants
+		o.Measure = func(context.Context) (broker.Measures, error) {
+			return broker.Measures{Queues: []broker.QueueMeasures{q}}, nil
+		}
+	})
+	q.DeadReasons = []broker.ReasonCount{{Reason: "Bug", Ever: 53}}
+	wantSamples(t, b, "^parley_queue_dead_letters_added_total", "destination_name", "t-* 0") // a rate query misses the first sample
+	wantSamples(t, b, "^parley_queue_dead_letters_added_total", "destination_name", "t-* 3")
+}
+
+func TestAPausedMemberRaisesNoFlagOfItsGroup(t *testing.T) {
+	for status, want := range map[broker.QueueStatus]string{broker.QueueActive: "t-* 1", broker.QueueReceiveDisabled: "t-* 0"} {
+		q := broker.QueueMeasures{
+			JobCounts: map[broker.JobStatus]int64{}, UnsentRuns: map[string]int64{}, HasBlockedSchedule: new(true), HasLoneFailure: new(true), IsStalled: new(true),
+		}
+		q.Name, q.Status, q.MaxSize, q.QuotaBytes, q.Counts.Total, q.Expired, q.At, q.ExpiredAt = "t-a", status, 100, 100, 1, 1, epoch, epoch
+		q.Blocked = []broker.BlockedTask{{Task: "forwarding"}}
+		b := setup(t, func(o *Options) {
+			o.Prometheus, o.GroupOf = "127.0.0.1:0", groupOfTenants
+			o.Measure = func(context.Context) (broker.Measures, error) {
+				return broker.Measures{Queues: []broker.QueueMeasures{q}}, nil
+			}
+		})
+		for _, name := range []string{
+			metricNames.ScheduleBlocked, metricNames.LastJobFailed, metricNames.QueueFull, metricNames.QueueLosing, metricNames.QueueStalled, metricNames.QueueBlocked,
+		} {
+			wantSamples(t, b, "^"+strings.ReplaceAll(name, ".", "_")+`\{`, "destination_name", want)
+		}
+	}
+}

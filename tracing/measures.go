@@ -173,7 +173,7 @@ func (g *queueGauges) readQueue(q *broker.QueueMeasures, limit *reasonLimit, s *
 }
 
 // readMember observes the state of a group's queue, and returns the queue as the group's other series count it. Alerts and autoscalers skip a
-// stopped queue, but must not skip its group. So its messages get a state of their own, and it adds no wait and no late timer.
+// stopped queue, but must not skip its group. So its messages get a state of their own, and it adds no wait, no late timer, no blocked task and no flag.
 func (g *queueGauges) readMember(q *broker.QueueMeasures, isPaused bool, s *subject) *broker.QueueMeasures {
 	s.member.created = q.Created.UnixMilli()
 	isActive := q.Status.CanReceive()
@@ -185,7 +185,8 @@ func (g *queueGauges) readMember(q *broker.QueueMeasures, isPaused bool, s *subj
 		return q
 	}
 	stopped := *q
-	stopped.Counts.Ready, stopped.WaitingSince, stopped.Late = 0, time.Time{}, 0
+	stopped.Counts.Ready, stopped.WaitingSince, stopped.Late, stopped.Blocked = 0, time.Time{}, 0, nil
+	s.isStopped = true
 	return &stopped
 }
 

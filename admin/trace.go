@@ -57,8 +57,8 @@ func (a *Admin) Trace(ctx context.Context, req api.TraceRequest, visible func(qu
 			WithHint("; parley trace --help says what is kept")
 	}
 	t.nameServices(ctx)
-	rows := t.rows()
-	if err := t.addEndings(ctx, rows); err != nil {
+	rows, err := t.withJobs(ctx, t.rows())
+	if err != nil {
 		return nil, err
 	}
 	if err := a.addFailures(ctx, rows); err != nil {
@@ -80,6 +80,7 @@ type trace struct {
 	sendSpans   map[string]bool // the spans of sends among steps
 	senderSpans map[string]bool // the spans that sent the messages of attempts among steps
 	messages    map[messageKey]bool
+	ended       map[int]*broker.Step // the last attempt at each message that is no longer stored, by the index of its row
 }
 
 // messageKey identifies a message across resubmits, which change its sequence number.
@@ -123,7 +124,7 @@ func (t *trace) gather(ctx context.Context, req *api.TraceRequest) error {
 			}
 		}
 	}
-	if err := t.searchForResubmitted(ctx); err != nil {
+	if err := t.searchForLater(ctx); err != nil {
 		return err
 	}
 	if slices.ContainsFunc(t.steps, func(s broker.Step) bool { return s.Origin == t.id && !t.sendSpans[s.Sender] }) {
@@ -142,6 +143,9 @@ func (t *trace) concerned(s *broker.Step) (own []broker.Step) {
 	for _, m := range s.Batch {
 		other := *s
 		other.MessageID, other.Number, other.Resubmitted, other.Origin, other.Sender = m.MessageID, m.Number, m.Resubmitted, m.Origin, m.Sender
+		if m.Outcome != "" {
+			other.Outcome, other.Reason, other.Text = m.Outcome, m.Reason, m.Text
+		}
 		if len(own) > 0 {
 			other.Sent = nil
 		}

@@ -2,6 +2,8 @@ package admin
 
 import (
 	"context"
+	"maps"
+	"slices"
 
 	"parley/api"
 	"parley/broker"
@@ -11,25 +13,46 @@ import (
 
 const (
 	outcomeCommitted = "committed"
-	outcomeGone      = "gone" // it has left its queue without a known commit: it was purged, has expired, or was moved
+	outcomeUnknown   = "unknown" // steps are trimmed and can be lost, so the lack of a commit proves nothing
 )
 
-// lastAttempts returns the latest attempt at each message.
-func (t *trace) lastAttempts() map[messageKey]*broker.Step {
-	last := map[messageKey]*broker.Step{}
-	for i := range t.steps {
-		s := &t.steps[i]
-		if key := (messageKey{s.Queue, s.MessageID}); s.Kind == broker.StepAttempt && (last[key] == nil || !s.At.Before(last[key].At)) {
-			last[key] = s
-		}
-	}
-	return last
+const unknownEnding = "no ending is kept: it may have been purged, moved or expired, or its history was trimmed"
+
+// run is one of the messages that have had an id, through its resubmits.
+type run struct {
+	attempts []*broker.Step
+	stored   *broker.Message // nil once it has left its queue
 }
 
-// searchForResubmitted looks for the message of the id if it has neither committed nor been found. A resubmit has given it a number that no step has.
-func (t *trace) searchForResubmitted(ctx context.Context) error {
-	for key, last := range t.lastAttempts() {
-		if _, isStored := t.stored[key]; isStored || key.id != t.id || last.Outcome == outcomeCommitted {
+// runsOf takes steps in the order of time.
+func (t *trace) runsOf(key messageKey) (runs []*run) {
+	byNumber := map[int64]*run{}
+	find := func(number, resubmitted int64) *run {
+		if byNumber[number] == nil && resubmitted != 0 {
+			byNumber[number] = byNumber[resubmitted]
+		}
+		if byNumber[number] == nil {
+			byNumber[number] = new(run)
+			runs = append(runs, byNumber[number])
+		}
+		return byNumber[number]
+	}
+	for i := range t.steps {
+		if s := &t.steps[i]; s.Kind == broker.StepAttempt && s.Queue == key.queue && s.MessageID == key.id {
+			r := find(s.Number, s.Resubmitted)
+			r.attempts = append(r.attempts, s)
+		}
+	}
+	if m, isStored := t.stored[key]; isStored {
+		find(m.SequenceNumber, m.Resubmitted).stored = &m
+	}
+	return runs
+}
+
+// searchForLater looks for a message of the id under a number that no step has: it was resubmitted, or the id was used again.
+func (t *trace) searchForLater(ctx context.Context) error {
+	for key := range t.messages {
+		if _, isStored := t.stored[key]; isStored || key.id != t.id {
 			continue
 		}
 		if err := ifUnreachable(t.searchQueue(ctx, key.queue)); err != nil {
@@ -39,37 +62,46 @@ func (t *trace) searchForResubmitted(ctx context.Context) error {
 	return nil
 }
 
-// addEndings gives an outcome to each message that is no longer stored.
-func (t *trace) addEndings(ctx context.Context, rows []api.TraceStep) error {
-	last, lookups := t.lastAttempts(), 0
-	for i := range rows {
-		row := &rows[i]
-		step := last[messageKey{row.Queue, row.ID}]
-		if row.Step != "message" || row.Status != "" || step == nil {
+// withJobs gives a message that is no longer stored the status of its job: a workflow goes on after the attempts that are kept, and a job can be
+// cancelled between two. A later job of that id gets a row of its own.
+func (t *trace) withJobs(ctx context.Context, rows []api.TraceStep) ([]api.TraceStep, error) {
+	ended := slices.Sorted(maps.Keys(t.ended))
+	for _, i := range ended[:min(len(ended), tracedFailures)] {
+		last := t.ended[i]
+		key := messageKey{last.Queue, last.MessageID}
+		found, err := t.client.Job(ctx, api.JobRef{Queue: key.queue, ID: key.id})
+		if ifUnreachable(err) != nil {
+			return nil, err
+		} else if err != nil {
 			continue
 		}
-		row.Outcome = endingOf(step)
-		if lookups == tracedFailures {
-			continue
-		}
-		lookups++
-		// A workflow goes on after the attempts that are kept, and a job can be cancelled between two.
-		job, err := t.client.Job(ctx, api.JobRef{Queue: row.Queue, ID: row.ID})
-		if err == nil {
-			row.Outcome, row.Text = string(job.Status), job.Stored.Error
-		} else if ifUnreachable(err) != nil {
-			return err
+		_, isStored := t.stored[key]
+		runs := t.runsOf(key)
+		isOfJob := func(r *run) bool { return r.stored == nil && isAttemptAt(&found, r.attempts[len(r.attempts)-1]) }
+		switch {
+		case isAttemptAt(&found, last):
+			rows[i].Outcome, rows[i].Text = string(found.Status), found.Stored.Error
+		case !isStored && !slices.ContainsFunc(runs, isOfJob) && slices.Contains(runs[len(runs)-1].attempts, last):
+			rows = append(rows, jobRow(key.queue, &found))
 		}
 	}
-	return nil
+	return rows, nil
 }
 
-func endingOf(last *broker.Step) string {
+// isAttemptAt goes by time only if a number is not known.
+func isAttemptAt(job *api.Job, s *broker.Step) bool {
+	if s.Number == 0 || job.Stored.SequenceNumber == 0 {
+		return !job.Stored.CreatedAt.After(s.At)
+	}
+	return s.Number == job.Stored.SequenceNumber
+}
+
+func endingOf(last *broker.Step) (outcome, text string) {
 	switch {
 	case last.Reason == broker.ReasonWorkflowFailed:
-		return string(broker.JobFailed)
+		return string(broker.JobFailed), ""
 	case last.Outcome == outcomeCommitted, last.Outcome == string(broker.JobCancelled):
-		return last.Outcome
+		return last.Outcome, ""
 	}
-	return outcomeGone
+	return outcomeUnknown, unknownEnding
 }

@@ -30,11 +30,15 @@ func (t *trace) jobRows(ctx context.Context) (rows []api.TraceStep, err error) {
 		} else if err != nil {
 			return nil, err
 		}
-		job := found.Stored
-		rows = append(rows, api.TraceStep{
-			Step: "message", Time: api.Time(job.CreatedAt), Queue: q.Name, ID: job.ID, Status: string(job.Status), Text: job.Error, TraceID: job.TraceID,
-			Summary: fmt.Sprintf("job %s on %s", job.ID, q.Name), Command: english.Command("job show %s %s", q.Name, job.ID),
-		})
+		rows = append(rows, jobRow(q.Name, &found))
 	}
 	return rows, nil
+}
+
+func jobRow(queue string, found *api.Job) api.TraceStep {
+	job := found.Stored
+	return api.TraceStep{
+		Step: "message", Time: api.Time(job.CreatedAt), Queue: queue, ID: job.ID, Status: string(job.Status), Text: job.Error, TraceID: job.TraceID,
+		Summary: fmt.Sprintf("job %s on %s", job.ID, queue), Command: english.Command("job show %s %s", queue, job.ID),
+	}
 }

@@ -15,6 +15,7 @@ import (
 
 // rows flattens the tree of sends, their messages, the attempts at these, and what those sent.
 func (t *trace) rows() []api.TraceStep {
+	t.ended = map[int]*broker.Step{}
 	tree := traceTree{trace: t, done: map[messageKey]bool{}}
 	slices.SortStableFunc(t.steps, func(a, b broker.Step) int { return a.At.Compare(b.At) })
 	for i := range t.steps {
@@ -73,18 +74,28 @@ func (t *trace) storedKeys() []messageKey {
 	})
 }
 
-// message shows a message once, the attempts at it, and where it is.
+// message shows each message of an id once, the attempts at it, and where it is.
 func (t *traceTree) message(depth int, key messageKey) {
 	if t.done[key] {
 		return
 	}
 	t.done[key] = true
-	m, there := t.stored[key]
+	for _, r := range t.runsOf(key) {
+		t.run(depth, key, r)
+	}
+}
+
+func (t *traceTree) run(depth int, key messageKey, r *run) {
+	m := r.stored
 	line := api.TraceStep{Depth: depth, Step: "message", Queue: key.queue, ID: key.id}
 	line.TraceID, line.ConversationHandle = t.senderTrace(key), t.conversationOf(key)
 	line.MessageType, line.ErrorCode = t.typeOf(key)
 	line.Summary = messageSummary(&line)
-	if there {
+	if m == nil {
+		last := r.attempts[len(r.attempts)-1]
+		t.ended[len(t.all)] = last
+		line.Outcome, line.Text = endingOf(last)
+	} else {
 		line.Number, line.Status, line.Time = m.SequenceNumber, string(m.Status), api.Time(m.EnqueuedAt)
 		line.Text, line.Command = m.LastError, english.Command("message show %s %s", key.queue, m.SequenceNumber)
 		if m.Dead != nil {
@@ -94,13 +105,13 @@ func (t *traceTree) message(depth int, key messageKey) {
 	}
 	t.all = append(t.all, line)
 	var shown route
-	found := t.attempts(depth+1, key, &shown)
-	if !there {
+	t.attempts(depth+1, key, r.attempts, &shown)
+	if m == nil {
 		return
 	}
 	t.addRoute(depth+1, key, &shown, route{m.Properties[broker.PropertyHops], m.Resubmitted})
-	if !found {
-		t.history(depth+1, key, &m)
+	if len(r.attempts) == 0 {
+		t.history(depth+1, key, m)
 	}
 }
 
@@ -161,15 +172,10 @@ func (t *traceTree) addRoute(depth int, key messageKey, shown *route, now route)
 	*shown = now
 }
 
-// attempts shows the steps of a message; false when there are none.
-func (t *traceTree) attempts(depth int, key messageKey, shown *route) (found bool) {
+// attempts shows the steps of a message.
+func (t *traceTree) attempts(depth int, key messageKey, steps []*broker.Step, shown *route) {
 	var previous *broker.Step
-	for i := range t.steps {
-		s := &t.steps[i]
-		if s.Kind != broker.StepAttempt || s.Queue != key.queue || s.MessageID != key.id {
-			continue
-		}
-		found = true
+	for _, s := range steps {
 		t.addRoute(depth, key, shown, route{s.Hops, s.Resubmitted})
 		text := s.Reason
 		if s.Text != "" {
@@ -194,7 +200,6 @@ func (t *traceTree) attempts(depth int, key messageKey, shown *route) (found boo
 			t.sentBy(depth+2, sent.SpanID)
 		}
 	}
-	return found
 }
 
 // history shows the failures that a message itself remembers.

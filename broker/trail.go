@@ -28,7 +28,7 @@ type Step struct {
 	MessageID string    `json:"id"`    // "" for a batch send
 	Number    int64     `json:"number,omitempty"`
 	Attempt   int       `json:"attempt,omitempty"` // from 1
-	Outcome   string    `json:"outcome,omitempty"` // of an attempt, as the attribute parley.outcome has it
+	Outcome   string    `json:"outcome,omitempty"` // of an attempt, as the attribute parley.outcome has it, or deferred
 	Reason    string    `json:"reason,omitempty"`  // why it did not commit
 	Text      string    `json:"text,omitempty"`    // the beginning of the error
 	Plugin    string    `json:"plugin,omitempty"`
@@ -66,6 +66,11 @@ type BatchedMessage struct {
 	Resubmitted int64  `json:"resubmitted,omitempty"`
 	Origin      string `json:"origin,omitempty"`
 	Sender      string `json:"sender,omitempty"`
+
+	// These replace the step's if Outcome is set, as it is when a commit dead-letters or defers any message of the batch.
+	Outcome string `json:"outcome,omitempty"`
+	Reason  string `json:"reason,omitempty"`
+	Text    string `json:"text,omitempty"`
 }
 
 // SentStep is a message that a handler sent, or caused.

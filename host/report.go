@@ -55,7 +55,7 @@ func (r *reporter) settled(rd broker.Reader, f *finished, res *broker.SettleResu
 	switch res.Consequence {
 	case broker.Committed:
 		r.logDeadLetters(&f.settlement)
-		if f.span == nil && IsRetry(f.settlement.Unit) {
+		if f.span == nil && (IsRetry(f.settlement.Unit) || broker.Buries(&f.settlement) || broker.Defers(&f.settlement)) {
 			r.tellRecovery(rd, f, settled)
 		}
 	case broker.Released:

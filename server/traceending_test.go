@@ -13,6 +13,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/client"
+	"parley/host"
 	"parley/host/native"
 	"parley/internal/testkit/redistest"
 )
@@ -77,9 +78,76 @@ func TestAMessageThatLeftAfterAFailureIsNotDrawnAsFailing(t *testing.T) {
 	x := startActivityRig(t, redistest.Borrow(t).URL(), "queues: [{name: q}]")
 	failed := broker.Step{Kind: broker.StepAttempt, At: time.Now(), Queue: "q", MessageID: "m", Number: 7, Attempt: 1, Outcome: "dead_lettered", Reason: "Trap"}
 	noError(t, x.admin.Client().Broker().KeepSteps(t.Context(), []broker.Step{failed}))
-	awaitTrace(t, x.admin, "m", "message m on q gone; attempt 1 dead_lettered")
-	x.send("m", "") // as by a resubmit, it waits under another number
-	awaitTrace(t, x.admin, "m", "message m on q ready; attempt 1 dead_lettered")
+	awaitTrace(t, x.admin, "m", "message m on q unknown; attempt 1 dead_lettered")
+}
+
+func TestAnIDThatIsUsedAgainHasARowForEachMessage(t *testing.T) {
+	t.Parallel()
+	x := startActivityRig(t, redistest.Borrow(t).URL(), "queues: [{name: q}]")
+	committed := broker.Step{Kind: broker.StepAttempt, At: time.Now(), Queue: "q", MessageID: "m", Number: 7, Attempt: 1, Outcome: "committed"}
+	noError(t, x.admin.Client().Broker().KeepSteps(t.Context(), []broker.Step{committed}))
+	x.send("m", "")
+	awaitTrace(t, x.admin, "m", "message m on q committed; attempt 1 committed; message m on q ready")
+}
+
+func TestALaterJobDoesNotEndAnEarlierOneOfItsID(t *testing.T) {
+	t.Parallel()
+	yaml := "queues: [{name: q, max_delivery_count: 1, jobs: {}}]"
+	x := startActivityRig(t, redistest.Borrow(t).URL(), yaml, Handler{Queue: "q", Handler: native.HandlerFunc(func(_ context.Context, m *native.Message) error {
+		if string(m.Body) == "bad" {
+			return errors.New("no")
+		}
+		return nil
+	})})
+	x.send("j", "bad")
+	awaitTrace(t, x.admin, "j", "message j on q dead; attempt 1 dead_lettered")
+	_, err := x.admin.Client().CancelJob(t.Context(), api.JobRef{Queue: "q", ID: "j"})
+	noError(t, err)
+	x.send("j", "")
+	awaitTrace(t, x.admin, "j", "message j on q unknown; attempt 1 dead_lettered; job j on q completed")
+}
+
+func TestAMessageThatACommitSetsApartHasItsOwnOutcome(t *testing.T) {
+	t.Parallel()
+	for name, telemetry := range map[string]string{"unobserved": "", "with metrics": "host: {telemetry: {prometheus: '127.0.0.1:0'}}\n"} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			x := startActivityRig(t, redistest.Borrow(t).URL(), telemetry+"queues: [{name: q}]", Handler{Queue: "q", Handler: native.HandlerFunc(func(_ context.Context, m *native.Message) error {
+				if m.MessageID == "dead" {
+					return m.DeadLetter("Invalid", "set apart")
+				}
+				return m.Defer()
+			})})
+			x.send("dead", "")
+			x.send("later", "")
+			awaitTrace(t, x.admin, "dead", "message dead on q dead; attempt 1 dead_lettered")
+			awaitTrace(t, x.admin, "later", "message later on q deferred; attempt 1 deferred")
+		})
+	}
+}
+
+func TestTheMessagesOfABatchEndDifferently(t *testing.T) {
+	t.Parallel()
+	x := startActivityRig(t, redistest.Borrow(t).URL(), "queues: [{name: q}]")
+	var messages []broker.Message
+	for n, id := range []string{"first", "ok", "dead", "later"} {
+		messages = append(messages, broker.Message{MessageID: id, SequenceNumber: int64(n + 1)})
+	}
+	unit := &broker.Unit{Messages: messages}
+	effects := []broker.Effect{
+		{Kind: broker.EffectDeadLetter, Index: 0, Reason: "Early"}, {Kind: broker.EffectDeadLetter, Index: 2, Reason: "Invalid", Text: "set apart"}, {Kind: broker.EffectDefer, Index: 3},
+	}
+	x.Telemetry().Recovered(&host.Attempt{Queue: "q", Number: 1, Unit: unit, Start: time.Now()},
+		&broker.Settlement{Verdict: broker.VerdictCommit, Unit: unit, Effects: effects}, host.Settled{Consequence: broker.Committed})
+	for id, want := range map[string][3]string{
+		"first": {"unknown", "dead_lettered", "Early"}, "ok": {"committed", "committed", ""},
+		"dead": {"unknown", "dead_lettered", "Invalid: set apart"}, "later": {"unknown", "deferred", ""},
+	} {
+		steps := awaitTrace(t, x.admin, id, fmt.Sprintf("message %s on q %s; attempt 1, in a batch of 4 %s", id, want[0], want[1]))
+		if steps[1].Text != want[2] {
+			t.Errorf("%s has the error %q, want %q", id, steps[1].Text, want[2])
+		}
+	}
 }
 
 func TestEachMessageOfABatchHasItsAttempt(t *testing.T) {

@@ -124,6 +124,7 @@ func jobEnqueued(m *broker.Message) time.Time {
 // apart is a message that its unit's commit dead-letters or defers instead of consuming.
 type apart struct {
 	id                  string
+	number              int64
 	dead                bool   // it becomes a dead letter; else it is deferred
 	reason, description string // of the dead letter
 	sender              trace.SpanContext
@@ -331,7 +332,7 @@ func (at *attempt) setApart(messages []broker.Message, effects []broker.Effect) 
 		e := &effects[i]
 		if e.Kind == broker.EffectDeadLetter || e.Kind == broker.EffectDefer {
 			m, dead := &messages[e.Index], e.Kind == broker.EffectDeadLetter
-			at.apart = append(at.apart, apart{m.MessageID, dead, e.Reason, e.Text, extract(m.Properties)})
+			at.apart = append(at.apart, apart{m.MessageID, m.SequenceNumber, dead, e.Reason, e.Text, extract(m.Properties)})
 			if e.Index < len(at.delivered) {
 				at.delivered[e.Index].dead = dead
 			}

@@ -1,7 +1,9 @@
 package tracing
 
 import (
+	"cmp"
 	"context"
+	"slices"
 	"sync"
 	"time"
 
@@ -79,7 +81,7 @@ func (c *commitSteps) admits(queue string, now time.Time) bool {
 }
 
 func (at *attempt) isPlainCommit() bool {
-	return at.settled.Consequence == broker.Committed && !at.isRetry && !at.deadLetters
+	return at.settled.Consequence == broker.Committed && !at.isRetry && len(at.apart) == 0
 }
 
 // stepper is an operation that is recorded as a trail step.
@@ -96,10 +98,10 @@ func (t *Telemetry) endSteps(ctx context.Context) {
 	}
 }
 
-// kept reports whether the attempt is recorded for parley trace, as it always is if it did not commit, or follows one that did not.
+// kept reports whether the attempt is recorded for parley trace, as it always is if it did not consume all its messages, or follows one that did not commit.
 func (at *attempt) kept() bool {
 	c := at.settled.Consequence
-	return at.t.steps != nil && (at.traced || at.cancelled() || c != broker.Released && (c != broker.Committed || at.isRetry))
+	return at.t.steps != nil && (at.traced || at.cancelled() || c != broker.Released && !at.isPlainCommit())
 }
 
 // step implements stepper.
@@ -128,7 +130,11 @@ func (at *attempt) step() broker.Step {
 		origin, sender := namesOf(other.sender)
 		s.Batch = append(s.Batch, broker.BatchedMessage{MessageID: other.id, Number: other.number, Resubmitted: other.resubmitted, Origin: origin, Sender: sender})
 	}
+	if at.settled.Consequence == broker.Deferred {
+		s.Outcome = outcomeDeferred
+	}
 	if at.settled.Consequence == broker.Committed {
+		at.addOwnOutcomes(&s)
 		for _, sent := range at.sends {
 			s.Sent = append(s.Sent, broker.SentStep{
 				Kind: sent.kind, To: sent.to.address(), Service: sent.to.service(), SpanID: sent.id.String(), MessageType: sent.messageType, ErrorCode: sent.errorCode,
@@ -136,6 +142,32 @@ func (at *attempt) step() broker.Step {
 		}
 	}
 	return s
+}
+
+// outcomeDeferred is only in steps. Spans and metrics count a deferral as a commit.
+const outcomeDeferred = "deferred"
+
+// addOwnOutcomes gives each message of a commit its own outcome, if the commit has set any apart.
+func (at *attempt) addOwnOutcomes(s *broker.Step) {
+	if len(at.apart) == 0 {
+		return
+	}
+	outcome, reason, text := s.Outcome, s.Reason, s.Text
+	endingOf := func(number int64) (string, string, string) {
+		i := slices.IndexFunc(at.apart, func(a apart) bool { return a.number == number })
+		switch {
+		case i < 0:
+			return outcome, reason, text
+		case at.apart[i].dead:
+			return outcomes[broker.DeadLettered], cmp.Or(at.apart[i].reason, broker.OutcomeDeadLettered), clean(cut(at.apart[i].description, broker.MaxAttemptText))
+		}
+		return outcomeDeferred, "", ""
+	}
+	s.Outcome, s.Reason, s.Text = endingOf(s.Number)
+	for i := range s.Batch {
+		m := &s.Batch[i]
+		m.Outcome, m.Reason, m.Text = endingOf(m.Number)
+	}
 }
 
 // step implements stepper.
@@ -171,12 +203,15 @@ func (t *Telemetry) Failed(a *host.Attempt, s *broker.Settlement, settled host.S
 	at.lead = leadOf(a.Unit.Messages)
 	at.wait, at.hasWait = a.Unit.WaitUntil(a.Start)
 	at.noteMessages(a)
+	if s.Verdict == broker.VerdictCommit {
+		at.setApart(a.Unit.Messages, s.Effects)
+	}
 	at.result.Settlement = *s
 	at.result.Settlement.Effects, at.result.Settlement.Unit = nil, nil
 	t.queue(at)
 }
 
-// Recovered is Failed for the commit of a retry. The host calls it if its Failures has it.
+// Recovered is Failed for a commit that ends a retry, or dead-letters or defers a message. The host calls it if its Failures has it.
 func (t *Telemetry) Recovered(a *host.Attempt, s *broker.Settlement, settled host.Settled) {
 	t.Failed(a, s, settled)
 }

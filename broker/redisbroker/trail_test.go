@@ -110,3 +110,26 @@ func TestCommitsEvictNoEndingOfAMessageThatHasFailed(t *testing.T) {
 		t.Errorf("%d endings are left of 2, among %d steps of 1,000 messages each", len(endings), len(all))
 	}
 }
+
+func TestOneBatchEvictsOnlyItsShareOfTheTrail(t *testing.T) {
+	t.Parallel()
+	b, err := Open(t.Context(), Options{URL: redistest.Shared(t).URL(), Namespace: redistest.Namespace(t)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = b.Close() })
+	if _, err := b.Apply(t.Context(), broker.Definitions{Queues: []broker.QueueSettings{broker.DefaultQueue("a", false)}}, false); err != nil {
+		t.Fatal(err)
+	}
+	commit := broker.Step{Kind: broker.StepAttempt, At: time.Now(), Queue: "a", Attempt: 1, Outcome: "committed"}
+	batch := commit
+	batch.Batch = make([]broker.BatchedMessage, 99)
+	for _, kept := range [][]broker.Step{slices.Repeat([]broker.Step{commit}, 3000), {batch}, {batch}} { // calls trim by count and by age in turns
+		if err := b.KeepSteps(t.Context(), kept); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if got := len(steps(t, b, time.Time{})); got != 3002 {
+		t.Errorf("%d steps are left of 3,002", got)
+	}
+}

@@ -3,6 +3,7 @@ package activity
 import (
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -119,6 +120,30 @@ func TestAFloodOfSlowAttemptsIsCountedAndLeavesRoomForASlowerOne(t *testing.T) {
 		kept := s.attempts(SlowLog("q"))
 		if last := kept[len(kept)-1].MessageID; last != "slowest" || unstored == 0 || len(kept)+unstored != flood+1 {
 			t.Errorf("kept %d, of which the last is %q, and counted %d", len(kept), last, unstored)
+		}
+	})
+}
+
+func TestACommitsDeadLettersAreFiledUnderTheirOwnMessages(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		s, r := start(t)
+		inv, res := invocation("v", 1), ended(broker.VerdictCommit, 1)
+		inv.Unit.Messages = []broker.Message{{MessageID: "b1", SequenceNumber: 1}, {MessageID: "b2", SequenceNumber: 2}, {MessageID: "b3", SequenceNumber: 3}}
+		res.Settlement.Effects = []broker.Effect{{Kind: broker.EffectDeadLetter, Index: 1, Reason: "Invalid"}, {Kind: broker.EffectDeadLetter, Index: 2, Reason: "Late"}}
+		r.Ended(inv, res)
+		s.detail(t, 0)
+		var got []string
+		for _, a := range s.attempts(FailureLog("q")) {
+			got = append(got, a.MessageID+" "+a.Reason)
+		}
+		if fmt.Sprint(got) != "[b2 Invalid b3 Late]" {
+			t.Errorf("the failures are %q", got)
+		}
+		for _, entry := range s.logs[FailureLog("q")] {
+			if slices.Contains(entry.Keys, StepKey("b1", 1)) {
+				t.Error("a failure is found by a message that has committed")
+			}
 		}
 	})
 }

@@ -47,20 +47,28 @@ func (b *failureBudget) admits(now time.Time, isFirstOrLast bool) bool {
 	return b.spent < failureBurst/2 || isFirstOrLast && b.spent < failureBurst
 }
 
-// causeOf says why a settlement is a failure.
-func causeOf(s *broker.Settlement) (reason, text string) {
-	switch s.Verdict {
+// keepFailures keeps the failure of an attempt. Of a commit it keeps one for each message that it dead-letters, because the others have not failed.
+func (p *plugin) keepFailures(inv *host.Invocation, res *host.Result) {
+	switch s := &res.Settlement; s.Verdict {
 	case broker.VerdictDeadLetter:
-		return cmp.Or(s.Reason, broker.OutcomeDeadLettered), s.Description
+		p.failed(inv, res, cmp.Or(s.Reason, broker.OutcomeDeadLettered), s.Description)
 	case broker.VerdictCommit:
-		e := &s.Effects[slices.IndexFunc(s.Effects, func(e broker.Effect) bool { return e.Kind == broker.EffectDeadLetter })]
-		return cmp.Or(e.Reason, broker.OutcomeDeadLettered), e.Text
+		for i := range s.Effects {
+			if e := &s.Effects[i]; e.Kind == broker.EffectDeadLetter {
+				p.failedOn(inv.Unit.Messages[e.Index:e.Index+1], inv, res, cmp.Or(e.Reason, broker.OutcomeDeadLettered), e.Text)
+			}
+		}
+	default:
+		p.failed(inv, res, s.FailReason, s.FailText)
 	}
-	return s.FailReason, s.FailText
 }
 
 // failed keeps the end of an attempt's output, and adds a line to the log.
 func (p *plugin) failed(inv *host.Invocation, res *host.Result, reason, text string) {
+	p.failedOn(inv.Unit.Messages, inv, res, reason, text)
+}
+
+func (p *plugin) failedOn(messages []broker.Message, inv *host.Invocation, res *host.Result, reason, text string) {
 	if p.recorder.opt.Storage == 0 {
 		return
 	}
@@ -72,12 +80,12 @@ func (p *plugin) failed(inv *host.Invocation, res *host.Result, reason, text str
 		return
 	}
 	f := failure{PluginFailure: api.PluginFailure{
-		Time: api.Time(now), Plugin: p.name, AttemptRef: p.ref(inv),
+		Time: api.Time(now), Plugin: p.name, AttemptRef: p.refTo(messages, inv),
 		Reason: head(reason, maxReasonBytes), Text: head(text, maxErrorBytes), Stack: head(res.Trap, maxStackBytes),
 	}}
 	f.Output, f.Truncated = endOf(res.Logs)
-	for i := range min(len(inv.Unit.Messages), maxMessages) {
-		m := &inv.Unit.Messages[i]
+	for i := range min(len(messages), maxMessages) {
+		m := &messages[i]
 		f.keys = append(f.keys, strings.Clone(m.UID(inv.Queue)), StepKey(m.MessageID, m.SequenceNumber))
 	}
 	var traceBytes int

@@ -144,8 +144,7 @@ func (p *plugin) Ended(inv *host.Invocation, res *host.Result) {
 	p.mu.Unlock()
 	// An outage postpones each message many times, which would evict the other failures.
 	if failed || s.Verdict == broker.VerdictPostpone && inv.Attempt == 1 && !res.CircuitOpen {
-		reason, text := causeOf(s)
-		p.failed(inv, res, reason, text)
+		p.keepFailures(inv, res)
 	} else if succeeded {
 		p.committed(inv, res, isSlow)
 	}
@@ -234,8 +233,10 @@ func (p *plugin) Dropped(lines int) {
 }
 
 // ref names the attempt as its span and the host's log do.
-func (p *plugin) ref(inv *host.Invocation) api.AttemptRef {
-	lead := slices.MaxFunc(inv.Unit.Messages, func(a, b broker.Message) int { return a.DeliveryCount - b.DeliveryCount })
+func (p *plugin) ref(inv *host.Invocation) api.AttemptRef { return p.refTo(inv.Unit.Messages, inv) }
+
+func (p *plugin) refTo(messages []broker.Message, inv *host.Invocation) api.AttemptRef {
+	lead := slices.MaxFunc(messages, func(a, b broker.Message) int { return a.DeliveryCount - b.DeliveryCount })
 	ref := api.AttemptRef{
 		Host: p.recorder.opt.Host, Queue: p.queue, MessageID: strings.Clone(lead.MessageID), SequenceNumber: lead.SequenceNumber, Attempt: inv.Attempt, SHA256: inv.Digest,
 	}

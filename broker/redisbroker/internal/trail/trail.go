@@ -34,8 +34,9 @@ func (t *Trail) failuresKey(queue string) string { return t.conn.Keys().Prefix(q
 
 func isFailure(s *broker.Step) bool { return s.Reason != "" }
 
-func isRetry(s *broker.Step) bool {
-	return s.Attempt > 1 || s.Resubmitted != 0 || slices.ContainsFunc(s.Batch, func(m broker.BatchedMessage) bool { return m.Resubmitted != 0 })
+// isEnding reports whether s may say what has become of a message that has failed or was set apart.
+func isEnding(s *broker.Step) bool {
+	return s.Attempt > 1 || s.Resubmitted != 0 || slices.ContainsFunc(s.Batch, func(m broker.BatchedMessage) bool { return m.Resubmitted != 0 || m.Outcome != "" })
 }
 
 // streamsOf returns where a step is kept. Only a failure is in both streams, because readers of release 0.9 would show any other copy twice.
@@ -43,13 +44,14 @@ func (t *Trail) streamsOf(queue string, s *broker.Step) []string {
 	switch {
 	case isFailure(s):
 		return []string{t.key(queue), t.failuresKey(queue)}
-	case isRetry(s):
+	case isEnding(s):
 		return []string{t.failuresKey(queue)}
 	}
 	return []string{t.key(queue)}
 }
 
-// batchedPerStep is how many messages of a batch take about as many bytes as a step.
+// batchedPerStep is how many messages of a batch take about as many bytes as a step. Streams are trimmed by their number of entries, so
+// a batch is preceded by an empty entry for each so many. Readers of all releases skip those.
 const batchedPerStep = 8
 
 // home returns the queue that stores a step: the parent of a sub-queue, or the queue of a conversation's handle.
@@ -103,9 +105,12 @@ func (t *Trail) KeepSteps(ctx context.Context, steps []broker.Step) error {
 			if byAge && kept == broker.KeptSteps {
 				add.MinID = strconv.FormatInt(steps[i].At.Add(-broker.KeptFor).UnixMilli(), 10)
 			} else {
-				add.MaxLen = max(kept/int64(1+len(steps[i].Batch)/batchedPerStep), 1)
+				add.MaxLen = kept
 			}
 			for _, add.Stream = range t.streamsOf(queue, &steps[i]) {
+				for range min(len(steps[i].Batch)/batchedPerStep, int(kept)/2) {
+					pipe.XAdd(ctx, &redis.XAddArgs{Stream: add.Stream, Values: []any{"step", ""}})
+				}
 				pipe.XAdd(ctx, &add)
 				written[add.Stream] = true
 			}

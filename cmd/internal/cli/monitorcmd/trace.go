@@ -23,7 +23,8 @@ func (g commands) trace() *cobra.Command {
 		Long: `Trace a message: its attempts, the messages its handlers sent and their outcomes, and its current location, with the
 command to act on it. WAITED is the time in the queue before an attempt, without delays and backoffs.
 
-Attempts that did not commit, and all later ones at their messages, are kept for 24 hours, about 10,000 per queue. Other
+Attempts that did not commit, and all later ones at their messages, are kept for 24 hours, about 10,000 per queue and 300 for
+a template's plugin. A message that has left its queue, and whose ending is not kept, has the outcome unknown. Other
 commits and sends are kept only if their trace is sampled, which requires a collector or OTEL_TRACES_SAMPLER=always_on
 on hosts and senders. Slow attempts are kept too, and under dev all are. A plugin's attempt shows its HTTP calls, SQL
 and own spans. A waiting or dead-lettered message is found, with its last ten failures, if it is among the oldest or

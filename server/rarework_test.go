@@ -127,3 +127,29 @@ func TestAWorkflowThatFailsOnceADayIsAnIncident(t *testing.T) {
 	run("wednesday", `"home"`, time.Minute, "")
 	run("busy", `"nowhere"`, 10*time.Minute, "") // a success just before it
 }
+
+func TestPausedSchedulesHideNoBlockedOne(t *testing.T) {
+	t.Parallel()
+	const count = 12
+	yaml := "queues: [{name: q}]\nschedules:\n"
+	for n := range count {
+		yaml += fmt.Sprintf("- {name: s%02d, cron: '@every 24h', queue: q, overlap: skip}\n", n)
+	}
+	x, ctx := newClockedRig(t, yaml), t.Context()
+	for range 4 {
+		x.advance(24*time.Hour + time.Minute)
+		for n := range count {
+			redistest.Eventually(t, "the run to be sent or skipped", func() bool {
+				now := x.info("q").At // that promotes what is due
+				s, err := x.broker.Schedule(ctx, fmt.Sprintf("s%02d", n))
+				return err == nil && s.Next.Sub(now) > time.Hour
+			})
+		}
+	}
+	for n := range count - 1 {
+		x.must(x.broker.PauseSchedule(ctx, fmt.Sprintf("s%02d", n), true))
+	}
+	if got := x.info("q").Skipping; len(got) != 1 || got[0].Name != "s11" {
+		t.Errorf("the schedules that skip are %+v, want s11", got)
+	}
+}

@@ -75,13 +75,14 @@ end
 
 -- skipping_schedules returns a line for each schedule that has skipped several runs in a row, and is not paused:
 -- name|how many|the planned time of its last run|the sequence number of that.
-local SEVERAL_SKIPS, MOST_SCHEDULES = 3, 10
+local SEVERAL_SKIPS, MOST_SCHEDULES, MOST_SEARCHED = 3, 10, 1000
 local function skipping_schedules(key)
-  local found, lines = call('ZRANGEBYSCORE', key, SEVERAL_SKIPS, '+inf', 'WITHSCORES', 'LIMIT', '0', MOST_SCHEDULES), {}
+  local found, lines = call('ZRANGEBYSCORE', key, SEVERAL_SKIPS, '+inf', 'WITHSCORES', 'LIMIT', '0', MOST_SEARCHED), {}
   for i = 1, #found, 2 do
     local kind, name = string.match(found[i], '^(%a+)|(.*)$')
     local last_run = call('ZSCORE', P .. kind, name) and call('HGET', P .. kind .. 'l', name)
     if last_run then lines[#lines + 1] = table.concat({name, found[i + 1], last_run, call('HGET', P .. kind .. 's', name) or ''}, '|') end
+    if #lines == MOST_SCHEDULES then break end
   end
   return table.concat(lines, '\n')
 end

@@ -65,7 +65,7 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "Queue {{ $labels.messaging_destination_name }} is off: nothing is received from it"
+          summary: "{{ if match `[*]$` $labels.messaging_destination_name }}A queue of template{{ else }}Queue{{ end }} {{ $labels.messaging_destination_name }} is off: nothing is received from it"
           runbook: docs/operations/runbook.md#a-queue-is-off
       - alert: ParleyQueuePaused
         expr: max by (service_namespace, messaging_destination_name) (queue:parley_queue_paused:held) > 0

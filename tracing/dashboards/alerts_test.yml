@@ -14,6 +14,18 @@ tests:
             exp_annotations:
               summary: "Queue orders is off: nothing is received from it"
               runbook: docs/operations/runbook.md#a-queue-is-off
+  - name: ParleyQueueOff fires for one plugin of a template
+    interval: 1m
+    input_series:
+      - {series: 'parley_queue_off{service_namespace="shop",messaging_destination_name="t-*"}', values: '0x5 1x20'}
+    alert_rule_test:
+      - eval_time: 8m
+        alertname: ParleyQueueOff
+        exp_alerts:
+          - exp_labels: {service_namespace: shop, messaging_destination_name: "t-*", severity: critical}
+            exp_annotations:
+              summary: "A queue of template t-* is off: nothing is received from it"
+              runbook: docs/operations/runbook.md#a-queue-is-off
   - name: "ParleyQueueOff is silent: in the first minute"
     interval: 1m
     input_series:

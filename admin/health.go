@@ -86,11 +86,19 @@ func (a *Admin) describeQueues(ctx context.Context, infos, all []broker.QueueInf
 		setHealth(q, examiner.examine(ctx, q, monitors[q.Name], traffic))
 		addMemoryHealth(q, memoryOf(q.Name))
 		q.Template = a.broker.TemplatePlugins().GroupOf(q.Name)
-		for k := range q.Incidents {
-			q.Incidents[k].IsPluginsOwn = q.Template != "" && isPluginsOwn(q.Incidents[k])
-		}
+		markPluginsOwn(q, monitors[q.Name])
 	}
 	return queues, nil
+}
+
+// markPluginsOwn leaves to the system what its hosts cause, and a queue that is full while the system does not consume it.
+func markPluginsOwn(q *api.Queue, monitors []broker.MonitorReport) {
+	ofHosts := fetchFailure(q, monitors)
+	isUnserved := len(ofHosts) > 0 || q.Info.IsFenced() || slices.ContainsFunc(q.Incidents, func(i api.Incident) bool { return i.Health == api.HealthNoHost })
+	for k, i := range q.Incidents {
+		isSystems := slices.Contains(ofHosts, i) || isUnserved && i.Runbook == runbookFull
+		q.Incidents[k].IsPluginsOwn = q.Template != "" && isPluginsOwn(i) && !isSystems
+	}
 }
 
 // sharedCauses are the sections of the runbook whose causes lie in Redis, a database or another queue.

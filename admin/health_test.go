@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -33,6 +34,33 @@ func TestHealthIsTheWorstTrouble(t *testing.T) {
 		q.QueueState = &api.QueueState{RecentDead: recent}
 		if setHealth(&q, &evidence{monitors: []broker.MonitorReport{{Plugin: "p", Recess: stalled}}}); q.Health != c.health || q.HealthDetail != c.detail {
 			t.Errorf("got %s, %q; want %s, %q", q.Health, q.HealthDetail, c.health, c.detail)
+		}
+	}
+}
+
+func TestWhatHostsCauseIsNotAPluginsOwn(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		monitors []broker.MonitorReport
+		isOwn    bool
+	}{
+		"it is served":        {[]broker.MonitorReport{{Plugin: "t-a", MaxReaders: 1}}, true},
+		"it cannot run":       {[]broker.MonitorReport{{Plugin: "t-a", MaxReaders: 1, Recess: "no key"}}, true},
+		"it has no host":      {nil, false},
+		"hosts fail to fetch": {[]broker.MonitorReport{{Plugin: "t-a", MaxReaders: 1, FetchError: "NOPERM"}}, false},
+	} {
+		info := &broker.QueueInfo{QueueSettings: broker.DefaultQueue("t-a", false), Status: broker.QueueActive, At: time.Now()}
+		info.MaxSize, info.QuotaBytes, info.Counts.Ready, info.Counts.Total = 100, 100, 1, 1
+		q := api.NewQueue(info)
+		q.QueueState = &api.QueueState{}
+		q.Template = "t-*"
+		if c.monitors != nil {
+			q.Hosts = []string{"web1"}
+		}
+		setHealth(&q, &evidence{monitors: c.monitors})
+		markPluginsOwn(&q, c.monitors)
+		if len(q.Incidents) == 0 || slices.ContainsFunc(q.Incidents, func(i api.Incident) bool { return i.IsPluginsOwn != c.isOwn }) {
+			t.Errorf("%s, and is full: %+v", name, q.Incidents)
 		}
 	}
 }

@@ -14,11 +14,14 @@ func (a *Admin) Hosts(ctx context.Context) ([]api.Host, error) {
 	}
 	reports, err := a.broker.ListHosts(ctx)
 	p, hosts := principal(ctx), make([]api.Host, 0, len(reports))
+	isStillOff := a.offQueues(ctx)
 	for _, report := range reports {
 		host := api.Host{Name: report.Name, Monitors: []api.HostMonitor{}}
 		for k := range report.Monitors {
 			if m := &report.Monitors[k]; p.InScope(m.Queue) {
-				host.Monitors = append(host.Monitors, api.NewHostMonitor(report.Name, m))
+				monitor := api.NewHostMonitor(report.Name, m)
+				monitor.QueueOff = m.Off && isStillOff(m.Queue)
+				host.Monitors = append(host.Monitors, monitor)
 			}
 		}
 		if p.Unscoped() || len(host.Monitors) > 0 {
@@ -26,6 +29,18 @@ func (a *Admin) Hosts(ctx context.Context) ([]api.Host, error) {
 		}
 	}
 	return hosts, err
+}
+
+// offQueues checks what hosts report, because a host learns only with its next message that a queue was enabled.
+func (a *Admin) offQueues(ctx context.Context) func(path string) bool {
+	isOff := map[string]bool{}
+	return func(path string) bool {
+		if _, isKnown := isOff[path]; !isKnown {
+			q, err := a.broker.Queue(ctx, broker.ParsePath(path).Entity)
+			isOff[path] = err != nil || !q.Status.CanReceive()
+		}
+		return isOff[path]
+	}
 }
 
 // History returns recent traffic. Hosts record it; see RecordHistory. A scoped principal gets no Total.

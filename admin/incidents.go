@@ -112,11 +112,7 @@ func stoppages(q *api.Queue, found *evidence) (list incidentList) {
 		}
 		list.add(api.HealthBlocked, runbookNotConsumed, q.Name+" is not consumed", "Plugin "+m.Plugin+" cannot run: "+m.Recess, remedy)
 	}
-	if canFetch := func(m broker.MonitorReport) bool { return m.FetchError == "" }; len(found.monitors) > 0 && q.Counts.Ready > 0 && !slices.ContainsFunc(found.monitors, canFetch) {
-		list.add(api.HealthBlocked, runbookNotConsumed, q.Name+" is not consumed", "Its hosts cannot fetch messages: "+english.Truncate(found.monitors[0].FetchError, maxErrorText),
-			"run parley doctor with a host's Redis URL")
-	}
-	list = append(list, fullness(q.Info)...)
+	list = slices.Concat(list, fetchFailure(q, found.monitors), fullness(q.Info))
 	if q.ParkedGroups > 0 {
 		list.add(api.HealthBlocked, runbookDeadLetters, q.Name+" is blocked", english.Plural(q.ParkedGroups, "group")+" parked behind dead letters",
 			"resubmit those of "+english.Command("deadletter list %s", q.Name)+", or "+asManager+"purge them")
@@ -354,6 +350,16 @@ func stalls(q *api.Queue, found *evidence) (list incidentList) {
 			remedy += ifNormal
 		}
 		list.add(api.HealthFailing, runbookStalled, "An attempt of "+q.Name+" runs for long", cause, remedy)
+	}
+	return list
+}
+
+// fetchFailure returns the incident of a queue from which none of its hosts can fetch.
+func fetchFailure(q *api.Queue, monitors []broker.MonitorReport) (list incidentList) {
+	canFetch := func(m broker.MonitorReport) bool { return m.FetchError == "" }
+	if len(monitors) > 0 && q.Counts.Ready > 0 && !slices.ContainsFunc(monitors, canFetch) {
+		list.add(api.HealthBlocked, runbookNotConsumed, q.Name+" is not consumed", "Its hosts cannot fetch messages: "+english.Truncate(monitors[0].FetchError, maxErrorText),
+			"run parley doctor with a host's Redis URL")
 	}
 	return list
 }

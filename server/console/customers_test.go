@@ -52,7 +52,7 @@ func withCustomers(t *testing.T) *site {
 func TestCustomersOwnFailuresAreOneBannerBelowTheSystems(t *testing.T) {
 	t.Parallel()
 	s := withCustomers(t)
-	page := s.login(api.RoleRead).get("").want(200, "7 of 60 plugins of t-* need attention", "6 failing", "The worst: t-55 is receive_disabled.", "Next: start a host")
+	page := s.login(api.RoleRead).get("").want(200, "7 of 60 plugins of t-* need attention", "6 failing", "The worst: Jobs of t-59 are dead-lettered.", "Next: start a host")
 	if got := fmt.Sprint(regexp.MustCompile(`class="notice[^"]*">`).FindAllString(page.body, -1)); got != `[class="notice warn"> class="notice">]` {
 		t.Errorf("the banners are %s", got)
 	}
@@ -63,12 +63,12 @@ func TestWhatTheSystemDoesToManyCustomersIsOneOfItsBanners(t *testing.T) {
 	t.Parallel()
 	s := withCustomers(t)
 	for i := range 8 {
-		s.ok(s.broker.PublishHost(s.ctx, broker.HostReport{Name: "web1", Removed: []string{fmt.Sprint("t-0", i)}}, time.Hour))
-		_, err := s.admin.Client().Send(s.ctx, fmt.Sprint("t-0", i), api.Outgoing{})
+		s.ok(s.broker.PublishHost(s.ctx, broker.HostReport{Name: "web1", Removed: []string{fmt.Sprint("t-0", 9-i)}}, time.Hour))
+		_, err := s.admin.Client().Send(s.ctx, fmt.Sprint("t-0", 9-i), api.Outgoing{})
 		s.ok(err)
 	}
 	s.handler.invalidate()
-	page := s.login(api.RoleRead).get("").want(200, "shared is not consumed", "t-00 is not consumed", "7 more plugins of t-*")
+	page := s.login(api.RoleRead).get("").want(200, "shared is not consumed", "t-09 is not consumed", "7 more plugins of t-*")
 	if got := strings.Count(page.body, `class="notice warn"`); got != 2 {
 		t.Errorf("got %d banners of the system, want 2", got)
 	}
@@ -77,7 +77,7 @@ func TestWhatTheSystemDoesToManyCustomersIsOneOfItsBanners(t *testing.T) {
 func TestTheListOfPluginsHasTheWorstFirst(t *testing.T) {
 	t.Parallel()
 	b := withCustomers(t).login(api.RoleRead)
-	for target, want := range map[string]string{"plugins": "t-55 t-59 t-49", "plugins?sort=name": "t-00 t-01 t-02", "plugins?sort=dead": "t-59 t-49 t-39"} {
+	for target, want := range map[string]string{"plugins": "t-59 t-49 t-39", "plugins?sort=name": "t-00 t-01 t-02", "plugins?sort=dead": "t-59 t-49 t-39"} {
 		var names []string
 		for _, found := range regexp.MustCompile(`>(t-\d\d)</a>`).FindAllStringSubmatch(b.get(target).want(200).body, 3) {
 			names = append(names, found[1])
@@ -113,4 +113,25 @@ func TestARepeatedErrorIsOneRowOfTheTraces(t *testing.T) {
 	b := s.login(api.RoleRead)
 	page := b.get("trace").want(200, "the card has expired", "attempt 2", "committed", "out of stock", "no order 159", "at least 150 times").lacks("no order 158")
 	b.get(page.target("at least 150 times")).want(200, "no order 159", "no order 158").lacks("the card has expired")
+}
+
+func TestAPluginThatNoHostHasLoadedShowsNoCountOfAttempts(t *testing.T) {
+	t.Parallel()
+	s := withCustomers(t)
+	s.ok(s.broker.PublishHost(s.ctx, broker.HostReport{Name: "web1", Removed: []string{"t-59"}}, time.Hour))
+	s.handler.invalidate()
+	b := s.login(api.RoleRead)
+	b.get("plugins?q=t-59").want(200, "not loaded")
+	b.get("plugins?q=t-49").want(200, "t-49").lacks("not loaded")
+}
+
+func TestAHostShowsAQueueAsOffOnlyWhileItIs(t *testing.T) {
+	t.Parallel()
+	s := withCustomers(t)
+	monitors := []broker.MonitorReport{{Queue: "t-01", Plugin: "t-01", Off: true}, {Queue: "t-55", Plugin: "t-55", Off: true}}
+	s.ok(s.broker.PublishHost(s.ctx, broker.HostReport{Name: "web2", Monitors: monitors}, time.Hour))
+	s.handler.invalidate()
+	b := s.login(api.RoleRead)
+	b.get("hosts?q=t-55").want(200, "queue off")
+	b.get("hosts?q=t-01").want(200, "web2").lacks("queue off")
 }

@@ -14,7 +14,7 @@ type incidentRow struct {
 	More  int       // other plugins of its queue's template that have one of its kind
 }
 
-// incidents returns those of the system that the user may see, the worst first. One stands for all of its kind in a template.
+// incidents returns those of the system that the user may see, the worst first. The worst stands for all of its kind in a template.
 func (v *visit) incidents(s *snapshot) (rows []incidentRow, err error) {
 	shared, err := v.admin.NamespaceIncidents(v.ctx)
 	for _, incident := range shared {
@@ -31,6 +31,9 @@ func (v *visit) incidents(s *snapshot) (rows []incidentRow, err error) {
 			k := kind{q.Template, incident.Health, incident.Runbook}
 			if at, isListed := places[k]; isListed && q.Template != "" {
 				rows[at].More++
+				if byTrouble(q, rows[at].Queue) < 0 {
+					rows[at].Incident, rows[at].Queue = incident, q
+				}
 				continue
 			}
 			places[k], rows = len(rows), append(rows, incidentRow{Incident: incident, Queue: q})
@@ -63,9 +66,12 @@ func troubledTemplates(queues []*queueRow) (rows []templateRow) {
 			continue
 		}
 		at := slices.IndexFunc(rows, func(t templateRow) bool { return t.Name == q.Template })
+		worst := incidentRow{Incident: q.Incidents[own], Queue: q}
 		if at < 0 {
-			worst := incidentRow{Incident: q.Incidents[own], Queue: q}
 			at, rows = len(rows), append(rows, templateRow{Name: q.Template, Plugins: plugins[q.Template], ByHealth: map[string]int{}, Worst: worst})
+		}
+		if urgencyOf(q.Template, worst.Health) > urgencyOf(q.Template, rows[at].Worst.Health) { // the system's trouble may have put another queue first
+			rows[at].Worst = worst
 		}
 		rows[at].Troubled++
 		rows[at].ByHealth[q.Incidents[own].Health]++

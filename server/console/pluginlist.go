@@ -21,6 +21,7 @@ type pluginWork struct {
 	Queues            []string
 	Worst             *queueRow // of those; nil if none is known
 	Committed, Failed int64     // since each host began to serve the plugin
+	IsLoaded          bool      // by any host; otherwise those are not known
 }
 
 // OnTrial returns the digest of the canary or shadow, or "".
@@ -53,6 +54,7 @@ func (s *snapshot) workByPlugin() map[string]pluginWork {
 		for i := range h.Monitors {
 			m := &h.Monitors[i]
 			work := all[m.Plugin]
+			work.IsLoaded = true
 			work.Committed, work.Failed = work.Committed+m.Committed, work.Failed+m.RolledBack+m.DeadLettered
 			if !slices.Contains(work.Queues, m.Name) {
 				work.Queues = append(work.Queues, m.Name)

@@ -33,6 +33,16 @@ func newQueueRow(q *api.Queue, monitors []api.HostMonitor) *queueRow {
 
 func (q *queueRow) severity() int { return severityOf(q.Health) }
 
+// urgencyOf ranks the pause of a template's plugin below its failures, since among many customers some are always paused on purpose.
+func urgencyOf(template, health string) int {
+	if template != "" && health == api.HealthDisabled {
+		return severityOf(api.HealthLowMemory)
+	}
+	return severityOf(health)
+}
+
+func (q *queueRow) urgency() int { return urgencyOf(q.Template, q.Health) }
+
 // Scheduled leaves out waiting workflows, although each has a scheduled message.
 func (q *queueRow) Scheduled() int64 { return max(q.Counts.Scheduled-q.Info.WaitingWorkflows, 0) }
 
@@ -86,11 +96,11 @@ var queueOrders = map[string]func(a, b *queueRow) int{
 
 // byTrouble ignores the age and backlog of healthy queues, so that their rows do not jump at every refresh.
 func byTrouble(a, b *queueRow) int {
-	if a.Health != b.Health {
-		return cmp.Compare(b.severity(), a.severity())
+	if a.urgency() != b.urgency() {
+		return cmp.Compare(b.urgency(), a.urgency())
 	}
 	byAge := 0
-	if a.severity() >= severityOf(api.HealthLagging) {
+	if a.urgency() >= severityOf(api.HealthLagging) {
 		byAge = cmp.Compare(b.Age, a.Age)
 	}
 	return cmp.Or(byAge, cmp.Compare(b.RecentDead, a.RecentDead), cmp.Compare(b.Dead, a.Dead))

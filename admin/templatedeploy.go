@@ -253,7 +253,7 @@ func (t *templateRollout) withinModuleBytes(ctx context.Context, d broker.Deploy
 	d.History = slices.Clone(d.History)
 	for i := len(d.History) - 1; i >= 0 && (excess > 0 || i >= broker.KeptVersions); i-- {
 		if v := d.History[i]; !slices.Contains(needed, v.Digest) {
-			excess, d.History = excess-v.Bytes, slices.Delete(d.History, i, i+1)
+			excess, d.History = excess-v.Bytes, withoutVersion(d.History, i)
 		}
 	}
 	for _, v := range held {
@@ -262,6 +262,18 @@ func (t *templateRollout) withinModuleBytes(ctx context.Context, d broker.Deploy
 		}
 	}
 	return d, unheld, excess, err
+}
+
+// withoutVersion keeps the way back unbroken. An older version that workflows need would otherwise count as withdrawn, and they would leave it.
+func withoutVersion(history []broker.DeployedVersion, i int) []broker.DeployedVersion {
+	dropped := history[i]
+	history = slices.Delete(history, i, i+1)
+	for k := range history {
+		if v := &history[k]; v.Before == dropped.Digest && dropped.Before != "" && dropped.Before != v.Digest {
+			v.Before = dropped.Before
+		}
+	}
+	return history
 }
 
 // heldVersions returns the versions that are held for the plugin's workflows, and the digests of those that must stay. An attempt pins its

@@ -19,6 +19,7 @@ import (
 	"parley/broker"
 	"parley/client"
 	"parley/host/deploy"
+	"parley/internal/stranded"
 	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"
 )
@@ -276,6 +277,24 @@ func TestVersionsThatFinishedWorkflowsHeldGiveWay(t *testing.T) {
 	x.send("t-a", broker.Outgoing{}) // whose attempt may have begun a workflow on the older one
 	_, err = x.tryDeploy("t-a", module("6"))
 	wantError(t, err, "raise module_bytes")
+}
+
+func TestAHeldVersionIsNotWithdrawnWhenLaterOnesAreDropped(t *testing.T) {
+	t.Parallel()
+	x := newTemplateRig(t, fmt.Sprintf(`plugin_templates: [{name: "t-*", queue: {jobs: {}}, module_bytes: %d}]`, 3*len(module("0"))))
+	x.deploy("t-a", module("0"))
+	first := broker.DeployedVersion{Digest: sha256Of(module("0")), Bytes: len(module("0"))}
+	x.must(x.broker.HoldVersion(t.Context(), broker.HeldVersion{DeployedVersion: first, Plugin: "t-a", Queue: "t-a"}))
+	_, err := x.admin.SetQueueStatus(t.Context(), "t-a", broker.QueueReceiveDisabled)
+	x.must(err)
+	x.send("t-a", broker.Outgoing{}) // so that the hold stays
+	for i := range 4 {
+		x.deploy("t-a", module(fmt.Sprint(i+1)))
+	}
+	d, err := x.broker.Deployment(t.Context(), "t-a")
+	if x.must(err); len(d.History) != 3 || stranded.IsWithdrawn(&d, first.Digest) {
+		t.Errorf("its workflows would move to the deployed version: %+v", d.History)
+	}
 }
 
 func TestFirstDeploysBeyondMaxPluginsLeaveNoModule(t *testing.T) {

@@ -184,8 +184,11 @@ func TestABrokenVersionIsReportedAndRolledBack(t *testing.T) {
 	x.deploy("t-a", module("1"))
 	x.deploy("t-a", module("2"))
 	req := api.DeployRequest{Plugin: "t-a", Module: []byte(brokenModule)}
-	_, err := x.admin.DeployPlugin(t.Context(), req, nil) // it does not wait, so the version stays deployed
-	x.must(err)
+	redistest.Eventually(t, "a deploy to end before the host's rejection", func() bool { // it does not wait, so the version stays deployed
+		result, err := x.admin.DeployPlugin(t.Context(), req, nil)
+		x.must(err)
+		return result.Deployed.Status != api.RolloutRefused
+	})
 	redistest.Eventually(t, "it to be unloaded", func() bool { return x.hasLogged("cannot run here") && x.listed() == "" })
 	plugins, err := x.admin.Plugins(t.Context())
 	if x.must(err); plugins[0].Hosts[0].Refused != plugins[0].SHA256 || plugins[0].Hosts[0].SHA256 != deploy.Digest([]byte(module("2"))) {

@@ -1,9 +1,10 @@
 -- outgrown_mark: set, renew or remove the mark of a template's plugin that has more than its share of Redis (lazy/outgrown.lua).
 -- lib: names base holdback outgrown
--- KEYS 1: meta of the plugin's queue.
+-- KEYS 1: meta of the queue of the plugin.
 -- ARGV 1: now in ms, '' for the server's  2: for how many ms the mark lasts; 0 to remove it  3: the plugin's bytes  4: the bytes from which it has grown
 --   5: the queue that has most of them  6: room if a stopped plugin may get a trial, stop to stop it whatever its size, else ''
 -- RETURNS NOENT, REMOVED, CLOSED, STOPPED, or NEWLY_STOPPED.
+local REASON = 'memory_share'
 local FIRST_PAUSE, LONGEST_PAUSE = 5000, 3600000 -- ms before a trial
 local REMEMBERED_FOR = 60000 -- ms after a mark's end in which the next one continues its pauses
 local now = clock(ARGV[1])
@@ -18,7 +19,7 @@ if lasts == 0 then return 'REMOVED' end
 
 if not is_outgrown(queue) then
   mark = {bytes = bytes, trial_at = 0, pause = mark and now - mark.ends < REMEMBERED_FOR and mark.pause or 0}
-  if mark.pause == 0 then event(queue, now, 'held_back', 'reason', 'memory_share', 'target', where) end
+  if mark.pause == 0 then event(queue, now, 'held_back', 'reason', REASON, 'target', where) end
 end
 if mark.trial_at == 0 and (condition == 'stop' or bytes > mark.bytes + margin) then
   mark.pause = math.min(math.max(2 * mark.pause, FIRST_PAUSE), LONGEST_PAUSE)

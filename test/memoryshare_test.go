@@ -311,6 +311,28 @@ func TestAPluginThatOutgrowsItsShareWaitsForRoom(t *testing.T) {
 	}
 }
 
+func TestAStoppedPluginDoesNotRefillWhatIsCleared(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
+	r := startCrowdedRedis(t, habits["EffectPutState"])
+	r.awaitStop()
+	r.setLimit(r.used() * 100 / 94)
+	for _, session := range must(r.Sessions(t.Context(), runaway))[:30] {
+		if session.StateKeys > 0 && r.used() > r.limit*91/100 {
+			check(r.SetSessionState(t.Context(), runaway, session.ID, broker.GroupState{"cart": nil}))
+		}
+	}
+	attempts, ends := r.attempts.Load(), map[string]bool{}
+	r.await("its mark has been renewed three times", func() bool {
+		end, _, _ := strings.Cut(r.rdb.HGet(t.Context(), "{default/"+runaway+"}:meta", "outgrown").Val(), "|")
+		ends[end] = true
+		return len(ends) > 3
+	})
+	if more := r.attempts.Load() - attempts; more > 0 {
+		t.Errorf("it has made %d more attempts", more)
+	}
+}
+
 func TestLargeAttemptsDoNotOvershootTheShare(t *testing.T) {
 	t.Parallel()
 	r := startCrowdedRedis(t, habit{stage: repeated(40, func(*host.Invocation) []broker.Effect {

@@ -23,7 +23,7 @@ func lackOfRoom(q *broker.QueueInfo) *Bottleneck {
 	if len(q.Holds) > 0 && q.Holds[0].Reason == MemoryShare { // it rejects sends, so it may have nothing waiting
 		return &Bottleneck{Limit: MemoryShare, Setting: "maxmemory", Target: q.Holds[0].Target, Detail: fmt.Sprintf(
 			"its plugin has more than its share of Redis, mostly in %[1]s, so it takes no sends, and its attempts pause while it grows; "+
-				"raise maxmemory, or remove what parley queue memory shows for %[1]s", q.Holds[0].Target)}
+				"raise maxmemory, or fix the plugin and remove what parley queue memory shows for %[1]s", q.Holds[0].Target)}
 	}
 	if len(q.Holds) == 0 || q.Counts.Ready+q.Counts.Transmission == 0 {
 		return nil

@@ -62,6 +62,7 @@ const (
 	Unmarked Mark = iota
 	Closed        // its queue takes only its own sends
 	Stopped       // and delivers nothing
+	OnTrial       // it delivers again
 )
 
 // Usage is the memory of a queue, with what package memoryshare needs besides.
@@ -86,7 +87,7 @@ func (qs *Queues) Usage(ctx context.Context, sample int) (all []Usage, failed er
 		if len(reply) < 7 {
 			continue
 		}
-		usage := Usage{FinishedJobs: record.Int(reply[2]), BySender: map[string]int64{}, Mark: map[string]Mark{"closed": Closed, "stopped": Stopped}[reply[6]]}
+		usage := Usage{FinishedJobs: record.Int(reply[2]), BySender: map[string]int64{}, Mark: map[string]Mark{"closed": Closed, "stopped": Stopped, "tried": OnTrial}[reply[6]]}
 		usage.QueueMemory = broker.QueueMemory{
 			Queue: name, Server: qs.conn.HomeOf(ctx, prefix), Backlog: record.Int(reply[0]), Workflows: record.Int(reply[1]),
 			History: usage.FinishedJobs + record.Int(reply[3]), DeadLetters: record.Int(reply[4]), Logs: record.Int(reply[5]),

@@ -158,7 +158,7 @@ func (c *checker) judge(ctx context.Context, r *round, nodes map[string]broker.S
 	switch {
 	case r.rejected[plugin]:
 		condition = "stop"
-	case h.mark != inspect.Stopped && h.bytes <= h.baseline+leastStep:
+	case h.mark <= inspect.Closed && h.bytes <= h.baseline+leastStep: // a plugin that was never stopped opens again when its mark ends
 		return nil
 	case slices.ContainsFunc(over, func(address string) bool { return room(nodes[address]) < c.last.stopped*trialBytes }):
 		condition = ""
@@ -168,7 +168,7 @@ func (c *checker) judge(ctx context.Context, r *round, nodes map[string]broker.S
 		c.conn.Log("a plugin is held back, because it has more than its share of Redis and still grows", "plugin", plugin,
 			"size", english.Bytes(h.bytes), "mostly_in", h.where)
 	}
-	h.mark = inspect.Closed
+	h.mark = max(h.mark, inspect.Closed)
 	if answer == "STOPPED" || answer == "NEWLY_STOPPED" {
 		h.mark = inspect.Stopped
 		c.onStopped(plugin)

@@ -25,7 +25,7 @@ if mark.trial_at == 0 and (condition == 'stop' or bytes > mark.bytes + margin) t
   mark.pause = math.min(math.max(2 * mark.pause, FIRST_PAUSE), LONGEST_PAUSE)
   mark.trial_at, answer = now + mark.pause, 'NEWLY_STOPPED'
   if condition == 'stop' then mark.bytes = 0 end
-elseif mark.trial_at > 0 and bytes <= mark.bytes then -- what it had added has been consumed
+elseif mark.trial_at > 0 and bytes <= mark.bytes and 2 * queue.bytes >= bytes then -- what it added was consumed, and running frees the most
   mark.trial_at, mark.bytes, mark.pause = 0, bytes, FIRST_PAUSE / 2
 elseif mark.trial_at > 0 and mark.trial_at <= now and condition == 'room' then
   mark.trial_at, mark.bytes = 0, bytes

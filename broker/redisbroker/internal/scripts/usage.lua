@@ -3,7 +3,7 @@
 -- lib: names base size jobhash flow outgrown
 -- KEYS 1: meta of the queue; its sub-queues are counted too.
 -- ARGV 1: now in ms, '' for the server's  2: the bytes of a job's record, without its result, input and journal.
--- RETURNS the bytes of the backlog, of waiting workflows, of finished jobs, of the archive, of dead letters and of logs; stopped, closed or '' (lazy/outgrown.lua); then for each
+-- RETURNS the bytes of the backlog, of waiting workflows, of finished jobs, of the archive, of dead letters and of logs; stopped, tried, closed or '' (lazy/outgrown.lua); then for each
 --   template's plugin that has sent a notable part of the messages: its name and their bytes. Or an empty list.
 local SAMPLE_BITS, SAMPLES = 7, 128
 local NOTABLE_SAMPLES = 3 -- fewer say too little about their sender
@@ -154,7 +154,7 @@ end
 local archive = stream_bytes(P .. 'archive') + ARCHIVE_INDEX_BYTES * call('ZCARD', P .. 'archive:order')
 local logs = stream_bytes(P .. 'events') + stream_bytes(P .. 'trail')
 
-local mark = is_stopped_for_memory(c) and 'stopped' or is_outgrown(c) and 'closed' or ''
+local mark = is_stopped_for_memory(c) and 'stopped' or is_outgrown(c) and (parse_outgrown(c.outgrown).pause > 0 and 'tried' or 'closed') or ''
 local reply = {int(floor(backlog)), int(floor(workflows)), int(finished), int(floor(archive)), int(floor(dead)), int(floor(logs)), mark}
 for plugin, sender in pairs(senders) do
   if sender.samples >= NOTABLE_SAMPLES then reply[#reply + 1], reply[#reply + 2] = plugin, int(floor(sender.bytes)) end

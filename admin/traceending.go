@@ -7,21 +7,29 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/workflow"
 )
 
 // This file says how the messages of a trace ended.
 
 const (
-	outcomeCommitted = "committed"
-	outcomeUnknown   = "unknown" // steps are trimmed and can be lost, so the lack of a commit proves nothing
+	outcomeCommitted    = "committed"
+	outcomeDeadLettered = "dead_lettered"
+	outcomeUnknown      = "unknown" // steps are trimmed and can be lost, so the lack of a commit proves nothing
 )
 
 const unknownEnding = "no ending is kept: it may have been purged, moved or expired, or its history was trimmed"
 
-// run is one of the messages that have had an id, through its resubmits.
+// run is one of the messages that have had an id, through its resubmits and the steps of its workflow.
 type run struct {
 	attempts []*broker.Step
 	stored   *broker.Message // nil once it has left its queue
+}
+
+// goesOn reports whether r is an unfinished workflow, whose next step has a message with another number.
+func (r *run) goesOn() bool {
+	last := r.attempts[len(r.attempts)-1]
+	return workflow.GoesOnAfter(last.WorkflowStep) && last.Outcome != outcomeDeadLettered && last.Outcome != string(broker.JobCancelled)
 }
 
 // runsOf takes steps in the order of time.
@@ -30,6 +38,9 @@ func (t *trace) runsOf(key messageKey) (runs []*run) {
 	find := func(number, resubmitted int64) *run {
 		if byNumber[number] == nil && resubmitted != 0 {
 			byNumber[number] = byNumber[resubmitted]
+		}
+		if byNumber[number] == nil && len(runs) > 0 && runs[len(runs)-1].goesOn() {
+			byNumber[number] = runs[len(runs)-1]
 		}
 		if byNumber[number] == nil {
 			byNumber[number] = new(run)
@@ -88,9 +99,9 @@ func (t *trace) withJobs(ctx context.Context, rows []api.TraceStep) ([]api.Trace
 	return rows, nil
 }
 
-// isAttemptAt goes by time only if a number is not known.
+// isAttemptAt goes by time only if a number is not known, or a workflow has gone on to another.
 func isAttemptAt(job *api.Job, s *broker.Step) bool {
-	if s.Number == 0 || job.Stored.SequenceNumber == 0 {
+	if s.Number == 0 || job.Stored.SequenceNumber == 0 || workflow.GoesOnAfter(s.WorkflowStep) && s.Outcome == outcomeCommitted {
 		return !job.Stored.CreatedAt.After(s.At)
 	}
 	return s.Number == job.Stored.SequenceNumber

@@ -90,6 +90,19 @@ func TestAnIDThatIsUsedAgainHasARowForEachMessage(t *testing.T) {
 	awaitTrace(t, x.admin, "m", "message m on q committed; attempt 1 committed; message m on q ready")
 }
 
+func TestTheStepsOfAWorkflowShareOneRow(t *testing.T) {
+	t.Parallel()
+	x := startActivityRig(t, redistest.Borrow(t).URL(), "queues: [{name: q}]")
+	var steps []broker.Step
+	for i, step := range []string{"step a", "step b (workflow completed)", "workflow completed"} {
+		steps = append(steps, broker.Step{
+			Kind: broker.StepAttempt, At: time.Now().Add(time.Duration(i)), Queue: "q", MessageID: "w", Number: int64(7 + i), Attempt: 1, Outcome: "committed", WorkflowStep: step,
+		})
+	}
+	noError(t, x.admin.Client().Broker().KeepSteps(t.Context(), steps))
+	awaitTrace(t, x.admin, "w", "message w on q committed; step a committed; step b (workflow completed) committed; message w on q committed; workflow completed committed")
+}
+
 func TestALaterJobDoesNotEndAnEarlierOneOfItsID(t *testing.T) {
 	t.Parallel()
 	yaml := "queues: [{name: q, max_delivery_count: 1, jobs: {}}]"

@@ -5,9 +5,12 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
+	"slices"
 	"strings"
 	"testing"
 	"time"
+
+	"go.opentelemetry.io/otel/sdk/trace/tracetest"
 
 	"parley"
 	"parley/api"
@@ -60,10 +63,13 @@ func TestADeadLettersTraceIDFindsItsExceptionAtAnyRatio(t *testing.T) {
 			})
 			x.stop()
 			spans := x.named("process in")
-			if len(spans) != 1 || spans[0].SpanContext.TraceID().String() != dead[0].Dead.Attempts[1].TraceID {
+			at := slices.IndexFunc(spans, func(s tracetest.SpanStub) bool {
+				return s.SpanContext.TraceID().String() == dead[0].Dead.Attempts[1].TraceID
+			})
+			if len(spans) != 2 || at < 0 {
 				t.Fatalf("the dead letter has the attempts %+v, and the spans are %+v", dead[0].Dead.Attempts, spans)
 			}
-			exception := spans[0].Events[0]
+			exception := spans[at].Events[0]
 			if got := exception.Attributes[len(exception.Attributes)-1].Value.AsString(); exception.Name != "exception" || !strings.Contains(got, c.evidence) {
 				t.Errorf("the event %s ends in %q, want %q", exception.Name, got, c.evidence)
 			}

@@ -72,6 +72,16 @@ func (r *Report) Summary() string {
 	return "workflow"
 }
 
+// GoesOnAfter reports whether a Summary is that of a workflow which it has not ended.
+func GoesOnAfter(summary string) bool {
+	for _, outcome := range []broker.JobStatus{broker.JobCompleted, broker.JobFailed, broker.JobCancelled} {
+		if ending := "workflow " + string(outcome); summary == ending || strings.HasSuffix(summary, " ("+ending+")") {
+			return false
+		}
+	}
+	return summary != ""
+}
+
 // reportWaits adds the signals and waits of the entries that are about to be committed.
 func (d *delivery) reportWaits() {
 	j := d.journal

@@ -210,7 +210,10 @@ func TestPlainTurnWaitsOutAFailover(t *testing.T) {
 	sendNumbered(t, fx.b, 4, "")
 	r := openReader(t, fx.b)
 	_, units := commitUnits(t, r, nil)
-	name := r.Name()
+	name, operator := r.Name(), s.Client(t)                  // the broker's own connections refuse a replica
+	if err := operator.Ping(t.Context()).Err(); err != nil { // its greeting may get error replies
+		t.Fatal(err)
+	}
 	fx.do(t, "CONFIG", "RESETSTAT")
 	fx.do(t, "REPLICAOF", "127.0.0.1", "1")
 	var rep broker.TurnReply
@@ -220,8 +223,10 @@ func TestPlainTurnWaitsOutAFailover(t *testing.T) {
 		rep, err = r.Turn(t.Context(), committing(units))
 		done <- err
 	}()
-	redistest.Eventually(t, "a refusal", func() bool { return stat(t, fx.b.conn.Redis(), "total_error_replies") > 0 })
-	fx.do(t, "REPLICAOF", "NO", "ONE")
+	redistest.Eventually(t, "a refusal", func() bool { return stat(t, operator, "total_error_replies") > 0 })
+	if err := operator.Do(t.Context(), "REPLICAOF", "NO", "ONE").Err(); err != nil {
+		t.Fatal(err)
+	}
 	if err := <-done; err != nil {
 		t.Fatal(err)
 	}

@@ -31,18 +31,21 @@ const AS_STORED = "identity, *;q=0";
  * no dot segment, no fragment and nothing to escape.
  */
 const NORMALIZED_URL =
-  /^https?:\/\/(?:(?:[a-z\d-]+\.)*[a-z][a-z\d-]*|(?:(?:0|[1-9]\d{0,2})\.){3}(?:0|[1-9]\d{0,2}))(?::(?!80\/|443\/)[1-9]\d*)?(?:\/(?!\.|%2[eE])[\w!$%&()*+,.:;=@~-]*)+(?:\?[\w!$%&()*+,./:;=?@[\]~-]*)?$/;
+  /^https?:\/\/(?:(?:[a-z\d-]+\.)*[a-z][a-z\d-]*|(?:(?:25[0-5]|2[0-4]\d|1\d\d|[1-9]?\d)\.){3}(?:25[0-5]|2[0-4]\d|1\d\d|[1-9]?\d))(?::(?!80\/|443\/)(?:[1-9]\d{0,3}|[1-5]\d{4}|6[0-4]\d{3}))?(?:\/(?!\.|%2[eE])[\w!$%&()*+,.:;=@~-]*)+(?:\?[\w!$%&()*+,./:;=?@[\]~-]*)?$/;
 
 const withoutFragment = (url: URL) => url.href.split("#")[0];
 
 /** Most handlers call one URL again and again. */
-let lastNormalized: string | undefined;
+let lastUrl: string | undefined;
+let lastNormalized = "";
 
 function normalize(url: string): string {
-  if (url === lastNormalized) return url;
-  if (!NORMALIZED_URL.test(url)) return withoutFragment(new URL(url));
-  lastNormalized = url;
-  return url;
+  if (url === lastUrl) return lastNormalized;
+  const [sent] = url.split("#", 1);
+  const withPath = sent.includes("/", "https://".length) ? sent : `${sent}/`;
+  lastNormalized = NORMALIZED_URL.test(withPath) ? withPath : withoutFragment(new URL(url));
+  lastUrl = url;
+  return lastNormalized;
 }
 
 const MAX_KNOWN_NAMES = 64;

@@ -7,6 +7,10 @@ const urlText = () => several(4, () => oneOf("a", "B", "/", "/", ".", "..", "%2e
 const host = () => oneOf("a.example", "A.Example.", "bücher.example", "127.0.0.1", "0x7f.1", "010.1.1.1", "256.1.1.1", "[::1]", "[0:0::FFFF:1.2.3.4]", "a b", "a_b", "%41");
 const url = () =>
   `${oneOf("http://", "HTTPS://", "ws:", "other://", "http:\\\\")}${oneOf("", "", "u:p@", "é@")}${host()}${oneOf("", "", ":80", ":0443", ":", ":65536")}/${urlText()}${oneOf("", "?")}${urlText()}${oneOf("", "#")}${urlText()}`;
+const octet = () => oneOf(0, 1, 9, 10, 99, 100, 199, 249, 255, below(256), below(256), oneOf(256, "01", "0x1", ""));
+/** Near the shortcut of web/url.ts, on both sides. */
+const plainUrl = () =>
+  `${oneOf("http", "https")}://${oneOf("a.example", "localhost", [octet(), octet(), octet(), octet()].join("."), "1.2.3", "1.2.3.4.")}${oneOf("", ":0", ":80", ":443", ":080", ":8080", ":65535", ":65536", ":")}${oneOf("", "/", "/a/b", "/a//")}${oneOf("", "?", "?x=/1")}${oneOf("", "", "#f")}`;
 const URL_PARTS = '"href", "origin", "username", "password", "host", "port", "pathname", "search", "hash"';
 
 const year = () => oneOf(1970 + below(100), 1970 + below(100), 1000 + below(9000));
@@ -73,6 +77,7 @@ export const generated = {
     ...times(100, () => `["utf8", "latin1", "ascii", "utf16le"].map((name) => { const s = ${text()}; return [Buffer.from(s, name), Buffer.byteLength(s, name)] })`),
     ...times(100, () => `["hex", "base64", "base64url"].map((name) => Buffer.from(${quote(several(9, () => oneOf("a", "F", "9", "0", "+", "_", "=", " ", "z")).join(""))}, name))`),
   ],
+  "generated plain URLs": times(300, () => `pick(new URL(${quote(plainUrl())}), ${URL_PARTS})`),
   "generated paths": times(200, () => `{ const a = ${filePath()}, b = ${filePath()}; return [path.join(a, b), path.normalize(a), path.parse(a), path.dirname(a), path.extname(a), path.relative("/" + a, "/" + b)] }`),
   "generated comparisons": times(600, () => `${word()}.localeCompare(${word()}, "${oneOf("en", "en", "de-DE", "sv", "es", "cs", "pl", "tr")}", ${quote({ numeric: oneOf(undefined, true), sensitivity: oneOf(undefined, undefined, "base", "accent", "case") })})`),
 };

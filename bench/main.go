@@ -30,6 +30,7 @@ import (
 
 	"parley/bench/contenders"
 	"parley/bench/measure"
+	"parley/host/guest"
 )
 
 type options struct {
@@ -51,6 +52,7 @@ type options struct {
 
 // main ends with the code that stands above.
 func main() {
+	guest.ReserveProcessor() // as the command does
 	contenders.ExitIfHost()
 	options, err := parse(os.Args[1:])
 	if errors.Is(err, flag.ErrHelp) {

@@ -255,7 +255,8 @@ func (c *clock) givesWay() bool {
 	if c.startsOn != nil {
 		interval = min(max(c.yieldWait/waitPerRun, interval), processorShare)
 	}
-	return (c.processorSince != 0 || c.startsOn != nil) && c.resumed-c.yielded >= interval && int(busy.Load()) >= runtime.GOMAXPROCS(0)
+	isLongRun := c.processorSince != 0 && c.resumed-c.runningSince >= shortRun // beside rivals, a short one may hold a processor too
+	return (isLongRun || c.startsOn != nil) && c.resumed-c.yielded >= interval && int(busy.Load()) >= runtime.GOMAXPROCS(0)
 }
 
 // bytesPerUnit is how many bytes the host copies or scans for one work unit.

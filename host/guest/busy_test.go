@@ -33,10 +33,14 @@ func TestOnlyAGuestThatRunsForLongGivesWay(t *testing.T) {
 	c := &clock{plugin: &Plugin{}}
 	c.begin(t.Context(), 0, 0)
 	defer c.endBusy()
-	if c.shareProcessor(c.started + shortRun - 1); c.givesWay() {
+	if c.resumed = c.shareProcessor(c.started + shortRun - 1); c.givesWay() {
 		t.Error("it gives way within its short run")
 	}
-	if c.shareProcessor(c.started + shortRun); !c.givesWay() {
+	c.shareProcessor(c.started + shortRun)
+	if c.givesWay() {
+		t.Error("it gives way within its short run because it holds a processor, as it does beside rivals")
+	}
+	if c.resumed++; !c.givesWay() {
 		t.Error("it does not give way after its short run")
 	}
 	if c.yielded = c.resumed - minYieldInterval + 1; c.givesWay() {

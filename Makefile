@@ -8,7 +8,7 @@ GOTEST   := go test -vet=off -count=1 -p 2 -parallel 4 -timeout 25m $(TESTFLAGS)
 FUZZTIME ?= 30s
 
 # These targets share their compiled packages.
-CHECKS := demo test test-rules test-slow test-variants test-libxml2 test-servers test-sdks test-console test-api test-clients test-frameworks test-bench test-deploy \
+CHECKS := demo test test-rules test-slow test-variants test-libxml2 test-servers test-sdks test-restored test-console test-api test-clients test-frameworks test-bench test-deploy \
 	test-oci test-jaeger test-grafana test-stack test-compat race lint lint-format fuzz random formats failovers chaos swarm compile-other reference
 $(CHECKS): export GOFLAGS := $(shell . ./.ci/goenv && echo "$$GOFLAGS")
 $(CHECKS): export GOGC := $(shell . ./.ci/goenv && echo "$$GOGC")
@@ -143,15 +143,19 @@ bench-sdks: sdk/typescript/$(NPM) ## what a handler costs in each language: the 
 	go test -tags sdks -run '^$$' -bench '^BenchmarkCost$$' -benchtime 1x ./internal/testkit/sdks
 	go test -tags sdks -run '^$$' -bench '^BenchmarkEngineMetering$$' -benchtime 21x ./internal/testkit/sdks
 
+test-restored: tools sdk/typescript/$(NPM) ## the TypeScript tests again, with every instance restored from a snapshot where its plugin qualifies
+	@.ci/tools npm postgresql
+	$(GOTEST) -tags 'sdks restored' -run TypeScript ./internal/testkit/sdks ./internal/workflow/hosttest
+
 test-oci: ## oras and cosign push, pull, sign and check what parley does, and the reverse; builds them first, which takes long
 	@.ci/tools registry oras cosign
 	@.ci/select oci $(GOTEST)
 
-test-vendors: ## unmodified Go libraries and npm packages work inside a plugin, net/http does with the next Go version, and Intl agrees with Node in more locales
+test-vendors: ## unmodified Go libraries and npm packages work inside a plugin, net/http does with the next Go version, and Intl agrees with Node in more locales; TAGS=restored uses snapshots
 	@.ci/tools npm postgresql redis-server seaweedfs
-	$(GOTEST) -timeout 60m -tags 'sdks long' -run '^TestTypeScript(Vendors|ConfiguredVendors|Formats|Objects|Services|WebBodies|ClientStreams|MixedClients|PinnedClients|BrowserAPIs|AITelemetry|Locales)$$' ./internal/testkit/sdks
+	$(GOTEST) -timeout 60m -tags 'sdks long $(TAGS)' -run '^TestTypeScript(Vendors|ConfiguredVendors|Formats|Objects|Services|WebBodies|ClientStreams|MixedClients|PinnedClients|BrowserAPIs|AITelemetry|Locales)$$' ./internal/testkit/sdks
 	cd sdk/http/vendortest && GOOS=wasip1 GOARCH=wasm go vet ./plugin && $(GOTEST) -timeout 60m -tags long .
-	$(GOTEST) -tags long -run '^TestGoFileTests$$' ./host/guest
+	$(GOTEST) -tags 'sdks long' -run '^Test(GoFileTests|StartsThatWouldRepeatAnIDGetNoSnapshot)$$' ./host/guest -starts 1000
 
 test-console: tools server/console/browsertest/$(NPM) ## the web console in headless Chromium with axe-core
 	@.ci/tools chromium npm postgresql

@@ -82,7 +82,7 @@ func Failures(messages int, guests *Guests, node *Node) (all []measure.Workload)
 	plugin(ParleyGoWarm, goPlugin, "flaky", guest.Warm, [3]float64{1, 1, 0.05})
 	plugin(ParleyGoPooled, goPlugin, "flaky", guest.Pooled, [3]float64{1, 0.4, 0.004})
 	plugin(ParleyTSWarm, tsPlugin, "flaky-ts", guest.Warm, [3]float64{0.6, 0.6, 0.01})
-	plugin(ParleyTSPooled, tsPlugin, "flaky-ts", guest.Pooled, [3]float64{0.6, 0.06, 0})
+	plugin(ParleyTSPooled, tsPlugin, "flaky-ts", guest.Pooled, [3]float64{0.6, 0.3, 0.005})
 	add(Asynq, "asynq", [3]float64{asynqShare, asynqShare, asynqShare / 2}, openAsynqFailing)
 	add(BullMQDrain, "BullMQ "+bullmqVersion, [3]float64{bullmqShare, bullmqShare, bullmqShare / 2}, func(ctx context.Context, addr string, percent int) (measure.Side, error) {
 		side, err := node.open(npmPackage{"bullmq", bullmqVersion, bullmqScript}, bullmqConcurrency)(ctx, addr)

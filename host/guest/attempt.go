@@ -113,14 +113,6 @@ func (t *attempt) now() time.Time {
 	return time.Now()
 }
 
-// reading returns the time that the guest sees.
-func (t *attempt) reading() time.Time {
-	if t.handling() && t.inv.Clock != nil {
-		return t.inv.Clock()
-	}
-	return t.now()
-}
-
 // handling reports whether the guest has a unit of work. Calls made outside parley_handle, or a command's main function, must not
 // become part of one.
 func (t *attempt) handling() bool { return t.inv != nil && !t.starting }

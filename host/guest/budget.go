@@ -25,7 +25,7 @@ type Budget struct {
 	warned, warnedOfDefault, warnedOfCache atomic.Bool
 
 	waiting      atomic.Int64 // attempts that wait for memory
-	recycled     atomic.Int64 // resident bytes of recycled memories that no instance counts
+	recycled     atomic.Int64 // resident bytes of recycled memories and snapshots, which no instance counts
 	garbage      atomic.Int64 // bytes of buffers released since the last collection
 	lastOverhead atomic.Int64 // for lastUsed
 	limit        int64
@@ -211,7 +211,7 @@ func (b *Budget) collectGarbage() {
 	b.expireSample()
 }
 
-// makeRoom frees excess bytes by that measure, and returns what is still missing. It frees recycled memories, garbage, and idle instances except
+// makeRoom frees excess bytes by that measure, and returns what is still missing. It frees recycled memories, snapshots, garbage, and idle instances except
 // those of one plugin. The caller holds mu.
 func (b *Budget) makeRoom(excess int64, except *Plugin, measure func(*Plugin) int64) int64 {
 	if excess <= 0 {
@@ -221,6 +221,7 @@ func (b *Budget) makeRoom(excess int64, except *Plugin, measure func(*Plugin) in
 	if b.recycled.Load() > 0 {
 		for p := range b.plugins {
 			p.memory.free(0)
+			p.snapshots.drop()
 		}
 	}
 	if mayHelp := b.garbage.Load() > b.percent(garbagePercent) && b.runtime > b.percent(garbagePercent); mayHelp {

@@ -204,6 +204,7 @@ func traceparent(in *instance, mem api.Memory, stack []uint64) int64 {
 	case a.err != 0:
 		return int64(a.err)
 	case in.inv == nil:
+		in.trial.object(errStartIsTraced)
 		return 0
 	}
 	return fill(in, buf, in.inv.Traceparent())

@@ -13,7 +13,7 @@ import (
 )
 
 // BenchmarkImage measures what a new instance of a Go plugin costs beside the ways to bring back the memory of one that has started: all of it copied,
-// and mapped anew from a file so that only the pages are lost that an attempt wrote. docs/internals/metering.md says why Parley does neither.
+// and mapped anew from a file so that only the pages are lost that an attempt wrote. RATIONALE.md says why Parley does neither for Go.
 func BenchmarkImage(b *testing.B) {
 	p := load(b, goGuest(b, triage), Options{})
 	in, err := p.instantiate(context.Background(), nil, 0, nil)

@@ -37,11 +37,13 @@ type instance struct {
 	spare   bool       // made by MakeSpare, and not yet used by an attempt
 	source  io.Reader  // of random bytes
 	ticks   int64      // the monotonic clock of a deterministic instance
+	trial   *trial     // nil unless it starts only for a snapshot
 	stdin   []byte     // of a WASI command
 	cuts    cuts       // of JSON bodies
 	secrets *secretSet // nil: none. They do not change during the instance's life
 
 	startMemory      int64 // bytes of linear memory after its start
+	tickOffset       int64 // lets the monotonic clock of a restored instance go on from its snapshot's
 	blocks           blocks
 	held             heldBytes
 	computed         computeOutcome
@@ -103,6 +105,9 @@ func (p *Plugin) instantiate(ctx context.Context, inv *host.Invocation, deadline
 // which does not count against the start's timeout. A pool that is merely growing may use every core. For an attempt, it may return an instance that
 // became idle meanwhile.
 func (p *Plugin) replace(ctx context.Context, inv *host.Invocation, most time.Duration) (*instance, error) {
+	if in := p.restored(ctx, inv); in != nil {
+		return in, nil
+	}
 	on := &growers
 	if lost := p.lostAt.Load(); lost != 0 && mono()-lost < recentLoss {
 		on = &starters
@@ -163,22 +168,11 @@ func (p *Plugin) newInstance(messageVariables map[string]string) *instance {
 func (in *instance) start(ctx context.Context, inv *host.Invocation, deadline int64) error {
 	p, began := in.plugin, mono()
 	defer func() { p.startCost.starting.Add(mono() - began) }()
-	in.reset(inv)
-	in.starting = true
-	in.freezeTime()
-	in.begin(ctx, 0, deadline)
 	defer in.endBusy()
-	mod, err := p.program.runtime.InstantiateModule(experimental.WithMemoryAllocator(&in.call, &in.memory), p.program.code, p.moduleConfig(in))
-	if err != nil {
-		in.freeBuffers()
-		in.memory.Free() // others would wait for it for ever
+	if err := in.createModule(ctx, inv, deadline); err != nil {
 		return err
 	}
-	in.module = mod
-	p.program.attachData(mod)
-	in.counter, _ = mod.ExportedGlobal(meter.CounterExport).(api.MutableGlobal) // always there, except in benchmarks
-	in.supply(0)
-	in.handle = mod.ExportedFunction(abi.Handle)
+	mod := in.module
 	if start := mod.ExportedFunction(meter.StartExport); start != nil {
 		in.calls = callStack(start)
 		if err := start.CallWithStack(&in.call, nil); err != nil {
@@ -200,6 +194,33 @@ func (in *instance) start(ctx context.Context, inv *host.Invocation, deadline in
 			return fmt.Errorf("%s: %w", abi.Check, err)
 		}
 	}
+	in.finishStart()
+	p.startCost.noteStart(mono() - began)
+	return nil
+}
+
+// createModule instantiates the module without running any of its code. After an error the instance is closed.
+func (in *instance) createModule(ctx context.Context, inv *host.Invocation, deadline int64) error {
+	p := in.plugin
+	in.reset(inv)
+	in.starting = true
+	in.freezeTime()
+	in.begin(ctx, 0, deadline)
+	mod, err := p.program.runtime.InstantiateModule(experimental.WithMemoryAllocator(&in.call, &in.memory), p.program.code, p.moduleConfig(in))
+	if err != nil {
+		in.freeBuffers()
+		in.memory.Free() // others would wait for it for ever
+		return err
+	}
+	in.module = mod
+	p.program.attachData(mod)
+	in.counter, _ = mod.ExportedGlobal(meter.CounterExport).(api.MutableGlobal) // always there, except in benchmarks
+	in.supply(0)
+	in.handle = mod.ExportedFunction(abi.Handle)
+	return nil
+}
+
+func (in *instance) finishStart() {
 	if in.handle != nil {
 		in.calls = callStack(in.handle)
 	}
@@ -208,7 +229,6 @@ func (in *instance) start(ctx context.Context, inv *host.Invocation, deadline in
 	in.files.KeepFolders()
 	in.files.Reset()
 	in.freeBuffers()
-	return nil
 }
 
 // moduleConfig gives the guest its clocks, random numbers and files.
@@ -224,46 +244,6 @@ func (p *Plugin) moduleConfig(in *instance) wazero.ModuleConfig {
 		}, sys.ClockResolution(time.Microsecond)).
 		WithNanotime(in.nanotime, sys.ClockResolution(time.Microsecond)).
 		WithOsyield(func() {})
-}
-
-// walltime is the clock that WASI shows. Runtimes read it for purposes of their own, such as collecting garbage, so reading it cannot be an error.
-func (in *instance) walltime() time.Time {
-	if in.plugin.opts.timeless {
-		return in.frozenTime
-	}
-	return in.reading()
-}
-
-// freezeTime sets the wall clock of a plugin without the capability clock, which gets the right date but cannot measure time.
-func (in *instance) freezeTime() {
-	if in.plugin.opts.timeless {
-		in.frozenTime = in.reading()
-	}
-}
-
-// catchUpTicks moves a simulated monotonic clock by the time since the previous attempt began. Without that, a guest's caches would never expire.
-func (in *instance) catchUpTicks() {
-	opts := &in.plugin.opts
-	hasTestClock := opts.Deterministic && in.inv.Now != nil
-	hasFrozenClock := opts.timeless && !opts.Deterministic
-	if !hasTestClock && !hasFrozenClock {
-		return
-	}
-	now := in.walltime()
-	if in.runs > 1 {
-		in.ticks = max(in.ticks, in.lastStartTicks+int64(now.Sub(in.lastStart)))
-	}
-	in.lastStart, in.lastStartTicks = now, in.ticks
-}
-
-// nanotime is the guest's monotonic clock. That of a deterministic instance, or of one without a clock, advances by 1 µs at each reading, and by what
-// the guest sleeps: a Go guest's scheduler reads it, so a real clock would make its fuel use vary.
-func (in *instance) nanotime() int64 {
-	if !in.plugin.opts.Deterministic && !in.plugin.opts.timeless {
-		return mono()
-	}
-	in.ticks += int64(time.Microsecond)
-	return in.ticks
 }
 
 // randomOf is the source of random bytes that wazero itself asks for.

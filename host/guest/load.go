@@ -93,6 +93,10 @@ func (p *Plugin) prepare(ctx context.Context) error {
 	if !first || codes.users(p.program.sharedCode.key) > maxWarmModules || p.opts.Budget.sheds(p, p.memoryBytes.Load()) {
 		p.CloseIdle(0)
 	}
+	if snapshotsAtLoad && p.mayHaveSnapshot() {
+		p.CloseIdle(0)
+		p.takeSnapshot()
+	}
 	return nil
 }
 

@@ -20,6 +20,7 @@ type linear struct {
 	spare     *memories // where a reserved buf may be left for the next instance; nil: nowhere
 	mapped    bool
 	data      *sharedData // nil: the runtime places the module's data
+	scratch   []byte      // what the runtime gets in place of buf, while data is a snapshot that it must not overwrite
 
 	footprint *footprint       // nil without a budget
 	awaitRoom func(size int64) // nil without a budget
@@ -56,8 +57,9 @@ const maxSpare = 16 << 20
 // Allocate implements experimental.MemoryAllocator. An instance has one memory.
 func (l *linear) Allocate(_, most uint64) experimental.LinearMemory {
 	size := min(most, l.limit+stackMemory)
+	l.used = l.data.end()
 	if kept := l.spare.take(size); kept.buf != nil {
-		l.data.reset(kept.buf[:kept.used])
+		l.data.reset(kept.buf[:max(kept.used, l.used)])
 		l.buf, l.mapped, l.inherited = kept.buf, true, kept.resident
 	} else if fresh, ok := reserve(size); ok {
 		l.data.fill(fresh)
@@ -78,6 +80,9 @@ func (l *linear) Reallocate(size uint64) []byte {
 		l.awaitRoom(int64(size))
 	}
 	l.count(int64(size))
+	if l.scratch != nil {
+		return l.scratch[:size:size]
+	}
 	if l.mapped {
 		l.used = max(l.used, size)
 		return l.buf[:size:size]

@@ -29,6 +29,7 @@ type Plugin struct {
 	secondOpinions secondChances
 	failureStreaks failureStreaks
 	startCost      startCost
+	snapshots      snapshots
 	crowdings      recurrence  // attempts that reached limits.memory on a worn instance
 	floods         recurrence  // attempts that exceeded limits.output
 	writesStray    atomic.Bool // see isolateFiles
@@ -160,10 +161,13 @@ func (p *Plugin) take(home *workflow.Functions) *instance {
 // fresh creates an instance for an attempt. Per-attempt instances do not queue for a start, since that would be the plugin's only
 // bottleneck.
 func (p *Plugin) fresh(ctx context.Context, inv *host.Invocation) (*instance, error) {
-	if p.opts.Instances == PerAttempt {
-		return p.instantiate(ctx, inv, p.deadline(), nil)
+	if p.opts.Instances != PerAttempt {
+		return p.replace(ctx, inv, p.opts.startTime())
 	}
-	return p.replace(ctx, inv, p.opts.startTime())
+	if in := p.restored(ctx, inv); in != nil {
+		return in, nil
+	}
+	return p.instantiate(ctx, inv, p.deadline(), nil)
 }
 
 // deadline returns the deadline for an instance that starts now. Startup does not count as the handler's time.
@@ -192,7 +196,9 @@ func (p *Plugin) CloseIdle(keep int) {
 	for _, in := range p.pool.takeIdle(keep) {
 		in.close()
 	}
-	p.memory.free(keep)
+	if p.memory.free(keep); keep == 0 {
+		p.snapshots.drop()
+	}
 }
 
 // Reseed closes the idle instances of a Deterministic plugin, and gives the next ones that seed. Nothing may run meanwhile.

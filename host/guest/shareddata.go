@@ -18,9 +18,9 @@ const (
 // sharedData is the pages that a module's data segments fill, in a sealed file. Instances map it copy-on-write, so each pays only for the pages
 // that it writes.
 type sharedData struct {
-	file  *os.File
-	at    int    // address in linear memory
-	pages []byte // read-only mapping of file
+	file  *os.File // nil: instances copy pages
+	at    int      // address in linear memory
+	pages []byte   // read-only mapping of file
 }
 
 // shareData moves the data segments of m out of m.Bytes, since the runtime would copy them into every instance. It returns nil and leaves m alone
@@ -56,9 +56,17 @@ func (d *sharedData) size() int {
 	return len(d.pages)
 }
 
+// end is the address after the data. d may be nil.
+func (d *sharedData) end() uint64 {
+	if d == nil {
+		return 0
+	}
+	return uint64(d.at + len(d.pages))
+}
+
 // fill puts the data into a new reservation. d may be nil.
 func (d *sharedData) fill(memory []byte) {
-	if d != nil && !mapPrivate(d.file, memory[d.at:][:len(d.pages)]) {
+	if d != nil && (d.file == nil || !mapPrivate(d.file, memory[d.at:][:len(d.pages)])) {
 		copy(memory[d.at:], d.pages)
 	}
 }

@@ -18,6 +18,14 @@ const (
 type startCost struct {
 	starting, running atomic.Int64 // nanoseconds
 	replaced          atomic.Int64
+	quickest          atomic.Int64 // nanoseconds of the shortest whole start; 0: none yet
+}
+
+// noteStart records how long a start took. Of concurrent ones, the shorter may be lost.
+func (c *startCost) noteStart(took int64) {
+	if quickest := c.quickest.Load(); quickest == 0 || took < quickest {
+		c.quickest.Store(took)
+	}
 }
 
 // percent returns the share of starts, or 0 if they are those of a pool that merely grows.
@@ -49,6 +57,9 @@ func (p *Plugin) startWarning() string {
 	}
 	if p.opts.MaxInvocations > 0 && p.opts.Instances != PerAttempt {
 		remedy += ", or raise max_invocations"
+	}
+	if obstacle := p.snapshots.lastObstacle(); obstacle != "" {
+		remedy += ". " + obstacle
 	}
 	return fmt.Sprintf("Starting instances takes %d %% of this plugin's time. %s.", percent, remedy)
 }

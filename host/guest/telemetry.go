@@ -100,7 +100,7 @@ func (w *dropWarnings) due(reason string) bool {
 // drop counts an item that is not kept. reason is a format for args.
 func (in *instance) drop(reason string, args ...any) {
 	in.reported().dropped++
-	if log := in.plugin.logs.log; log != nil && in.plugin.dropWarnings.due(reason) {
+	if log := in.plugin.logs.log; log != nil && in.trial == nil && in.plugin.dropWarnings.due(reason) {
 		log.Warn("some of the plugin's telemetry is dropped", "reason", fmt.Sprintf(reason, args...))
 	}
 }

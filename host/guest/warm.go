@@ -98,6 +98,9 @@ func (p *Plugin) exchangeFailed(ctx context.Context, inv *host.Invocation, faile
 	}
 	p.pool.put(failed)
 	p.startCost.replaced.Add(1)
+	if in := p.restored(ctx, inv); in != nil {
+		return in, nil
+	}
 	in := p.newInstance(nil)
 	in.awaitStart(&starters)
 	defer in.endStart()

@@ -173,6 +173,7 @@ func pollOneoff(in *instance, mem api.Memory, stack []uint64) int64 {
 		wait = min(wait, d)
 	}
 	if wait > 0 {
+		in.trial.object(errStartSleeps)
 		in.sleep(wait)
 		if in.ticks += int64(wait); in.handling() {
 			in.inv.Workflow.Slept(wait)

@@ -8,13 +8,15 @@ package abi
 
 // Names of the import module and of the exports.
 const (
-	Module     = "parley_v1"     // import module of every function of the table
-	Handle     = "parley_handle" // exported function () -> i32 that handles one unit of work
-	Memory     = "memory"        // exported linear memory that all pointers point into
-	Initialize = "_initialize"   // optional export, called once before the first parley_handle
-	Check      = "parley_check"  // optional export, called after _initialize; it traps if the module can handle no message
-	Stack      = "parley_stack"  // optional export of an interpreter, called after a stop at a limit; it passes its script's stack to fail
-	Start      = "_start"        // export of a WASI command, the handler form without any import of ours
+	Module     = "parley_v1"       // import module of every function of the table
+	Handle     = "parley_handle"   // exported function () -> i32 that handles one unit of work
+	Memory     = "memory"          // exported linear memory that all pointers point into
+	Initialize = "_initialize"     // optional export, called once before the first parley_handle
+	Check      = "parley_check"    // optional export, called after _initialize; it traps if the module can handle no message
+	Stack      = "parley_stack"    // optional export of an interpreter, called after a stop at a limit; it passes its script's stack to fail
+	Snapshot   = "parley_snapshot" // optional export, called after a trial start; it returns 0 if the state is not fit to be copied
+	Resume     = "parley_resume"   // optional export, called in place of the start of an instance that is restored from a snapshot
+	Start      = "_start"          // export of a WASI command, the handler form without any import of ours
 )
 
 // Results of parley_handle. Any other number is a rollback.

@@ -8,6 +8,7 @@
 (global $rt (mut i32) (i32.const 0))
 (global $ctx (mut i32) (i32.const 0))
 (global $seeds (mut i32) (i32.const 0))   ;; see findSeeds in snapshot.mjs
+(global $firstSeed (mut i64) (i64.const 0)) ;; the state of Math.random before the top level ran
 (global $onStart (mut i64) (i64.const 0))
 (global $onHandle (mut i64) (i64.const 0))
 (global $onRejection (mut i64) (i64.const 0))
@@ -314,11 +315,24 @@
 ;; plugin's top level.
 (func $start (export "_initialize")
   (call $loadImage)
-  (if (call $random_get (global.get $seeds) (i32.const 12)) (then (unreachable)))
-  (i64.store (global.get $seeds) (i64.or (i64.load (global.get $seeds)) (i64.const 1))) ;; a state of 0 would stay 0
+  (call $drawSeeds (i32.const 12))
+  (global.set $firstSeed (i64.load (global.get $seeds)))
   (if (call $JS_AddPerformance (global.get $ctx)) (then (unreachable)))
   (call $deferCollection)
   (drop (call $callWith (global.get $onStart) (i32.const 0))))
+
+(func $drawSeeds (param $bytes i32)
+  (if (call $random_get (global.get $seeds) (local.get $bytes)) (then (unreachable)))
+  (i64.store (global.get $seeds) (i64.or (i64.load (global.get $seeds)) (i64.const 1)))) ;; a state of 0 would stay 0
+
+;; The host copies only the memory, so no global may refer to it. What is left on the stack would differ between two starts.
+(func $snapshot (export "parley_snapshot") (result i32)
+  (call $free (global.get $deepStack))
+  (memory.fill (i32.const 0) (i32.const 0) (global.get $STACK_TOP))
+  (i64.eq (global.get $firstSeed) (i64.load (global.get $seeds))))
+
+;; Only Math.random gets a new state: the other seed is in the hashes of the Maps and Sets that exist by now.
+(func $resume (export "parley_resume") (call $drawSeeds (i32.const 8)))
 
 (func $handle (export "parley_handle") (result i32)
   (i32.wrap_i64 (call $callWith (global.get $onHandle) (i32.const 0))))

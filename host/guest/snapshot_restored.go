@@ -1,0 +1,5 @@
+//go:build restored
+
+package guest
+
+func init() { snapshotsAtLoad = true }

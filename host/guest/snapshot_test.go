@@ -141,7 +141,7 @@ func TestStartsThatWouldRepeatAnIDGetNoSnapshot(t *testing.T) {
 		"Date.now as text": {clock, false}, "Date as text": {clock, false}, "Date.now as a remainder": {clock, false}, "seconds as a remainder": {clock, false},
 		"performance.now": {clock, false}, "performance.now as text": {clock, false}, "performance.now as a remainder": {clock, false},
 		"timeOrigin": {clock, false}, "hrtime": {clock, false}, "hrtime as a remainder": {clock, false}, "readings in a millisecond": {clock, false},
-		"a timer": {"sets a timer", true}, "a sleep": {"sleeps", true}, "a file": {"writes a file", true}, "an open file": {"leaves one open", true},
+		"a metric": {"records a metric", true}, "a timer": {"sets a timer", true}, "a sleep": {"sleeps", true}, "a file": {"writes a file", true}, "an open file": {"leaves one open", true},
 	} {
 		t.Run(start, func(t *testing.T) {
 			t.Parallel()

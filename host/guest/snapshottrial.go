@@ -21,6 +21,7 @@ var (
 	errStartSleeps    = errors.New("its start sleeps")
 	errStartUsesFiles = errors.New("its start writes a file or leaves one open")
 	errStartIsTraced  = errors.New("its start reads the trace of an attempt")
+	errStartMeasures  = errors.New("its start records a metric")
 	errStartIsTimed   = errors.New("its start sets a timer or derives a value from a clock")
 	errStartFailed    = errors.New("a trial start failed")
 )
@@ -103,6 +104,9 @@ func (p *Plugin) startTrial(ctx context.Context, s *snapshot, seed [32]byte, t *
 	defer in.close()
 	if in.startUsedTmp || in.files.OpenCount() > 1 { // any use of a path leaves the root open
 		t.object(errStartUsesFiles)
+	}
+	if in.telemetry != nil { // the first attempt of each instance reports it
+		t.object(errStartMeasures)
 	}
 	in.begin(ctx, 0, p.deadline())
 	results, err := in.module.ExportedFunction(abi.Snapshot).Call(&in.call)

@@ -72,6 +72,7 @@ const starts = {
   "hrtime as a remainder": () => constant(process.hrtime()[1] % 1000),
   "a timer": () => setInterval(unique, 60_000) && unique,
   "a sleep": () => new Promise((resolve) => setTimeout(resolve, 1, unique)),
+  "a metric": async () => (await import("@opentelemetry/api")).metrics.getMeter("a").createCounter("starts").add(1) ?? unique,
   "a file": async () => (await import("node:fs")).writeFileSync("/tmp/a", "a") ?? unique,
   "an open file": async () => (await import("node:fs")).openSync("/tmp", "r") && unique,
 

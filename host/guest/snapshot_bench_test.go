@@ -37,7 +37,7 @@ func proportionalMiB(b *testing.B) float64 {
 	return float64(kib) / 1024
 }
 
-// BenchmarkSnapshot measures a plugin with zod, Stripe and S3, with its snapshot and with a start that rules one out.
+// BenchmarkSnapshot measures a plugin with zod, Stripe and the AWS SDK, with its snapshot and with a start that rules one out.
 func BenchmarkSnapshot(b *testing.B) {
 	wasm, err := buildWithPackages("../../bench/guests/flaky-ts")
 	if err != nil {

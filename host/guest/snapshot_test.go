@@ -19,6 +19,7 @@ import (
 	"parley/host/guest"
 	"parley/host/pluginbuild"
 	"parley/internal/testkit/compiled"
+	"parley/internal/testkit/redistest"
 )
 
 var startsInARow = flag.Int("starts", 10, "failures in a row of each plugin that gets no snapshot")
@@ -91,15 +92,6 @@ func wantNoRepeat(t *testing.T, p *guest.Plugin, failures int) {
 				t.Fatalf("failure %d repeats %s", i, id)
 			}
 			seen[id] = true
-		}
-	}
-}
-
-func await(t *testing.T, what string, done func() bool) {
-	t.Helper()
-	for deadline := time.Now().Add(time.Minute); !done(); time.Sleep(time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatalf("still no %s", what)
 		}
 	}
 }
@@ -217,7 +209,7 @@ func TestASnapshotHasTheValuesOfItsOwnPlugin(t *testing.T) {
 	want := func(p *guest.Plugin, values string) {
 		t.Helper()
 		before := p.Restores()
-		await(t, "restore", func() bool {
+		redistest.Eventually(t, "restore", func() bool {
 			if got := failedID(t, p); got != values {
 				t.Fatalf("got %q, want %q", got, values)
 			}
@@ -244,7 +236,7 @@ func TestWhoGetsNoSnapshot(t *testing.T) {
 		for range 50 {
 			attemptOfType(t, p, c.kind)
 		}
-		if await(t, "end of its work", func() bool { _, busy := p.Instances(); return busy == 0 }); p.HasSnapshot() {
+		if redistest.Eventually(t, "end of its work", func() bool { _, busy := p.Instances(); return busy == 0 }); p.HasSnapshot() {
 			t.Errorf("%s has a snapshot", name)
 		}
 	}
@@ -253,7 +245,7 @@ func TestWhoGetsNoSnapshot(t *testing.T) {
 func TestTheWarningSaysWhyThereIsNoSnapshot(t *testing.T) {
 	t.Parallel()
 	p := loadStart(t, "cuid2", guest.Options{})
-	await(t, "reason in the warning", func() bool {
+	redistest.Eventually(t, "reason in the warning", func() bool {
 		failedID(t, p)
 		return strings.HasSuffix(p.Inspect().Warning, "It has no snapshot to restore them from, because its start draws random numbers.")
 	})
@@ -275,9 +267,9 @@ func TestASnapshotIsCountedAndFreed(t *testing.T) {
 		}
 		failedID(t, p)
 		end()
-		await(t, "drop after "+name, func() bool { return !p.HasSnapshot() })
+		redistest.Eventually(t, "drop after "+name, func() bool { return !p.HasSnapshot() })
 	}
-	await(t, "new snapshot", func() bool { failedID(t, p); return p.HasSnapshot() })
+	redistest.Eventually(t, "new snapshot", func() bool { failedID(t, p); return p.HasSnapshot() })
 	if err := p.Close(t.Context()); err != nil || budget.Uncounted() != 0 || guest.Mappings() != mapped {
 		t.Errorf("after Close, %d bytes are counted and %d mappings are left; error: %v", budget.Uncounted(), guest.Mappings()-mapped, err)
 	}

@@ -18,8 +18,8 @@ type DatabaseReceipt struct {
 
 // Receipts applies database receipts. queue is never the path of a sub-queue.
 type Receipts interface {
-	// EncodeEffects fixes the ids in effects and returns their stored form; nil if there is nothing to store. It leaves out EffectDeadLetter
-	// and EffectDefer. unit may be nil. It returns ErrStateSize if the state would outgrow its limit.
+	// EncodeEffects fixes the ids in effects and returns their stored form; nil if there is nothing to store. It leaves out those
+	// that settle a message. unit may be nil. It returns ErrStateSize if the state would outgrow its limit.
 	EncodeEffects(ctx context.Context, queue string, unit *Unit, effects []Effect) ([]byte, error)
 	// ApplyReceipt applies r and reports whether it is applied, by this call or an earlier one. It does not apply r after its deadline,
 	// while an earlier receipt is unapplied, or while a reader has locked a group that r changes.

@@ -42,6 +42,10 @@ type TurnRequest struct {
 	Top    int          // greatest number of messages in a unit (TOP); at least 1
 	// Run allows up to so many consecutive units of one session (Unit.Following) if Top is 1. Each uses up an entry of Free. A broker may ignore it.
 	Run int
+	// Batch joins first deliveries of plain messages into units of up to Top, for the empty slots. The reader holds a message for up to BatchWait
+	// while it waits for others. A turn without Batch releases those. See CheckBatch.
+	Batch     bool
+	BatchWait time.Duration
 }
 
 // TurnReply is the result of Reader.Turn.
@@ -54,6 +58,9 @@ type TurnReply struct {
 	Waiting int64          // messages ready on the queue after this turn
 	Now     time.Time      // Redis's clock
 	NextDue time.Time      // when the earliest retry, timer or scheduled message is due; zero: none
+
+	Gathered  int           // messages that the reader holds for a batch
+	BatchWait time.Duration // after which a turn with an empty slot gets that batch
 }
 
 // ReaderOptions configures OpenReader.

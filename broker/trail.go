@@ -67,7 +67,9 @@ type BatchedMessage struct {
 	Origin      string `json:"origin,omitempty"`
 	Sender      string `json:"sender,omitempty"`
 
-	// These replace the step's if Outcome is set, as it is when a commit dead-letters or defers any message of the batch.
+	Waited time.Duration `json:"waited,omitempty"` // 0: that of the step
+
+	// These replace the step's if Outcome is set, as it is when a commit dead-letters, retries or defers any message of the batch.
 	Outcome string `json:"outcome,omitempty"`
 	Reason  string `json:"reason,omitempty"`
 	Text    string `json:"text,omitempty"`

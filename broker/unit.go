@@ -2,7 +2,7 @@ package broker
 
 import "time"
 
-// Unit is one unit of work as delivered: messages of one conversation group, or one plain message.
+// Unit is one unit of work as delivered: messages of one conversation group, one plain message, or a batch of plain messages.
 type Unit struct {
 	ID       uint64            // names the unit within its reader
 	Slot     int               // the reader's slot that shall run it; slots run their units one after the other
@@ -176,6 +176,9 @@ type SettleResult struct {
 
 	JobCancelled bool // a lock token's message was released because its job is cancelled
 	WasLast      bool // the commit was Refused, and that dead-lettered its message or turned the queue OFF
+
+	// Retried is what the effects EffectRetry of a commit led to: QueueTurned if one did that, DeadLettered if all did that, and else RolledBack.
+	Retried Consequence
 }
 
 // EffectKind says what an Effect does.
@@ -196,12 +199,13 @@ const (
 	EffectCommandEnable                       // after the commit: turn Queue ON if its epoch is still Epoch, so that ON happens once
 	EffectDeadLetter                          // message Index of the unit becomes a dead letter with Reason and Text; the others are consumed
 	EffectDefer                               // defer message Index of the unit, to be received by its number; not for dialog messages
-	EffectReceipt                             // last of a unit, added by the host: Receipt replaces all effects but EffectDeadLetter and EffectDefer
+	EffectReceipt                             // last of a unit, added by the host: Receipt replaces all effects but those that settle a message
 	EffectJobResult                           // Value is the result of the unit's job, on Queue
 	EffectJournal                             // Journal is a commit of the unit's workflow, which the host adds. Key is that of the step whose effects it follows
 	EffectChild                               // the unit's workflow, on queue From, makes the request Text (such as ChildStart) of its child Message on Queue
 	EffectSignal                              // the job Message.MessageID of Queue gets the signal named Text, with Message.Body. Message.TTL is as for SendOptions.AsSignal
 	EffectCancelJob                           // cancel the job Message.MessageID of Queue; it waits for that job as a signal does
+	EffectRetry                               // plain message Index of the unit fails alone with the error Text, and returns after After; <0: the queue's backoff
 )
 
 // Effect is one staged effect. Each EffectKind lists the fields that it uses.

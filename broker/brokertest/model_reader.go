@@ -30,7 +30,10 @@ func (r *modelReader) handOut(req broker.TurnRequest, units []*broker.Unit) erro
 		room[s]++
 	}
 	for _, u := range units {
-		if room[u.Slot]--; room[u.Slot] < 0 {
+		if u.IsBatch() && !req.Batch {
+			return fmt.Errorf("%v is a batch, and none was asked for", unitNames(u))
+		}
+		if room[u.Slot]--; room[u.Slot] < 0 && (u.IsBatch() || !req.Batch || !slices.Contains(req.Free, u.Slot)) { // other units may fill the places of a batch
 			return fmt.Errorf("%v was put into slot %d, which was not offered", unitNames(u), u.Slot)
 		}
 		if err := r.take(u, req.Top); err != nil {
@@ -44,7 +47,7 @@ func (r *modelReader) handOut(req broker.TurnRequest, units []*broker.Unit) erro
 func (r *modelReader) take(u *broker.Unit, top int) error {
 	m := r.queue.m
 	mu := &modelUnit{unit: u, reader: r}
-	if len(u.Messages) == 0 || len(u.Messages) > top || u.Group == "" && len(u.Messages) > 1 {
+	if len(u.Messages) == 0 || len(u.Messages) > top {
 		return fmt.Errorf("it has %d messages", len(u.Messages))
 	}
 	if r.queue.holder(u.Group) != nil {

@@ -154,8 +154,9 @@ func (u *modelUnit) commit(effects []broker.Effect) broker.Consequence {
 	}
 	dead := singles(u, effects)
 	u.setAside(effects)
+	retried := u.retryAlone(effects)
 	for _, msg := range u.msgs {
-		if !slices.Contains(dead, msg) && msg.fate != deferred {
+		if !slices.Contains(dead, msg) && !slices.Contains(retried, msg) && msg.fate != deferred {
 			msg.to.keep()
 			msg.unit, msg.fate = nil, done
 		}

@@ -188,7 +188,7 @@ func (d hosts) played(r *modelReader, req broker.TurnRequest, lost int) {
 	if rep.Off != off && lost == 0 {
 		d.fail("turn of %s says off: %v, want %v", r.r.Name(), rep.Off, off)
 	}
-	if off || rep.Again || rep.Alone || len(rep.Units) >= usable(r, req.Free, rep.Units) {
+	if off || rep.Again || rep.Alone || rep.Gathered > 0 || len(rep.Units) >= usable(r, req.Free, rep.Units) {
 		return
 	}
 	if msg := r.queue.starving(); msg != nil {
@@ -201,10 +201,11 @@ func (d hosts) played(r *modelReader, req broker.TurnRequest, lost int) {
 // unsure of a failure's kind, but never of whether it failed.
 func (d hosts) settled(r *modelReader, settle []broker.Settlement, results []broker.SettleResult, lost int) {
 	r.queue.hold()
-	if slices.ContainsFunc(results, func(r broker.SettleResult) bool {
-		return r.Consequence == broker.Committed || r.Consequence == broker.Deferred
-	}) {
-		r.queue.rolled = 0 // commits are settled first, and a defer counts as one
+	for i, res := range results {
+		retries := slices.DeleteFunc(slices.Clone(settle[i].Effects), func(e broker.Effect) bool { return e.Kind != broker.EffectRetry })
+		if res.Consequence == broker.Committed && len(retries) < len(settle[i].Unit.Messages) || res.Consequence == broker.Deferred {
+			r.queue.rolled = 0 // commits are settled first, and a defer counts as one
+		}
 	}
 	for _, i := range settleOrder(settle) {
 		st, got := settle[i], results[i]

@@ -45,6 +45,7 @@ var dialogSubjects = []subject{
 	{"many dead letters", slices.Concat(manyDeadLetterRules, bulkRules)},
 	{"parked", parkedRules},
 	{"single messages", slices.Concat(singleMessageRules, editingRules)},
+	{"batches", batchRules},
 	{"abandoning", abandonRules},
 	{"deferral", deferralRules},
 	{"scheduled messages", scheduledRules},
@@ -117,6 +118,7 @@ func runRandom(t *testing.T, on func(t testing.TB) New, h Harness, short bool) {
 		t.Run("random arrivals are received in order (SM-5)", func(t *testing.T) { huntOrder(t, open, orders) })
 		t.Run("random steps keep rates and fairness (FC-1, FC-3, FC-4)", func(t *testing.T) { huntFlow(t, open, max(6, min(steps/30, orders/100))) })
 		t.Run("random steps agree with the model", func(t *testing.T) { Hunt(t, open, steps) })
+		t.Run("random batches agree with the model (BA-2, BA-3)", func(t *testing.T) { huntBatches(t, open, steps/2) })
 		if hasJobs {
 			t.Run("random jobs agree with their model", func(t *testing.T) { huntJobs(t, open, steps) })
 		}

@@ -16,6 +16,8 @@ type worker struct {
 	r     broker.Reader
 	top   int
 	slots [][]*broker.Unit // what each slot holds, first the one that runs
+
+	batchWait *time.Duration // nil: it takes no batches
 }
 
 // open opens a reader with that many slots, and TOP 1, on queue.
@@ -48,6 +50,9 @@ func (w *worker) turn(req broker.TurnRequest) (broker.TurnReply, error) {
 	w.e.t.Helper()
 	if req.Top == 0 {
 		req.Top = w.top
+	}
+	if w.batchWait != nil && len(req.Free)+len(req.Settle) > 0 {
+		req.Batch, req.BatchWait = true, *w.batchWait
 	}
 	rep, err := w.r.Turn(w.e.ctx, req)
 	if err != nil {

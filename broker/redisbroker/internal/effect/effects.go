@@ -47,13 +47,19 @@ func (c *List) OnTrial(u int) {
 	c.Neffects++
 }
 
+// JoinBatch makes one unit of the size plain commits from number u on, so that a rejected effect rolls back all of them.
+func (c *List) JoinBatch(u, size int) {
+	c.Effects = append(c.Effects, u, "U", size)
+	c.Neffects++
+}
+
 // EncodeEffects adds the effects of unit number u to a call.
 func (en *Encoder) EncodeEffects(ctx context.Context, c *List, u int, queue string, unit *broker.Unit, effects []broker.Effect) error {
 	if last := len(effects) - 1; last >= 0 && effects[last].Kind == broker.EffectReceipt {
 		if err := c.AddReceipt(u, effects[last].Receipt); err != nil {
 			return err
 		}
-		effects = slices.DeleteFunc(slices.Clone(effects), func(e broker.Effect) bool { return !single(&e) })
+		effects = slices.DeleteFunc(slices.Clone(effects), func(e broker.Effect) bool { return !e.SettlesMessage() })
 	}
 	if known := en.dir.Now(); known.IsPlugin(queue) {
 		// Hosts check the grants of one config file, but another file may have a template too.
@@ -187,6 +193,8 @@ func (en *Encoder) encodeEffect(ctx context.Context, prefix string, e *broker.Ef
 			return nil, err
 		}
 		return []any{"F", unit.Messages[e.Index].Ref}, nil
+	case broker.EffectRetry:
+		return encodeRetry(unit, e)
 	case broker.EffectJobResult:
 		return encodeResult(unit, e), nil
 	case broker.EffectJournal:
@@ -203,15 +211,10 @@ func (en *Encoder) encodeEffect(ctx context.Context, prefix string, e *broker.Ef
 	return nil, broker.ErrNotAvailable.With("effect %d", e.Kind)
 }
 
-// single reports whether e is about one message of its unit.
-func single(e *broker.Effect) bool {
-	return e.Kind == broker.EffectDeadLetter || e.Kind == broker.EffectDefer
-}
-
-// overruled reports whether a later effect overrides effect i's dead-letter or defer of the same message. The last one wins.
+// overruled reports whether a later effect overrides effect i's dead-letter, retry or defer of the same message. The last one wins.
 func overruled(effects []broker.Effect, i int) bool {
-	return single(&effects[i]) && slices.ContainsFunc(effects[i+1:], func(e broker.Effect) bool {
-		return single(&e) && e.Index == effects[i].Index
+	return effects[i].SettlesMessage() && slices.ContainsFunc(effects[i+1:], func(e broker.Effect) bool {
+		return e.SettlesMessage() && e.Index == effects[i].Index
 	})
 }
 

@@ -48,6 +48,8 @@ func (en *Encoder) CheckEffect(ctx context.Context, unit *broker.Unit, eff *brok
 		return checkBurial(unit, eff)
 	case broker.EffectDefer:
 		return checkDefer(unit, eff)
+	case broker.EffectRetry:
+		return checkRetry(unit, eff)
 	case broker.EffectJobResult:
 		return en.CheckResult(ctx, eff.Queue, unit, eff.Value)
 	case broker.EffectChild:

@@ -70,13 +70,16 @@ func causeOf(queue string, unit *broker.Unit, effects []broker.Effect) string {
 		return ""
 	}
 	// A message is consumed once, but it can be dead-lettered or deferred with sends before that. A resubmit gives it a new number.
-	mayReturn := slices.ContainsFunc(effects, func(e broker.Effect) bool { return single(&e) })
+	mayReturn := slices.ContainsFunc(effects, func(e broker.Effect) bool { return e.SettlesMessage() })
 	parts := append(make([]string, 0, 4), queue)
 	for i := range unit.Messages { // all of them, since nothing says which one led to a send
 		m := &unit.Messages[i]
 		parts = append(parts, m.UID(queue))
 		if mayReturn {
 			parts = append(parts, strconv.FormatInt(m.SequenceNumber, 10))
+		}
+		if mayReturn && isRetried(effects, i) { // it keeps its number, and each of its deliveries commits
+			parts = append(parts, strconv.Itoa(m.DeliveryCount))
 		}
 	}
 	return strings.Join(parts, "\n")

@@ -25,7 +25,7 @@ func (en *Encoder) EncodeReceipt(ctx context.Context, queue string, unit *broker
 	var list List
 	list.describeJob(unit, effects)
 	en.listHandled(&list, queue, unit, effects)
-	effects = slices.DeleteFunc(slices.Clone(effects), func(e broker.Effect) bool { return single(&e) })
+	effects = slices.DeleteFunc(slices.Clone(effects), func(e broker.Effect) bool { return e.SettlesMessage() })
 	count := list.Neffects + len(effects)
 	for i := range effects {
 		if effects[i].IsText { // see markText

@@ -21,7 +21,7 @@ func (en *Encoder) listHandled(c *List, queue string, unit *broker.Unit, effects
 	var lines strings.Builder
 	for i := range unit.Messages {
 		m := &unit.Messages[i]
-		if !isSettledBySweep(&q.Settings, m, len(effects) > 0) {
+		if !isSettledBySweep(&q.Settings, m, len(effects) > 0) || isRetried(effects, i) {
 			continue
 		}
 		fmt.Fprintf(&lines, "%s|%s|%d|%s|%d|%d%s\n",

@@ -21,7 +21,7 @@ func (c *List) describeJob(unit *broker.Unit, effects []broker.Effect) {
 	}
 	m := &unit.Messages[0]
 	isWorkflow := slices.ContainsFunc(effects, func(e broker.Effect) bool { return e.Kind == broker.EffectJournal })
-	if !isWorkflow && slices.ContainsFunc(effects, func(e broker.Effect) bool { return single(&e) }) {
+	if !isWorkflow && slices.ContainsFunc(effects, func(e broker.Effect) bool { return e.SettlesMessage() }) {
 		return
 	}
 	var rest string

@@ -145,7 +145,7 @@ func growthOf(s *broker.Settlement) int64 {
 			bytes += len(e.Journal.Page)
 		case e.Kind == broker.EffectPutState || e.Kind == broker.EffectDeleteState:
 			bytes -= len(s.Unit.State[e.Key])
-		case (e.Kind == broker.EffectDeadLetter || e.Kind == broker.EffectDefer) && e.Index < len(messages):
+		case e.SettlesMessage() && e.Index < len(messages):
 			bytes += len(messages[e.Index].Body) // it stays
 		}
 	}

@@ -26,7 +26,15 @@ type Unit struct {
 }
 
 // AppendUnit adds the line of a unit to a reader's record.
+//
+// A batch gets a line for each message, because lazy/unlisted.lua finds a plain message only in a line of its own.
 func AppendUnit(line []byte, u *broker.Unit) []byte {
+	if u.IsBatch() {
+		for i := range u.Messages {
+			line = AppendUnit(line, &broker.Unit{Slot: u.Slot, Messages: u.Messages[i : i+1]})
+		}
+		return line
+	}
 	return appendLine(line, u.Slot, u.Group, func(yield func(string) bool) {
 		for i := range u.Messages {
 			if !yield(u.Messages[i].Ref) {

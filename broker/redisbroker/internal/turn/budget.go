@@ -66,6 +66,9 @@ func (b *batch) add(s *broker.Settlement) bool {
 	}
 	for i := range s.Effects {
 		bytes += s.Effects[i].Message.Size() + len(s.Effects[i].Value)
+		if s.Effects[i].Kind == broker.EffectRetry {
+			messages, bytes = messages+singly, bytes+len(s.Effects[i].Text)
+		}
 		if commit := s.Effects[i].Journal; commit != nil {
 			bytes += len(commit.Page) + len(commit.Result)
 			messages += len(commit.Read)

@@ -19,6 +19,7 @@ type holdings struct {
 	aside   []broker.Settlement // units that no handler may see: undecodable ones, and suspects that must wait
 
 	runsPaused int // turns left; see runsPause
+	gathering
 }
 
 // describe adds to q the settlements and the record of the units that stay held. It returns the slots that a held unit occupies
@@ -61,14 +62,20 @@ func (h *holdings) kept(settle []broker.Settlement) (string, map[int]bool) {
 	}
 	var line []byte
 	closed, ranges := map[int]bool{}, map[*record.Range]bool{}
+	noteRange := func(from *record.Range) {
+		if from != nil && !ranges[from] {
+			ranges[from], line = true, record.AppendEarlier(line, *from)
+		}
+	}
 	for id, has := range h.held {
 		if !settling[id] && !has.follows {
 			for _, follower := range slices.Backward(has.unit.Following) { // see emit_run in lazy/runs.lua
 				line = record.AppendUnit(line, follower)
 			}
 			line = record.AppendUnit(line, has.unit)
-			if has.from != nil && !ranges[has.from] {
-				ranges[has.from], line = true, record.AppendEarlier(line, *has.from)
+			noteRange(has.from)
+			for _, from := range has.alsoFrom {
+				noteRange(from)
 			}
 			if has.alone {
 				closed[has.unit.Slot] = true
@@ -122,8 +129,13 @@ func (h *holdings) allPlain(settle []broker.Settlement) bool {
 		if s.Verdict != broker.VerdictCommit || s.Unit.Group != "" || len(s.Effects) > 0 {
 			return false
 		}
-		if has := h.held[s.Unit.ID]; has == nil || has.atts || !record.InUsualLane(s.Unit.Messages[0].Ref) {
+		if has := h.held[s.Unit.ID]; has == nil || has.atts {
 			return false
+		}
+		for k := range s.Unit.Messages {
+			if !record.InUsualLane(s.Unit.Messages[k].Ref) {
+				return false
+			}
 		}
 	}
 	return true

@@ -128,6 +128,14 @@ func (r *Reader) Slots() int { return r.slots }
 
 // Turn implements broker.Reader. On a durable queue, settlements count even if the replicas do not confirm them.
 func (r *Reader) Turn(ctx context.Context, req broker.TurnRequest) (broker.TurnReply, error) {
+	if req.Batch && r.mayBatch(&req) {
+		return r.gatheringTurn(ctx, req)
+	}
+	r.releaseGathered(everyMessage)
+	return r.settleAndFetch(ctx, req)
+}
+
+func (r *Reader) settleAndFetch(ctx context.Context, req broker.TurnRequest) (broker.TurnReply, error) {
 	if r.hasShare && len(req.Settle) > 0 {
 		defer r.readers.Shares.Settling(r.entity, r)()
 	}

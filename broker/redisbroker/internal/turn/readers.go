@@ -28,6 +28,7 @@ type Readers struct {
 
 	largeState  sync.Map // queues that warnOfLargeState has warned about
 	cappedDelay sync.Map // the same for warnOfCappedDelay
+	unbatched   sync.Map // paths whose settings rule out the batches that a reader has asked for, once that is logged
 }
 
 // NewReaders returns a Readers with no open reader.

@@ -75,6 +75,8 @@ func checkSettlement(path string, s *broker.Settlement) error {
 	switch dead := broker.ParsePath(path).Sub != broker.SubNone; {
 	case s.Unit == nil && slices.ContainsFunc(s.Effects, isOfWorkflow):
 		return broker.ErrInvalid.With("the effects of a workflow need Settlement.Unit; set it to the delivery's unit")
+	case slices.ContainsFunc(s.Effects, func(e broker.Effect) bool { return e.Kind == broker.EffectRetry }):
+		return broker.ErrInvalid.With("EffectRetry is for readers; a lock token has one message, so roll it back")
 	case dead && broker.Buries(s):
 		return broker.ErrDeadLetterAgain.With("%s", path)
 	case dead && broker.Defers(s):

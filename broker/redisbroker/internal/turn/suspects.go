@@ -85,9 +85,13 @@ func (r *Reader) screenSuspects(ctx context.Context, t *turnReply, rep *broker.T
 // returnWaitingSuspects releases what screenSuspects set aside before the units of rep start. If one of those killed the process first,
 // a message that never ran would be counted (G9). After a failure the reader has lost its units, and its next turn says why.
 func (r *Reader) returnWaitingSuspects(ctx context.Context, rep *broker.TurnReply) {
-	if !slices.ContainsFunc(r.aside, func(s broker.Settlement) bool { return s.Reason == suspectWaits }) {
-		return
+	if slices.ContainsFunc(r.aside, func(s broker.Settlement) bool { return s.Reason == suspectWaits }) {
+		r.returnAside(ctx, rep)
 	}
+}
+
+// returnAside settles the units that were set aside, in a call of its own.
+func (r *Reader) returnAside(ctx context.Context, rep *broker.TurnReply) {
 	if _, err := r.turn(ctx, broker.TurnRequest{}); err != nil {
 		r.unreported, rep.Units = err, nil
 	}

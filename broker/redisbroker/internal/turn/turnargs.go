@@ -51,7 +51,7 @@ type Request struct {
 }
 
 // eachUnit calls f(n, i) for each settlement i, in the order in which the script turn numbers their units n from 1: plain commits,
-// commits of groups, then the others. Commits of a run that have no effects share a number.
+// commits of groups, then the others. Commits of a run that have no effects share a number. A batch that commits takes a number for each message, and has the first.
 func eachUnit(settle []broker.Settlement, f func(n, i int)) {
 	n := 0
 	for pass := range 3 {
@@ -61,6 +61,9 @@ func eachUnit(settle []broker.Settlement, f func(n, i int)) {
 					n++
 				}
 				f(n, i)
+				if pass == 0 {
+					n += max(len(settle[i].Unit.Messages)-1, 0)
+				}
 			}
 		}
 	}
@@ -196,6 +199,9 @@ func (q *Request) addEffects(ctx context.Context, encoder *effect.Encoder, n int
 	}
 	if s.Trial {
 		q.OnTrial(n)
+	}
+	if s.Unit != nil && s.Unit.IsBatch() {
+		q.JoinBatch(n, len(s.Unit.Messages))
 	}
 	return encoder.EncodeEffects(ctx, &q.List, n, queue, s.Unit, s.Effects)
 }

@@ -40,13 +40,14 @@ type turnReply struct {
 // held is a unit that was delivered, with what settling it needs.
 type held struct {
 	unit      *broker.Unit
-	atts      bool          // its messages have stored counts, to be dropped at commit
-	alone     bool          // uncertain: nothing else may go into its slot
-	isSuspect bool          // of a crash
-	aside     bool          // its messages are malformed
-	follows   bool          // another unit of its run comes before it
-	size      int           // of its messages
-	from      *record.Range // the id range that delivered it, or nil
+	atts      bool            // its messages have stored counts, to be dropped at commit
+	alone     bool            // uncertain: nothing else may go into its slot
+	isSuspect bool            // of a crash
+	aside     bool            // its messages are malformed
+	follows   bool            // another unit of its run comes before it
+	size      int             // of its messages
+	from      *record.Range   // the id range that delivered it, or nil
+	alsoFrom  []*record.Range // those of the later messages of a batch
 	streak    *streak
 }
 
@@ -201,6 +202,8 @@ func settleResult(s *broker.Settlement, code string) broker.SettleResult {
 	switch code {
 	case "":
 		res.Consequence = broker.Committed
+	case "retried again", "retried bury", "retried trip":
+		res.Retried = settleResult(s, code[len("retried "):]).Consequence
 	case "LOST":
 		res.Consequence, res.Err = broker.Lost, broker.ErrLockLost
 	case "again":

@@ -8,6 +8,7 @@
 -- cleanup is 1 for WITH CLEANUP, or keep to dead-letter the unread messages. context is that of the trace, as properties; '' for none.
 -- X cancel timer: handle    M move: handle, group    P put state: group, key, value    Z delete state: group, key
 -- D dead-letter one message of the unit: ref, reason, description              F defer one: ref
+-- Y retry one plain message of the unit: ref, error, pause in ms or -1, jitter       U the unit is a batch of plain commits: their number
 -- C command to another queue, after the commit and at least once: queue, what (end, enable), handle, code, text, epoch
 -- L limit on the state of the groups that the unit has changed so far: bytes
 -- N nothing: the unit is on trial (Settlement.Trial), should it be refused
@@ -17,7 +18,8 @@
 -- J the result of a job: its uid, or '' for the unit's own; the result
 -- W a commit of a workflow, as record.JournalArgs writes it: the job, its field flow, a page of its journal, the mail that was read, the result
 -- lib: lists jobdialogcalls
-local ARITY = {H = 1, W = 5, J = 2, A = 5, R = 4, S = 5, Q = 6, q = 3, B = 7, E = 5, T = 4, X = 1, M = 2, P = 3, Z = 2, D = 3, F = 1, C = 6, N = 0, L = 1}
+local ARITY = {H = 1, W = 5, J = 2, A = 5, R = 4, S = 5, Q = 6, q = 3, B = 7, E = 5, T = 4, X = 1, M = 2, P = 3, Z = 2, D = 3, F = 1, C = 6, N = 0, L = 1,
+  Y = 4, U = 1}
 
 -- Checking works on shadows: the state each handle would have after the effects before.
 -- A unit that is refused takes its shadows with it (undo), so that it leaves no trace in the check of the next.
@@ -185,6 +187,16 @@ end
 function check.F(c, X, own, ref)
   X.dead = X.dead or {} -- so the unit is settled message by message
   return mark_deferred(c, X, own, ref)
+end
+
+function check.Y(c, X, own, ref, why, pause_ms, jitter)
+  X.dead, X.retried = X.dead or {}, X.retried or {} -- so the unit is settled message by message
+  X.retried[ref] = {why = why, pause_ms = tonumber(pause_ms), jitter = tonumber(jitter)}
+end
+
+function check.U(c, X, own, size)
+  X.batches = X.batches or {}
+  X.batches[X.unit] = tonumber(size)
 end
 
 -- keep_deferred sets aside those of refs, which are about to be consumed, that an effect F names, and returns the others.
@@ -422,6 +434,8 @@ function apply.R(c, X, number, g, state, client)
 end
 function apply.D() end -- turn does it, behind all other effects
 function apply.F() end -- what settles the unit does it
+function apply.Y() end -- as for D
+function apply.U() end
 function apply.P(c, X, g, key, value)
   if c.left and c.left[g] or c.jobs and not unfinished(job_with_id(c, sub(g, 3))) then return end
   if X.is_redis_full then weigh_state(c, X, g, key, value) end

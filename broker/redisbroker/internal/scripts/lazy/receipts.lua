@@ -3,7 +3,7 @@
 -- ap:<source> has the numbers of the applied receipts, scored by time. X.receipts[u] is the receipt of unit u: skipped says why none of its
 -- effects is applied now, and dropped maps the ARGV position of each effect that has become impossible to its error code.
 -- These kinds settle the unit's own messages, so they apply even when the receipt is skipped.
-local SETTLES = {D = true, F = true, N = true, R = true}
+local SETTLES = {D = true, F = true, N = true, R = true, Y = true, U = true}
 
 local function why_skipped(c, X, own, key, number, deadline, earlier, group)
   if call('ZSCORE', key, number) then return 'APPLIED' end

@@ -1,5 +1,5 @@
 -- link: lazy
--- turn_rejected: the commits of turn that need a look at each unit: those that are rejected, end a job, or dead-letter single messages.
+-- turn_rejected: the commits of turn that need a look at each unit: those that are rejected, end a job, or dead-letter or retry single messages.
 
 local function add_versions(units)
   local versions = request.versions
@@ -10,11 +10,16 @@ local function add_versions(units)
 end
 
 -- committing_units returns the number, group, refs and version of each unit that is to commit. A plain unit's group is empty.
+-- The first number of a batch has all its refs.
 function committing_units(settlement)
   if settlement.units then return settlement.units end
   local units, position, sizes = {}, request.group_refs.first, request.group_sizes
   for i = 1, request.plain_refs.length do
     units[i] = {number = i, group = '', refs = {ARGV[request.plain_refs.first + i - 1]}}
+  end
+  for first, size in pairs(settlement.effects.batches or {}) do
+    units[first].refs = copy_of(ARGV, request.plain_refs.first + first - 1, size)
+    for number = first + 1, first + size - 1 do units[number].refs = {} end
   end
   for i, group in ipairs(settlement.groups) do
     local number, size = #units + 1, sizes.length > 0 and tonumber(ARGV[sizes.first + i - 1]) or 1
@@ -36,18 +41,22 @@ end
 
 -- consume_accepted consumes the messages of the commits that are not rejected, and returns their number and size.
 function consume_accepted(settlement)
-  local refs = {}
+  local refs, retried = {}, settlement.effects.retried or {}
   for _, unit in ipairs(committing_units(settlement)) do
-    for i = 1, settlement.rejected[unit.number] and 0 or #unit.refs do refs[#refs + 1] = unit.refs[i] end
+    for i = 1, settlement.rejected[unit.number] and 0 or #unit.refs do
+      if not retried[unit.refs[i]] then refs[#refs + 1] = unit.refs[i] end
+    end
   end
   refs = keep_deferred(settlement.queue, settlement.effects, refs)
   return #refs, settle_slowly(settlement.queue, settlement.now, refs, settlement.effects.dead)
 end
 
+-- roll_back_rejected also fails the messages that accepted commits retry.
 function roll_back_rejected(settlement)
   for _, unit in ipairs(committing_units(settlement)) do
     local code = settlement.rejected[unit.number]
     if code and code ~= 'LOST' and code ~= 'back' then code = roll_back_commit(settlement, unit, code) end
+    if not code and settlement.effects.retried then code = retry_singles(settlement, unit) end
     if code then table.insert(settlement.results, int(unit.number) .. ' ' .. code) end
   end
 end

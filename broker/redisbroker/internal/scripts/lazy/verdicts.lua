@@ -59,6 +59,20 @@ function dead_letter_singles(settlement)
   end
 end
 
+-- retry_singles fails the messages that a committed unit named in an effect Y. It returns the unit's result code, or nil if there are none.
+function retry_singles(settlement, unit)
+  local effects, outcome = settlement.effects, nil
+  for _, ref in ipairs(unit.refs) do
+    local retry = effects.retried[ref]
+    if retry then
+      local counted = effects.trial and effects.trial[unit.number] or true
+      local own = fail(settlement.queue, settlement.now, '', {ref}, retry.why .. committer(unit), retry.pause_ms, retry.jitter, counted)
+      if not outcome or own == 'trip' or outcome == 'bury' then outcome = own end
+    end
+  end
+  return outcome and 'retried ' .. outcome
+end
+
 local function dead_letter_unit(settlement, unit)
   local queue, now, refs, malformed, entries = settlement.queue, settlement.now, unit.refs, unit.verdict == 'M', {}
   for i, ref in ipairs(refs) do

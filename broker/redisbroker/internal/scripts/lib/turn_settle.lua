@@ -127,7 +127,7 @@ local function settle_units(queue, now)
   if may_continue then settlement.effects.continued = {} end
   apply_effects(settlement)
   release_committed_groups(settlement)
-  if settlement.any_commit_rejected then roll_back_rejected(settlement) end
+  if settlement.any_commit_rejected or settlement.effects.retried then roll_back_rejected(settlement) end
   if request.uncommitted.length > 0 then settle_uncommitted(settlement) end
   if queue.jobs and queue.jobs.interrupted then end_interrupted(queue) end
   return settlement

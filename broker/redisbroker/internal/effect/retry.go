@@ -1,0 +1,39 @@
+package effect
+
+import (
+	"math/rand/v2"
+	"strconv"
+
+	"parley/broker"
+	"parley/broker/redisbroker/internal/record"
+)
+
+// checkRetry checks that an EffectRetry names a message of the unit that can fail alone.
+func checkRetry(unit *broker.Unit, e *broker.Effect) error {
+	if err := checkSingle(unit, e); err != nil {
+		return err
+	}
+	return broker.CheckRetry(&unit.Messages[e.Index])
+}
+
+func encodeRetry(unit *broker.Unit, e *broker.Effect) ([]any, error) {
+	if err := checkRetry(unit, e); err != nil {
+		return nil, err
+	}
+	pause := int64(-1)
+	if e.After >= 0 {
+		pause = e.After.Milliseconds()
+	}
+	jitter := strconv.FormatFloat(rand.Float64(), 'f', 4, 64)
+	return []any{"Y", unit.Messages[e.Index].Ref, record.EscapeReason(broker.ReasonHandlerError + ": " + e.RetryText()), pause, jitter}, nil
+}
+
+// isRetried reports whether the last of the effects that settle the message at index retries it.
+func isRetried(effects []broker.Effect, index int) (retried bool) {
+	for i := range effects {
+		if e := &effects[i]; e.SettlesMessage() && e.Index == index {
+			retried = e.Kind == broker.EffectRetry
+		}
+	}
+	return retried
+}

@@ -90,6 +90,8 @@ type (
 	Handler = native.Handler
 	// HandlerFunc adapts a function to Handler.
 	HandlerFunc = native.HandlerFunc
+	// BatchFunc is a Handler that gets all messages of a batch in one call. See [Top] and [BatchWait].
+	BatchFunc = native.BatchFunc
 	// Message is what a Handler gets. Its methods, such as [native.Message.Send], [native.Message.Put] and [native.Message.Begin], stage sends, state
 	// and dialog calls in the attempt's transaction. See [native.Message].
 	Message = native.Message

@@ -88,6 +88,14 @@ func MaxPostponement(d time.Duration) HandlerOption {
 	return func(h *server.Handler) { h.MaxPostponement = d }
 }
 
+// Top sets how many messages one attempt may have, like a plugin's top. The default is 1. Without [BatchWait], only messages of one session or
+// conversation group are joined.
+func Top(n int) HandlerOption { return func(h *server.Handler) { h.Top = n } }
+
+// BatchWait joins up to [Top] unrelated plain messages into one attempt, like a plugin's batch_wait. None waits longer than d for others, and 0 takes
+// what is there. See [BatchFunc] and [native.Message.Retry].
+func BatchWait(d time.Duration) HandlerOption { return func(h *server.Handler) { h.BatchWait = &d } }
+
 // Name sets the name under which logs, spans and parley monitor show the handler. The default is its queue.
 func Name(name string) HandlerOption { return func(h *server.Handler) { h.Name = name } }
 

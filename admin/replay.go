@@ -82,8 +82,8 @@ func (a *Admin) ReplayDeadLetter(ctx context.Context, req api.ReplayRequest, opt
 	switch {
 	case result.Outcome != cases.Committed:
 		return result, conflict{fmt.Errorf("the dead letter %d of %s stays, since this version does not commit it", m.SequenceNumber, req.Path)}
-	case broker.Buries(settlement) || broker.Defers(settlement):
-		return result, broker.ErrDeadLetterAgain.With("this version has the message dead-lettered or deferred, so %d of %s stays", m.SequenceNumber, req.Path)
+	case broker.FailsMessage(settlement) || broker.Defers(settlement):
+		return result, broker.ErrDeadLetterAgain.With("this version has the message dead-lettered, retried or deferred, so %d of %s stays", m.SequenceNumber, req.Path)
 	}
 	broker.AutoEnd(settlement)
 	return result, a.broker.CommitDead(ctx, req.Path, m, settlement.Unit.State, settlement.Effects)

@@ -39,7 +39,7 @@ func (a *Admin) runInTransaction(ctx context.Context, db host.Database, runner h
 		res.Settlement.Verdict, err = broker.VerdictRelease, fmt.Errorf("read the state of dead letter %d: %w", m.SequenceNumber, err)
 	}
 	tx.Handled(&res)
-	if s := &res.Settlement; !commit || broker.Buries(s) || broker.Defers(s) {
+	if s := &res.Settlement; !commit || broker.FailsMessage(s) || broker.Defers(s) {
 		tx.End(ctx, &host.Result{Settlement: broker.Settlement{Verdict: broker.VerdictRelease}})
 		return res, err
 	}

@@ -143,6 +143,8 @@ func (t *trace) concerned(s *broker.Step) (own []broker.Step) {
 	for _, m := range s.Batch {
 		other := *s
 		other.MessageID, other.Number, other.Resubmitted, other.Origin, other.Sender = m.MessageID, m.Number, m.Resubmitted, m.Origin, m.Sender
+		other.Waited = cmp.Or(m.Waited, s.Waited)
+		other.Loading = min(s.Loading, other.Waited)
 		if m.Outcome != "" {
 			other.Outcome, other.Reason, other.Text = m.Outcome, m.Reason, m.Text
 		}

@@ -119,6 +119,7 @@ func (a *attempts) attempt(ctx context.Context, own *attemptSlot, u *broker.Unit
 	}
 	a.running.Add(-1)
 	res.Settlement.Unit = u
+	broker.SpareBatch(&res.Settlement)
 	a.throttle.ended(res, throttled)
 	handlerRan := a.database == nil || tx != nil
 	a.outages.applyPostponementRules(&res.Settlement, handlerRan)

@@ -104,6 +104,8 @@ type PluginConfig struct {
 	MaxReaders int
 	// Top is the greatest number of messages in one unit of work. Defaults to 1.
 	Top int
+	// BatchWait, unless it is nil, joins up to Top unrelated plain messages into one unit. None waits longer than this for others.
+	BatchWait *time.Duration
 	// NoState says that the plugin never reads state, so that none is fetched.
 	NoState bool
 	// MaxPostponement is how long a message may be postponed before it becomes a dead letter. Defaults to broker.DefaultMaxPostponement.
@@ -211,6 +213,8 @@ func (p *PluginConfig) validate() error {
 		return fmt.Errorf("max unanswered %d is negative", p.MaxUnanswered)
 	case p.Top < 1:
 		return fmt.Errorf("top %d is below 1", p.Top)
+	case p.BatchWait != nil:
+		return broker.CheckBatch(p.Queue, p.Top, *p.BatchWait, nil)
 	}
 	return nil
 }

@@ -15,6 +15,7 @@ type state struct {
 	renewal   time.Time // when the lease must be renewed
 	shareAt   time.Time // when the slots are next compared with the host's share; zero: never
 	releaseAt time.Time // when the next prefetched unit is overdue; zero: never
+	gatherEnd time.Time // when the plain messages that the reader holds for a batch are due; zero: it holds none
 	idleEnd   time.Time // when the reader closes if it stays idle
 }
 
@@ -40,13 +41,15 @@ type step struct {
 // decide returns the next step of a delivery. It holds every rule of the loop, and no clock, lock or call.
 func decide(s *state) step {
 	batching := s.slots.fast > 0 && s.now.Before(s.batchEnd)
-	holds := s.slots.unfinished > 0 || s.slots.done > 0
+	gathers := !s.gatherEnd.IsZero()
+	holds := s.slots.unfinished > 0 || s.slots.done > 0 || gathers
 	receives := !s.queueOff && !s.retired
+	mayGetUnits := s.mayHaveMore || gathers && !s.now.Before(s.gatherEnd)
 	shares := holds && receives && !s.shareAt.IsZero()
 	switch {
 	case shares && !s.now.Before(s.shareAt) && s.now.Before(s.renewal): // never instead of a turn or renewal that the lease needs
 		return step{action: actionShare}
-	case !batching && (s.slots.done > 0 || receives && s.mayHaveMore && s.slots.free > 0):
+	case !batching && (s.slots.done > 0 || receives && mayGetUnits && s.slots.free > 0 || gathers && !receives):
 		return step{action: actionTurn}
 	case holds && !s.now.Before(s.renewal):
 		return step{action: actionRenew}
@@ -60,6 +63,9 @@ func decide(s *state) step {
 		until := earliest(s.renewal, s.releaseAt)
 		if shares {
 			until = earliest(until, s.shareAt)
+		}
+		if s.slots.free > 0 {
+			until = earliest(until, s.gatherEnd)
 		}
 		return step{until: until, notifyOn: anyFinished, wakeAnother: full && !s.delegated}
 	}

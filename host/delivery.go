@@ -141,7 +141,7 @@ func (d *delivery) observe(now time.Time) {
 
 // window returns how many units a slot may hold now.
 func (d *delivery) window() int {
-	if d.holding.full() {
+	if d.holding.full() || d.batchWait != nil {
 		return 1
 	}
 	return min(d.pace.window(), d.widest)

@@ -18,6 +18,7 @@ type deliverySetup struct {
 	pace               *pace
 	latency            *latencyEstimate
 	top                int
+	batchWait          *time.Duration // nil: plain messages are not joined
 	lease, idleTimeout time.Duration
 	sharesEarly        func() bool
 

@@ -76,4 +76,6 @@ type Settled struct {
 	Stalled bool
 	// WasLast is as in broker.SettleResult.
 	WasLast bool
+	// Retried is as in broker.SettleResult.
+	Retried broker.Consequence
 }

@@ -64,7 +64,15 @@ func (w *backoffWatcher) watch(rd broker.Reader, f *finished, postponedAt time.T
 	if !canEnd || f.recovered == nil {
 		return
 	}
-	unit, pause := broker.BackoffOf(f.settlement.Unit), f.settlement.Pause
+	u := f.settlement.Unit
+	w.watchOne(reader, broker.BackoffOf(u), f, postponedAt)
+	for i := 1; u.IsBatch() && i < len(u.Messages); i++ { // each has a backoff of its own
+		w.watchOne(reader, broker.BackoffOf(&broker.Unit{Messages: u.Messages[i:]}), f, postponedAt)
+	}
+}
+
+func (w *backoffWatcher) watchOne(reader broker.OutageReader, unit broker.Backoff, f *finished, postponedAt time.Time) {
+	pause := f.settlement.Pause
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	before, known := w.units[unit]

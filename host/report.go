@@ -37,7 +37,7 @@ func (r *reporter) turned(rd broker.Reader, sent []finished, reply *broker.TurnR
 		case broker.Lost:
 			lost++
 		}
-		r.settled(rd, f, res, Settled{Consequence: res.Consequence, Err: res.Err, Start: start, End: end, WasLast: res.WasLast})
+		r.settled(rd, f, res, Settled{Consequence: res.Consequence, Err: res.Err, Start: start, End: end, WasLast: res.WasLast, Retried: res.Retried})
 	}
 	r.leaseLost(rd, lost)
 	r.count.turn(countUnits(reply.Units), reply.Waiting)
@@ -55,7 +55,10 @@ func (r *reporter) settled(rd broker.Reader, f *finished, res *broker.SettleResu
 	switch res.Consequence {
 	case broker.Committed:
 		r.logDeadLetters(&f.settlement)
-		if f.span == nil && (IsRetry(f.settlement.Unit) || broker.Buries(&f.settlement) || broker.Defers(&f.settlement)) {
+		if res.Retried != broker.Committed {
+			r.logRetries(&f.settlement, res.Retried)
+		}
+		if f.span == nil && (IsRetry(f.settlement.Unit) || broker.FailsMessage(&f.settlement) || broker.Defers(&f.settlement)) {
 			r.tellRecovery(rd, f, settled)
 		}
 	case broker.Released:
@@ -175,6 +178,17 @@ func (r *reporter) logDeadLetters(s *broker.Settlement) {
 		r.log.write(slog.LevelWarn, singleText,
 			slog.String("message_id", msg.MessageID),
 			slog.Int64("sequence_number", msg.SequenceNumber), slog.String("reason", e.Reason), slog.String("description", e.Text))
+	}
+}
+
+// logRetries logs the messages that a committed unit failed singly, each like an attempt of its own.
+func (r *reporter) logRetries(s *broker.Settlement, c broker.Consequence) {
+	for i := range s.Effects {
+		if e := &s.Effects[i]; e.Kind == broker.EffectRetry {
+			one := broker.Unit{Messages: s.Unit.Messages[e.Index : e.Index+1]}
+			failed := broker.Settlement{Unit: &one, Verdict: broker.VerdictRollback, FailReason: broker.ReasonHandlerError, FailText: e.RetryText()}
+			r.logFailure(&failed, &broker.SettleResult{Consequence: c})
+		}
 	}
 }
 

@@ -51,6 +51,9 @@ func (d *delivery) buildRequest() {
 	offer := !d.state.queueOff && !d.state.retired
 	d.sent, d.req.Free, d.req.Empty = d.slots.collect(d.sent, d.req.Free, d.window(), offer, d.alone)
 	d.req.Top, d.req.Run = d.top, d.runLength()
+	if d.batchWait != nil {
+		d.req.Batch, d.req.BatchWait = offer, *d.batchWait
+	}
 	d.req.Settle = d.req.Settle[:0]
 	for i := range d.sent {
 		d.req.Settle = append(d.req.Settle, d.sent[i].settlement)
@@ -67,7 +70,10 @@ func (d *delivery) applyReply(reply *broker.TurnReply, now time.Time) {
 			d.holding.add(follower, 1)
 		}
 	}
-	d.alone = reply.Alone
+	d.alone, s.gatherEnd = reply.Alone, time.Time{}
+	if reply.Gathered > 0 {
+		s.gatherEnd = now.Add(reply.BatchWait)
+	}
 	if offered > 0 {
 		d.widest = widest(d.rd.Slots(), offered, reply.Units, reply.Waiting, d.pace.stretch())
 		if d.sharer != nil && d.backlog.observe(got > 0 && reply.Waiting > 0 && d.sharesEarly(), now) {

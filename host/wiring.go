@@ -101,7 +101,8 @@ func (h *Host) readersOf(m *monitor, p *PluginConfig) func(*readerControl) {
 		options: broker.ReaderOptions{Lease: h.cfg.Lease, HostName: h.cfg.Name, NoState: p.NoState, Share: true, Inbox: p.Database != nil},
 		deliverySetup: deliverySetup{
 			events: &m.activation, reports: &m.reporter, attemptsOf: m.attempts.of,
-			pace: &m.pace, latency: &m.latency, top: p.Top, lease: h.cfg.Lease, idleTimeout: h.cfg.IdleTimeout, sharesEarly: h.readers.sharesEarly,
+			pace: &m.pace, latency: &m.latency, top: p.Top, batchWait: p.BatchWait,
+			lease: h.cfg.Lease, idleTimeout: h.cfg.IdleTimeout, sharesEarly: h.readers.sharesEarly,
 			life: &h.life, tasks: &h.tasks, log: m.log,
 		},
 	}

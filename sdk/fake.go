@@ -77,6 +77,7 @@ const (
 
 	EffectDeadLetter EffectKind = "message_dead_letter" // message Index of the unit, with Reason and Text
 	EffectDefer      EffectKind = "message_defer"       // message Index of the unit
+	EffectRetry      EffectKind = "message_retry"       // message Index of the unit, with Text and After; negative: the queue's backoff
 
 	EffectEndOther EffectKind = "conversation_end" // Conversation of Queue with Code and Text
 	EffectEnable   EffectKind = "queue_enable"     // Queue at Epoch

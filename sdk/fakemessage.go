@@ -177,7 +177,14 @@ func (f fakeMessages) messageDefer(i uint32) int32 {
 	return f.single(Effect{Kind: EffectDefer, Index: int(i)})
 }
 
-// single stages a dead-letter or defer of one message. As on a real host, the last call for a message wins.
+func (f fakeMessages) messageRetry(i uint32, text string, pauseMS int64) int32 {
+	if uint64(i) < uint64(len(f.Messages)) && f.Messages[i].Conversation+f.Messages[i].Session != "" {
+		return int32(abi.ErrInvalid)
+	}
+	return f.single(Effect{Kind: EffectRetry, Index: int(i), Text: text, After: time.Duration(pauseMS) * time.Millisecond})
+}
+
+// single stages a dead-letter, retry or defer of one message. As on a real host, the last call for a message wins.
 func (f fakeMessages) single(one Effect) int32 {
 	if uint64(one.Index) >= uint64(len(f.Messages)) {
 		return int32(abi.ErrIndex)
@@ -186,7 +193,7 @@ func (f fakeMessages) single(one Effect) int32 {
 	n := f.stage(one)
 	if n == 0 {
 		same := func(e Effect) bool {
-			return (e.Kind == EffectDeadLetter || e.Kind == EffectDefer) && e.Index == one.Index
+			return (e.Kind == EffectDeadLetter || e.Kind == EffectDefer || e.Kind == EffectRetry) && e.Index == one.Index
 		}
 		earlier := slices.DeleteFunc(slices.Clone(f.staged.Effects[:before]), same)
 		f.staged.Effects = append(earlier, f.staged.Effects[before:]...)

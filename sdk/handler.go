@@ -29,7 +29,7 @@ func (d *deadLetter) Error() string {
 
 // DeadLetter returns an error that, returned by the handler (wrapped or not), moves all messages of the unit to the
 // dead-letter queue instead of trying again. Nothing that was staged happens. For one message of several, see
-// Message.DeadLetter. Reason and description are cut at 4,096 characters.
+// Message.DeadLetter. A batch of plain messages is rolled back instead, and each comes again alone. Reason and description are cut at 4,096 characters.
 func DeadLetter(reason, description string) error {
 	return &deadLetter{reason, description}
 }
@@ -46,6 +46,9 @@ func (r *retryAfter) Unwrap() error { return r.err }
 // RetryAfter wraps err to request the next attempt after pause, instead of the queue's backoff. The rollback counts
 // like any other. Pauses are whole milliseconds, 0 or more.
 func RetryAfter(err error, pause time.Duration) error {
+	if err == nil {
+		err = errors.New("the handler asked for a retry")
+	}
 	return &retryAfter{err, pause}
 }
 

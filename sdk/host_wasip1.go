@@ -96,6 +96,9 @@ func abiMessageDeadLetter(index uint32, reason, description string) int32
 //go:wasmimport parley_v1 message_defer
 func abiMessageDefer(index uint32) int32
 
+//go:wasmimport parley_v1 message_retry
+func abiMessageRetry(index uint32, text string, pauseMS int64) int32
+
 //go:wasmimport parley_v1 retry_after
 func abiRetryAfter(pauseMS int64) int32
 
@@ -296,6 +299,10 @@ func (attemptImports) deadLetter(reason, description string) int32 {
 
 func (messageImports) messageDeadLetter(i uint32, reason, description string) int32 {
 	return abiMessageDeadLetter(i, reason, description)
+}
+
+func (messageImports) messageRetry(i uint32, text string, ms int64) int32 {
+	return abiMessageRetry(i, text, ms)
 }
 
 func (messageImports) messageDefer(i uint32) int32        { return abiMessageDefer(i) }

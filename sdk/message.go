@@ -2,6 +2,7 @@ package sdk
 
 import (
 	"encoding/binary"
+	"errors"
 	"time"
 
 	"parley/sdk/abi"
@@ -145,6 +146,21 @@ func (m Message) Reply(out Outgoing) error { return m.Conversation().Send(out) }
 // and description are truncated to 4,096 characters.
 func (m Message) DeadLetter(reason, description string) error {
 	return m.unit.do(func(h host) int32 { return h.messageDeadLetter(m.index, reason, description) })
+}
+
+// Retry stages failing m alone, with cause as its last error; that may be nil. The commit consumes the unit's other messages and applies all its
+// effects. m counts a failed delivery, and returns alone after the queue's backoff, or after the pause of a cause from RetryAfter. The last call of
+// Retry, Defer or DeadLetter for a message wins. In a session, dialog or job it returns abi.ErrInvalid, since later messages would overtake m.
+func (m Message) Retry(cause error) error {
+	text, pauseMS := "", int64(-1)
+	var retry *retryAfter
+	if errors.As(cause, &retry) {
+		pauseMS = max(retry.pause.Milliseconds(), 0)
+	}
+	if cause != nil {
+		text = cause.Error()
+	}
+	return m.unit.do(func(h host) int32 { return h.messageRetry(m.index, text, pauseMS) })
 }
 
 // Defer stages deferring m. The commit does that atomically with consuming the unit's other messages and applying its effects. Afterwards m can be

@@ -7,7 +7,7 @@ import (
 	"parley/sdk/abi"
 )
 
-// Unit is one unit of work: the messages of one conversation group, or one plain message.
+// Unit is one unit of work: the messages of one conversation group, one plain message, or with batch_wait several.
 //
 // A Unit is valid until its handler returns. After that (in a leftover goroutine, for example), its methods and those of its
 // messages and conversations return ErrUnitDone or zero values, so they cannot affect a later attempt. Now and Random keep

@@ -1,11 +1,13 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"log/slog"
 	"slices"
+	"time"
 
 	"parley/admin"
 	"parley/broker"
@@ -31,6 +33,9 @@ func (s *Server) checkQueues(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
+		if err := s.checkBatch(ctx, f, h.Queue, h.Top, h.BatchWait); err != nil {
+			return invalid("the handler of queue %q: %v", h.Queue, err)
+		}
 	}
 	return nil
 }
@@ -43,8 +48,20 @@ func (s *Server) checkPluginQueues(ctx context.Context, f *config.File) error {
 		if err := s.requireQueue(ctx, f, p.Queue, f.QueueNames(), "plugins", i, "queue"); err != nil {
 			return err
 		}
+		if err := s.checkBatch(ctx, f, p.Queue, *cmp.Or(p.Top, new(0)), (*time.Duration)(p.BatchWait)); err != nil {
+			return f.Refuse(err, "plugins", i, "batch_wait")
+		}
 	}
 	return nil
+}
+
+// checkBatch also covers a queue that only Redis defines.
+func (s *Server) checkBatch(ctx context.Context, f *config.File, path string, top int, wait *time.Duration) error {
+	if wait == nil {
+		return nil
+	}
+	stored, _ := s.broker.QueueSettings(ctx, broker.ParsePath(path).Entity) // it may be yet to be created; a reader checks again
+	return f.CheckBatch(path, top, wait, &stored)
 }
 
 // requireQueue rejects the key of the config file that names path, if its queue neither exists nor will be created. The error

@@ -72,7 +72,9 @@ func (s *Server) nativeHandlers() ([]host.PluginConfig, error) {
 			return nil, invalid("the handler of queue %q: %v", h.Queue, err)
 		}
 		s.onClose(func(context.Context) { runner.CloseIdle(0) })
-		all = append(all, host.PluginConfig{Name: name, Queue: h.Queue, Runner: runner, MaxReaders: h.Concurrency, MaxPostponement: h.MaxPostponement})
+		all = append(all, host.PluginConfig{
+			Name: name, Queue: h.Queue, Runner: runner, MaxReaders: h.Concurrency, MaxPostponement: h.MaxPostponement, Top: h.Top, BatchWait: h.BatchWait,
+		})
 	}
 	return all, nil
 }

@@ -80,6 +80,9 @@ type Handler struct {
 	Timeout         time.Duration // of one attempt; default 30 s
 	MaxPostponement time.Duration // default 24 h
 	Database        string        // the name of one of Config.Databases, for Message.Tx; "": none
+
+	Top       int            // the most messages of one attempt; default 1
+	BatchWait *time.Duration // as a plugin's batch_wait; nil: plain messages come one at a time
 }
 
 func (h *Handler) name() string { return cmp.Or(h.Name, h.Queue) }

@@ -197,7 +197,7 @@ const copiedByDescribe = "package deploy gives both kinds the whole entry, and r
 // keysWithoutAFeature says why no row of pluginFeatures has a key of a plugin's entry.
 var keysWithoutAFeature = map[string]string{
 	"name": "every row has it", "queue": "every row has it", "source": "a template rejects it", "push": "a template rejects it",
-	"top": copiedByDescribe, "instances": copiedByDescribe, "max_invocations": copiedByDescribe, "max_unanswered": copiedByDescribe,
+	"top": copiedByDescribe, "batch_wait": copiedByDescribe, "instances": copiedByDescribe, "max_invocations": copiedByDescribe, "max_unanswered": copiedByDescribe,
 	"args": copiedByDescribe, "env": copiedByDescribe, "trace_paths": copiedByDescribe,
 	"service_name": "TestTheSpansOfATemplatesPluginHaveItsWaitAndNoSecret has an exporter for it",
 }

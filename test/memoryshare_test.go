@@ -93,6 +93,7 @@ var habits = map[string]habit{
 	"EffectCommandEnable": {stage: once(broker.Effect{Kind: broker.EffectCommandEnable, Queue: "shared"})},
 	"EffectDeadLetter":    {keeps: runaway, stage: once(broker.Effect{Kind: broker.EffectDeadLetter, Reason: "Bad", Text: strings.Repeat("x", 4000)})},
 	"EffectDefer":         {keeps: runaway, stage: once(broker.Effect{Kind: broker.EffectDefer})},
+	"EffectRetry":         {keeps: runaway, stage: once(broker.Effect{Kind: broker.EffectRetry, Text: strings.Repeat("x", 4000), After: time.Hour})},
 	"EffectReceipt":       {notStaged: "the host puts it in the place of other effects"},
 	"EffectJobResult":     {hasJobs: true, stage: once(broker.Effect{Kind: broker.EffectJobResult, Queue: runaway, Value: largeValue[:100]})},
 	"EffectJournal":       {keeps: runaway, hasJobs: true, stage: once(waitingWith(make([]byte, 300_000)))},
@@ -122,7 +123,7 @@ func TestEveryEffectHasAHabit(t *testing.T) {
 			}
 		}
 	}
-	if len(kinds) < int(broker.EffectCancelJob) {
+	if len(kinds) < int(broker.EffectRetry) {
 		t.Fatalf("found only the kinds %v", kinds)
 	}
 	for _, kind := range kinds {

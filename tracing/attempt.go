@@ -1,6 +1,8 @@
 package tracing
 
 import (
+	"cmp"
+	"slices"
 	"sync"
 	"time"
 
@@ -24,6 +26,7 @@ type attempt struct {
 	lead      lead      // the message that identifies the attempt
 	batch     []batched // its other messages; empty unless steps are kept
 	isRetry   bool      // see host.IsRetry
+	isBatch   bool      // of plain messages
 	hasFailed bool      // one of its messages has failed before
 	load      *host.Load
 	bodySize  int
@@ -36,6 +39,7 @@ type attempt struct {
 	malformed []string   // invalid trace context values found in its messages
 	start     time.Time
 	wait      time.Duration // in the queue; the longest of its messages
+	leadWait  time.Duration // that of its lead
 	hasWait   bool
 	ended     time.Time // of the handler; zero when it never ran to an end
 	result    host.Result
@@ -75,6 +79,7 @@ type lead struct {
 type batched struct {
 	id                  string
 	number, resubmitted int64
+	wait                time.Duration     // in the queue
 	sender              trace.SpanContext // not valid without one, or without traces
 }
 
@@ -121,12 +126,13 @@ func jobEnqueued(m *broker.Message) time.Time {
 	return m.EnqueuedAt
 }
 
-// apart is a message that its unit's commit dead-letters or defers instead of consuming.
+// apart is a message that its unit's commit dead-letters, retries or defers instead of consuming.
 type apart struct {
 	id                  string
 	number              int64
-	dead                bool   // it becomes a dead letter; else it is deferred
-	reason, description string // of the dead letter
+	index               int                // in the unit
+	fate                broker.Consequence // DeadLettered or Deferred; of a retry RolledBack, until the broker has said more
+	reason, description string             // of the failure
 	sender              trace.SpanContext
 }
 
@@ -176,13 +182,16 @@ func (t *Telemetry) newAttempt(a *host.Attempt) *attempt {
 
 // noteMessages keeps what the attempt's step and its sampling need of all its messages.
 func (at *attempt) noteMessages(a *host.Attempt) {
-	at.isRetry, at.load = host.IsRetry(a.Unit), a.Load
+	at.isRetry, at.isBatch, at.load = host.IsRetry(a.Unit), a.Unit.IsBatch(), a.Load
 	first := leading(a.Unit.Messages)
 	for i := range a.Unit.Messages {
 		m := &a.Unit.Messages[i]
 		at.hasFailed = at.hasFailed || m.DeliveryCount > 0 || m.Resubmitted != 0
-		if i != first && at.t.steps != nil {
-			at.batch = append(at.batch, batched{id: m.MessageID, number: m.SequenceNumber, resubmitted: m.Resubmitted})
+		wait, _ := m.WaitUntil(a.Start)
+		if i == first {
+			at.leadWait = wait
+		} else if at.t.steps != nil {
+			at.batch = append(at.batch, batched{id: m.MessageID, number: m.SequenceNumber, resubmitted: m.Resubmitted, wait: wait})
 		}
 	}
 }
@@ -326,16 +335,34 @@ func (at *attempt) Revise(res *host.Result) {
 	at.takeResult(res)
 }
 
-// setApart records which messages a committing handler dead-letters or defers.
+// setApart records which messages a committing handler dead-letters, retries or defers.
 func (at *attempt) setApart(messages []broker.Message, effects []broker.Effect) {
 	for i := range effects {
 		e := &effects[i]
-		if e.Kind == broker.EffectDeadLetter || e.Kind == broker.EffectDefer {
-			m, dead := &messages[e.Index], e.Kind == broker.EffectDeadLetter
-			at.apart = append(at.apart, apart{m.MessageID, m.SequenceNumber, dead, e.Reason, e.Text, extract(m.Properties)})
-			if e.Index < len(at.delivered) {
-				at.delivered[e.Index].dead = dead
-			}
+		if !e.SettlesMessage() {
+			continue
+		}
+		m := &messages[e.Index]
+		one := apart{m.MessageID, m.SequenceNumber, e.Index, broker.DeadLettered, e.Reason, e.Text, extract(m.Properties)}
+		switch e.Kind {
+		case broker.EffectDefer:
+			one.fate = broker.Deferred
+		case broker.EffectRetry:
+			one.fate, one.reason, one.description = broker.RolledBack, broker.ReasonHandlerError, e.RetryText()
+		}
+		at.apart = append(slices.DeleteFunc(at.apart, func(earlier apart) bool { return earlier.index == e.Index }), one)
+	}
+}
+
+// settleApart notes what became of the messages that the commit has failed.
+func (at *attempt) settleApart() {
+	for i := range at.apart {
+		m := &at.apart[i]
+		if m.fate == broker.RolledBack {
+			m.fate = cmp.Or(at.settled.Retried, broker.RolledBack)
+		}
+		if m.fate != broker.Deferred && m.index < len(at.delivered) {
+			at.delivered[m.index].fate = m.fate
 		}
 	}
 }
@@ -343,6 +370,7 @@ func (at *attempt) setApart(messages []broker.Message, effects []broker.Effect) 
 // Settled implements host.AttemptSpan.
 func (at *attempt) Settled(s host.Settled) {
 	at.settled = s
+	at.settleApart()
 	at.sampleIfFailing()
 	if !at.traced { // so that a queued step does not retain them
 		at.result.Logs, at.result.Spans, at.result.Calls, at.result.Statements = nil, nil, nil, nil

@@ -79,8 +79,12 @@ func (at *attempt) linkList() []sdktrace.Link {
 	if len(at.links) == 0 && !at.previous.IsValid() {
 		return nil
 	}
+	most := maxLinks - 1
+	if at.isBatch { // a link is all that leads from a message's trace to its attempt
+		most = broker.MaxBatch
+	}
 	links := make([]sdktrace.Link, 0, len(at.links)+1)
-	for _, l := range at.links[:min(len(at.links), maxLinks-1)] {
+	for _, l := range at.links[:min(len(at.links), most)] {
 		links = append(links, sdktrace.Link{SpanContext: l, Attributes: []attribute.KeyValue{attr.Link.String("producer")}})
 	}
 	if at.previous.IsValid() {
@@ -224,8 +228,8 @@ func (at *attempt) addApart(s *span) {
 	}
 	for _, m := range at.apart[:min(len(at.apart), maxEvents)] {
 		e := sdktrace.Event{Name: "deferred", Time: at.end(), Attributes: []attribute.KeyValue{attr.MessageID.String(clean(m.id))}}
-		if m.dead {
-			e.Name = "dead_lettered"
+		if m.fate != broker.Deferred {
+			e.Name = outcomes[m.fate]
 			e.Attributes = append(e.Attributes, attr.ErrorType.String(clean(m.reason)), attr.Error.String(clean(m.description)))
 		}
 		s.events = append(s.events, e)

@@ -72,7 +72,7 @@ func (at *attempt) emitPointers(s *span) {
 		at.emitPointer(s, at.lead.id, at.lead.sender)
 	}
 	for _, m := range at.apart[:min(len(at.apart), maxEvents)] {
-		if m.dead && c == broker.Committed {
+		if m.fate == broker.DeadLettered && c == broker.Committed {
 			at.emitPointer(s, m.id, m.sender)
 		}
 	}

@@ -61,8 +61,8 @@ func (m *metrics) countMessages(at *attempt, span trace.SpanContext) {
 	}
 	key, committed := typeKey{queue: at.queue, plugin: at.plugin}, at.settled.Consequence == broker.Committed
 	for _, d := range at.delivered {
-		if key.kind, key.outcome = d.kind, at.outcome(); d.dead && committed {
-			key.outcome = outcomes[broker.DeadLettered]
+		if key.kind, key.outcome = d.kind, at.outcome(); d.fate != broker.Committed && committed {
+			key.outcome = outcomes[d.fate]
 		}
 		m.seriesOfType(key).add(at.start, end, span)
 	}
@@ -74,7 +74,7 @@ func (m *metrics) countMessages(at *attempt, span trace.SpanContext) {
 // delivered is a message of an attempt.
 type delivered struct {
 	kind string
-	dead bool // the attempt's commit dead-letters it
+	fate broker.Consequence // Committed, unless the attempt's commit dead-letters or retries it
 }
 
 // appendTargets appends the queue or topic of each message that effects send, and "" for one on a conversation.

@@ -66,7 +66,7 @@ func (at *attempt) isTerminalFailure() bool {
 	case broker.DeadLettered, broker.QueueTurned:
 		return true
 	case broker.Committed:
-		return at.deadLetters || at.workflowFailed()
+		return at.deadLetters || at.workflowFailed() || at.settled.Retried == broker.DeadLettered || at.settled.Retried == broker.QueueTurned
 	}
 	return at.settled.WasLast
 }

@@ -2,6 +2,7 @@ package tracing
 
 import (
 	"maps"
+	"slices"
 	"sync"
 	"time"
 
@@ -21,10 +22,17 @@ func (at *attempt) predecessor(n int) trace.SpanContext {
 		return at.flow.parent
 	case hasOneSender && !at.lead.repeats: // or else one decision would hold for every run of a timer
 		return at.lead.sender
+	case at.isBatch && slices.ContainsFunc(at.links, at.t.follows): // so that a sampled message does not lose its attempt
+		return at.links[slices.IndexFunc(at.links, at.t.follows)]
 	case n > 1 && at.t.tracer == nil:
 		return at.contextOf(1)
 	}
 	return trace.SpanContext{}
+}
+
+// follows reports whether an attempt that continues the trace of sender is sampled.
+func (t *Telemetry) follows(sender trace.SpanContext) bool {
+	return sender.IsSampled() && t.flags(sender.TraceID(), sender).IsSampled()
 }
 
 // rootFlags returns the flags of the new trace id, which inherits the decision of predecessor if that is valid.
@@ -48,7 +56,7 @@ func (at *attempt) sampleIfFailing() {
 	switch {
 	case at.final() || at.isTerminalFailure() || c == broker.Refused: // a handler cannot see that its commit was rejected
 		at.sampleFailure()
-	case c == broker.RolledBack || c == broker.Lost || c == broker.Postponed && at.hasFailed:
+	case c == broker.RolledBack || at.settled.Retried == broker.RolledBack || c == broker.Lost || c == broker.Postponed && at.hasFailed:
 		at.sampleRetry(&at.t.retryLimit)
 	case at.hasFailed && c != broker.Released:
 		at.sampleRetry(&at.t.endingLimit)

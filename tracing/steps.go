@@ -110,7 +110,7 @@ func (at *attempt) step() broker.Step {
 	s := broker.Step{
 		Kind: broker.StepAttempt, At: at.end(), Queue: at.queue, MessageID: m.id, Number: m.number, Attempt: at.number,
 		Outcome: at.outcome(), Reason: at.errorType(), Text: clean(cut(at.description(), broker.MaxAttemptText)), Plugin: at.plugin, Reader: at.reader,
-		Hops: m.hops, Resubmitted: m.resubmitted, MessageType: m.kind, Conversation: m.conversation, ErrorCode: m.errorCode, Waited: at.wait,
+		Hops: m.hops, Resubmitted: m.resubmitted, MessageType: m.kind, Conversation: m.conversation, ErrorCode: m.errorCode, Waited: at.leadWait,
 	}
 	if s.WorkflowStep = at.result.Workflow.Summary(); at.result.Settlement.Ran != nil {
 		s.WorkflowStep = at.result.Settlement.Ran.Step
@@ -125,10 +125,12 @@ func (at *attempt) step() broker.Step {
 		s.TraceID, s.SpanID = at.context.TraceID().String(), at.context.SpanID().String()
 	}
 	s.Origin, s.Sender = namesOf(m.sender)
-	s.Loading, s.SinceLoad = at.load.Within(at.wait, at.start)
+	s.Loading, s.SinceLoad = at.load.Within(at.leadWait, at.start)
 	for _, other := range at.batch {
 		origin, sender := namesOf(other.sender)
-		s.Batch = append(s.Batch, broker.BatchedMessage{MessageID: other.id, Number: other.number, Resubmitted: other.resubmitted, Origin: origin, Sender: sender})
+		s.Batch = append(s.Batch, broker.BatchedMessage{
+			MessageID: other.id, Number: other.number, Resubmitted: other.resubmitted, Origin: origin, Sender: sender, Waited: other.wait,
+		})
 	}
 	if at.settled.Consequence == broker.Deferred {
 		s.Outcome = outcomeDeferred
@@ -158,8 +160,8 @@ func (at *attempt) addOwnOutcomes(s *broker.Step) {
 		switch {
 		case i < 0:
 			return outcome, reason, text
-		case at.apart[i].dead:
-			return outcomes[broker.DeadLettered], cmp.Or(at.apart[i].reason, broker.OutcomeDeadLettered), clean(cut(at.apart[i].description, broker.MaxAttemptText))
+		case at.apart[i].fate != broker.Deferred:
+			return outcomes[at.apart[i].fate], cmp.Or(at.apart[i].reason, broker.OutcomeDeadLettered), clean(cut(at.apart[i].description, broker.MaxAttemptText))
 		}
 		return outcomeDeferred, "", ""
 	}
@@ -205,13 +207,14 @@ func (t *Telemetry) Failed(a *host.Attempt, s *broker.Settlement, settled host.S
 	at.noteMessages(a)
 	if s.Verdict == broker.VerdictCommit {
 		at.setApart(a.Unit.Messages, s.Effects)
+		at.settleApart()
 	}
 	at.result.Settlement = *s
 	at.result.Settlement.Effects, at.result.Settlement.Unit = nil, nil
 	t.queue(at)
 }
 
-// Recovered is Failed for a commit that ends a retry, or dead-letters or defers a message. The host calls it if its Failures has it.
+// Recovered is Failed for a commit that ends a retry, or dead-letters, retries or defers a message. The host calls it if its Failures has it.
 func (t *Telemetry) Recovered(a *host.Attempt, s *broker.Settlement, settled host.Settled) {
 	t.Failed(a, s, settled)
 }

@@ -62,7 +62,7 @@ func (u *untraced) Traceparent() string {
 // Ran implements host.AttemptSpan.
 func (u *untraced) Ran(res *host.Result) {
 	switch s := &res.Settlement; {
-	case u.whole != nil || res.Workflow != nil || s.Verdict != broker.VerdictCommit || u.t.traces && len(s.Effects) > 0 || deadLetters(s) || broker.Defers(s) || countsOnCommit(res):
+	case u.whole != nil || res.Workflow != nil || s.Verdict != broker.VerdictCommit || u.t.traces && len(s.Effects) > 0 || broker.FailsMessage(s) || broker.Defers(s) || countsOnCommit(res):
 		u.attempt().Ran(res)
 	case u.t.metrics != nil:
 		u.ended, u.fuel, u.targets = time.Now(), res.Fuel, appendTargets(u.targets, s.Effects)

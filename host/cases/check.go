@@ -110,10 +110,8 @@ func oneUnit(all []Message) error {
 		switch {
 		case m.SessionID != "" && m.ConversationHandle != "":
 			return errors.New("a message belongs to a session or to a conversation, not to both")
-		case i > 0 && m.SessionID == "" && m.ConversationHandle == "":
-			return errors.New("a plain message is a unit of work of its own: make it a step, or give all a session_id or conversation_handle")
 		case m.group() != before.group():
-			return errors.New("the messages of a step must share one session or conversation group: split the step")
+			return errors.New("the messages of a step must all be plain, or share one session or conversation group: split the step")
 		}
 	}
 	return nil

@@ -12,23 +12,24 @@ import (
 // Effect is one effect that a handler staged, named after the ABI function that stages it. Its other keys match those
 // of messages where they apply.
 type Effect struct {
-	Effect              string          `yaml:"effect"`
-	Queue               string          `yaml:"queue,omitempty"`
-	ConversationHandle  string          `yaml:"conversation_handle,omitempty"`
-	ConversationGroupID string          `yaml:"conversation_group_id,omitempty"` // of dialog_move, and of dialog_begin
-	Service             string          `yaml:"service,omitempty"`               // for dialog_begin: the initiating service
-	FarService          string          `yaml:"far_service,omitempty"`           // for dialog_begin: the target service
-	Contract            string          `yaml:"contract,omitempty"`
-	Lifetime            Lifetime        `yaml:"lifetime,omitempty"`
-	After               config.Duration `yaml:"after,omitempty"` // of timer_after
-	Cron                string          `yaml:"cron,omitempty"`
-	TimeZone            string          `yaml:"time_zone,omitempty"`
-	ErrorCode           int             `yaml:"error_code,omitempty"`  // of dialog_end_error and conversation_end
-	Description         string          `yaml:"description,omitempty"` // of the error, or of the dead letter
-	Message             *int            `yaml:"message,omitempty"`     // for message_dead_letter and message_defer: index in the unit, from 0
-	Reason              string          `yaml:"reason,omitempty"`      // of message_dead_letter
-	Epoch               int             `yaml:"epoch,omitempty"`       // of queue_enable
-	Signal              string          `yaml:"signal,omitempty"`      // of job_signal: its name. message_id is the job's id
+	Effect              string           `yaml:"effect"`
+	Queue               string           `yaml:"queue,omitempty"`
+	ConversationHandle  string           `yaml:"conversation_handle,omitempty"`
+	ConversationGroupID string           `yaml:"conversation_group_id,omitempty"` // of dialog_move, and of dialog_begin
+	Service             string           `yaml:"service,omitempty"`               // for dialog_begin: the initiating service
+	FarService          string           `yaml:"far_service,omitempty"`           // for dialog_begin: the target service
+	Contract            string           `yaml:"contract,omitempty"`
+	Lifetime            Lifetime         `yaml:"lifetime,omitempty"`
+	After               config.Duration  `yaml:"after,omitempty"` // of timer_after
+	Cron                string           `yaml:"cron,omitempty"`
+	TimeZone            string           `yaml:"time_zone,omitempty"`
+	ErrorCode           int              `yaml:"error_code,omitempty"`  // of dialog_end_error and conversation_end
+	Description         string           `yaml:"description,omitempty"` // of the error, the dead letter or the retry
+	Message             *int             `yaml:"message,omitempty"`     // for message_dead_letter, message_retry and message_defer: index in the unit, from 0
+	Reason              string           `yaml:"reason,omitempty"`      // of message_dead_letter
+	RetryAfter          *config.Duration `yaml:"retry_after,omitempty"` // of message_retry: the pause that the handler asked for
+	Epoch               int              `yaml:"epoch,omitempty"`       // of queue_enable
+	Signal              string           `yaml:"signal,omitempty"`      // of job_signal: its name. message_id is the job's id
 	Content             `yaml:",inline"`
 	TimeToLive          config.Duration `yaml:"time_to_live,omitempty"`
 	Delay               config.Duration `yaml:"delay,omitempty"`
@@ -70,7 +71,7 @@ var functions = map[broker.EffectKind]string{
 	broker.EffectPutState: "state_put", broker.EffectDeleteState: "state_delete",
 	broker.EffectCommandEnd: "conversation_end", broker.EffectCommandEnable: "queue_enable",
 	broker.EffectDeadLetter: "message_dead_letter", broker.EffectDefer: "message_defer", broker.EffectJobResult: "job_result",
-	broker.EffectSignal: "job_signal", broker.EffectCancelJob: "job_cancel",
+	broker.EffectSignal: "job_signal", broker.EffectCancelJob: "job_cancel", broker.EffectRetry: "message_retry",
 }
 
 // Names of ABI functions whose effect shares its kind with another function's.
@@ -106,8 +107,14 @@ func effectOf(e *broker.Effect) Effect {
 		Reason: e.Reason, Epoch: int(e.Epoch), TimeToLive: config.Duration(e.Message.TTL), Delay: config.Duration(e.Message.Delay),
 		Priority: e.Message.Priority,
 	}
-	if e.Kind == broker.EffectDeadLetter || e.Kind == broker.EffectDefer {
+	if e.SettlesMessage() {
 		out.Message = &e.Index
+	}
+	if e.Kind == broker.EffectRetry {
+		out.After = 0
+		if e.After >= 0 {
+			out.RetryAfter = new(config.Duration(e.After))
+		}
 	}
 	if e.Kind == broker.EffectEnd {
 		out.Reason = "" // only the automatic END has a reason, and a case cannot tell it from the handler's own END

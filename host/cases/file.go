@@ -58,7 +58,7 @@ type Case struct {
 // it waits.
 type Step struct {
 	After    config.Duration   `yaml:"after,omitempty"`    // how far the clock advances before the step
-	Messages []Message         `yaml:"messages,omitempty"` // all of one session or conversation group, or one plain message
+	Messages []Message         `yaml:"messages,omitempty"` // all of one session or conversation group, or plain ones as batch_wait joins them
 	Timer    string            `yaml:"timer,omitempty"`    // conversation whose timer fires now; the clock moves to when it is due
 	Signal   *Signal           `yaml:"signal,omitempty"`   // for the workflow
 	Reply    *Reply            `yaml:"reply,omitempty"`    // on a dialog of the workflow

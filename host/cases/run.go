@@ -214,6 +214,9 @@ func (w *world) invocation() *host.Invocation {
 
 // settle commits what an attempt staged, and returns its result.
 func (w *world) settle(res *host.Result) Want {
+	if res.Settlement.Unit != nil {
+		broker.SpareBatch(&res.Settlement)
+	}
 	if res.Settlement.Verdict == broker.VerdictCommit && !late(&res.Settlement) {
 		w.commit(res.Settlement)
 	}

@@ -92,6 +92,7 @@ func (c *checker) plugins() {
 		owner[p.Queue] = p.Name
 		c.between(p.MaxReaders, 0, host.MaxReadersLimit, "plugins", i, "max_queue_readers")
 		c.atLeast(p.Top, 1, "plugins", i, "top")
+		c.refuse(c.f.CheckBatch(p.Queue, orZero(p.Top), (*time.Duration)(p.BatchWait), nil), "plugins", i, "batch_wait")
 		c.atLeast(p.MaxInvocations, 1, "plugins", i, "max_invocations")
 		c.oneOf(p.Instances, []string{"pooled", "warm", "per_attempt"}, "plugins", i, "instances")
 		for j, k := range p.Capabilities {

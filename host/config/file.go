@@ -202,6 +202,7 @@ type Plugin struct {
 	Queue          string            `yaml:"queue"`
 	MaxReaders     *int              `yaml:"max_queue_readers" ifblank:"the default number of workers runs"` // the host's default when nil
 	Top            *int              `yaml:"top"`                                                            // the host's default when nil
+	BatchWait      *Duration         `yaml:"batch_wait" ifblank:"plain messages come one at a time"`         // nil: they are not joined
 	Instances      string            `yaml:"instances"`                                                      // pooled (the default), warm or per_attempt
 	MaxInvocations *int              `yaml:"max_invocations"`                                                // no limit when nil
 	Limits         Limits            `yaml:"limits" ifblank:"the defaults apply"`

@@ -195,6 +195,7 @@ func (c *checker) push(i int) {
 		stated bool
 	}{
 		{"source", p.Source != ""},
+		{"batch_wait", p.BatchWait != nil},
 		{"top", orZero(p.Top) > 1},
 		{"instances", p.Instances != ""},
 		{"max_invocations", p.MaxInvocations != nil},

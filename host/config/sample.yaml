@@ -236,7 +236,8 @@ plugins:
     source: ./plugins/inventory    # A folder, a .wasm file or oci://HOST/REPOSITORY:TAG. Without it or push, the plugin waits for its first deploy. Default: none.
     queue: inventory               # Required. A queue, or QUEUE/$DeadLetterQueue for its dead letters. Each can have one plugin.
     max_queue_readers: 4           # Concurrent attempts across all hosts; 0 pauses the plugin. Default: 4.
-    top: 1                         # Batch size: most messages of one group in a unit of work. Default: 1.
+    top: 100                       # Batch size: most messages of one group, or of one batch, in a unit of work. Default: 1.
+    batch_wait: 50ms               # Joins plain messages into batches. The longest that one waits for others. Default: no batches.
     instances: pooled              # pooled: reuse an instance while its attempts commit. warm: also after an error, so that its libraries do not start again. per_attempt: never reuse. Default: pooled.
     max_invocations: 100000        # Replace an instance after this many attempts. Default: never.
     limits:

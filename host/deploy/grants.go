@@ -145,7 +145,7 @@ func Activation(p *config.Plugin, r host.Runner) host.PluginConfig {
 	c := host.PluginConfig{
 		Name: p.Name, Queue: p.Queue, Runner: r, MaxReaders: orZero(p.MaxReaders), Top: orZero(p.Top),
 		MaxPostponement: time.Duration(orZero(p.MaxPostponement)), MaxUnanswered: orZero(p.MaxUnanswered), FailWhenUnavailable: p.OnUnavailable == "fail",
-		TracePaths: bool(p.TracePaths),
+		TracePaths: bool(p.TracePaths), BatchWait: (*time.Duration)(p.BatchWait),
 	}
 	if p.MaxReaders != nil && *p.MaxReaders == 0 {
 		c.MaxReaders = host.NoReaders

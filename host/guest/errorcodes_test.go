@@ -102,6 +102,9 @@ var errorCodes = []struct {
 	{onDialog, "message_dead_letter", []uint64{1<<32 - 1, atName, 4, atName, 4}, abi.ErrIndex},
 	{onDialog, "message_dead_letter", []uint64{2, memorySize, 1, atName, 4}, abi.ErrFault}, // it wins
 	{onDialog, "message_defer", []uint64{0}, abi.ErrInvalid},
+	{onDialog, "message_retry", []uint64{0, atName, 4, 0}, abi.ErrInvalid},
+	{onPlain, "message_retry", []uint64{1, atName, 4, 0}, abi.ErrIndex},
+	{onPlain, "message_retry", []uint64{0, atName, 4, 1<<64 - 2}, abi.ErrInvalid},
 	{onPlain, "message_defer", []uint64{1}, abi.ErrIndex},
 	{onPlain, "message_defer", []uint64{uint64(abi.FirstSeen)}, abi.ErrIndex},
 	{onDialog, "queue_send", []uint64{atName, 4, atBad, 2, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0}, abi.ErrInvalid},

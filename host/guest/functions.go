@@ -45,6 +45,7 @@ var functions = map[string]function{
 	"dead_letter":         deadLetter,
 	"message_dead_letter": messageDeadLetter,
 	"message_defer":       messageDefer,
+	"message_retry":       messageRetry,
 	"retry_after":         retryAfter,
 	"fail":                fail,
 	"log":                 logLine,

@@ -51,7 +51,27 @@ func messageDefer(in *instance, _ api.Memory, stack []uint64) int64 {
 	return in.single(index, broker.Effect{Kind: broker.EffectDefer, Index: int(index)})
 }
 
-// single stages a dead-letter or defer for one message of the unit, replacing any earlier one.
+// messageRetry stages failing one message of the unit alone.
+func messageRetry(in *instance, mem api.Memory, stack []uint64) int64 {
+	a := args{in: in, mem: mem, rest: stack}
+	index := a.u32()
+	e := broker.Effect{Kind: broker.EffectRetry, Index: int(index), Text: a.text(), After: -1}
+	if int64(a.rest[0]) != -1 {
+		e.After = a.span()
+	}
+	if uint64(index) >= uint64(len(in.messages())) {
+		a.refuse(abi.ErrIndex)
+	}
+	if a.err != 0 {
+		return int64(a.err)
+	}
+	if err := broker.CheckRetry(&in.messages()[index]); err != nil {
+		return in.refuse(err)
+	}
+	return in.single(index, e)
+}
+
+// single stages a dead-letter, retry or defer for one message of the unit, replacing any earlier one.
 func (in *instance) single(index uint32, e broker.Effect) int64 {
 	if i, again := in.singles[index]; again {
 		return in.restage(i, e)

@@ -35,7 +35,7 @@ var stepOnly = map[string]string{
 	"dialog_begin": "a dialog call", "dialog_send": "a dialog call", "dialog_end": "a dialog call", "dialog_end_error": "a dialog call",
 	"dialog_move": "a dialog call", "timer_after": "a dialog call", "timer_cron": "a dialog call", "timer_cancel": "a dialog call",
 	"conversation_end": "a dialog call", "queue_enable": "a change of a queue", "message_dead_letter": "a dead letter", "message_defer": "a deferral",
-	"job_signal": "a signal to a job", "job_cancel": "a cancel of a job",
+	"job_signal": "a signal to a job", "job_cancel": "a cancel of a job", "message_retry": "a retry",
 }
 
 // insideStep wraps a function that has the named effect.

@@ -32,7 +32,7 @@ func TestNothingActsWithoutAUnit(t *testing.T) {
 		want := []string{
 			"dialog_begin", "dialog_send", "dialog_end", "dialog_end_error", "dialog_move", "dialog_retained", "timer_after", "timer_cron",
 			"timer_cancel", "state_get", "state_put", "state_delete", "queue_send", "topic_publish", "send_property", "send_field",
-			"queue_peek", "conversation_end", "queue_enable", "dead_letter", "message_dead_letter", "message_defer", "retry_after",
+			"queue_peek", "conversation_end", "queue_enable", "dead_letter", "message_dead_letter", "message_defer", "message_retry", "retry_after",
 			"http_start", "http_wait", "http_read", "http_close", "message_key", "postpone", "sql_database", "sql_run", "sql_read",
 			"job_result", "job_progress", "job_output", "job_signal", "job_cancel", "workflow_next", "workflow_do",
 		}

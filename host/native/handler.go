@@ -21,6 +21,12 @@ type HandlerFunc func(ctx context.Context, m *Message) error
 // Handle implements Handler.
 func (f HandlerFunc) Handle(ctx context.Context, m *Message) error { return f(ctx, m) }
 
+// BatchFunc is a Handler that gets all messages of a unit in one call. Any other Handler is called for each in turn, in one transaction.
+type BatchFunc func(ctx context.Context, batch []*Message) error
+
+// Handle implements Handler, with a batch of one.
+func (f BatchFunc) Handle(ctx context.Context, m *Message) error { return f(ctx, []*Message{m}) }
+
 // Errors of the methods that stage effects. All others come from package broker, such as broker.ErrUnknownEntity.
 var (
 	// ErrAttemptDone is returned after the handler has returned or was abandoned.

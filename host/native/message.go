@@ -2,6 +2,7 @@ package native
 
 import (
 	"bytes"
+	"errors"
 	"log/slog"
 	"maps"
 	"strings"
@@ -70,7 +71,24 @@ func (m *Message) DeadLetter(reason, description string) error {
 	return m.attempt.stage(&broker.Effect{Kind: broker.EffectDeadLetter, Index: m.index, Reason: truncate(reason), Text: truncate(description)})
 }
 
-// Defer stages deferring m, after which it can be received only by its sequence number. A dialog message cannot be deferred. The last call of Defer or
+// Retry has the commit fail m alone, with cause as its last error; that may be nil. The other messages of the batch are consumed, and all staged
+// effects and SQL commit. m counts a failed delivery, and returns alone after the queue's backoff, or after the pause of a cause from [RetryAfter].
+// In a session, dialog or job it returns broker.ErrInvalid, since later messages would overtake m.
+func (m *Message) Retry(cause error) error {
+	if err := broker.CheckRetry(&m.Message); err != nil {
+		return err
+	}
+	e := broker.Effect{Kind: broker.EffectRetry, Index: m.index, After: -1}
+	if cause != nil {
+		e.Text = truncate(cause.Error())
+	}
+	if retry, ok := errors.AsType[*retryAfter](cause); ok {
+		e.After = retry.pause
+	}
+	return m.attempt.stage(&e)
+}
+
+// Defer stages deferring m, after which it can be received only by its sequence number. A dialog message cannot be deferred. The last call of Defer, Retry or
 // DeadLetter wins.
 func (m *Message) Defer() error {
 	return m.attempt.stage(&broker.Effect{Kind: broker.EffectDefer, Index: m.index})

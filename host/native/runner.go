@@ -53,7 +53,9 @@ var (
 
 // New returns a Runner for h.
 func New(h Handler, o Options) (*Runner, error) {
-	if f, isFunc := h.(HandlerFunc); h == nil || isFunc && f == nil {
+	f, isFunc := h.(HandlerFunc)
+	batch, isBatch := h.(BatchFunc)
+	if h == nil || isFunc && f == nil || isBatch && batch == nil {
 		return nil, errors.New("the handler is nil")
 	}
 	if o.Timeout < 0 || o.Effects < 0 || o.EffectBytes < 0 {
@@ -81,7 +83,7 @@ func (r *Runner) Close(context.Context) error {
 	return nil
 }
 
-// Run implements host.Runner. If the unit has several messages, the handler is called for each in turn, in one transaction.
+// Run implements host.Runner. If the unit has several messages, a handler other than a BatchFunc is called for each in turn, in one transaction.
 func (r *Runner) Run(ctx context.Context, inv *host.Invocation) (res host.Result) {
 	res.Settlement = broker.Settlement{Unit: inv.Unit, Verdict: broker.VerdictRelease}
 	if ctx.Err() != nil {

@@ -71,6 +71,16 @@ func (w *worker) run(h Handler) {
 }
 
 func handleAll(h Handler, a *attempt) error {
+	if f, takesAll := h.(BatchFunc); takesAll {
+		batch := make([]*Message, len(a.messages))
+		for i := range batch {
+			batch[i] = &a.messages[i]
+		}
+		if err := f(a.ctx, batch); err != nil {
+			return classify(err)
+		}
+		return nil
+	}
 	for i := range a.messages {
 		if err := h.Handle(a.ctx, &a.messages[i]); err != nil {
 			return classify(err) // classify on the worker, because the methods of the handler's error can panic too

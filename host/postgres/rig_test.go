@@ -38,6 +38,8 @@ type rig struct {
 	db    *Database
 	inbox *Inbox
 	queue string // that receive takes from
+
+	takesBatches bool // receive joins plain messages
 }
 
 func newRig(t *testing.T, adjust ...func(*Options, pgtest.Database)) *rig {
@@ -127,7 +129,7 @@ func (r *rig) receive(top int) *delivery {
 		if err != nil { // Redis may be restarting
 			return false
 		}
-		reply := must(reader.Turn(r.Context(), broker.TurnRequest{Free: []int{0}, Empty: 1, Top: top}))
+		reply := must(reader.Turn(r.Context(), broker.TurnRequest{Free: []int{0}, Empty: 1, Top: top, Batch: r.takesBatches}))
 		if len(reply.Units) == 0 {
 			r.check(reader.Close(r.Context()))
 			return false

@@ -51,6 +51,10 @@ type fate struct {
 	Forwarded   int64  `json:"forwarded,omitempty"` // forwardedAt of the message
 }
 
+// retried is the fate that takes a message's key out of the inbox again. parley.claim runs a message with a fate if it was forwarded
+// since, and here every copy was. So the hosts of earlier releases run it too.
+var retried = fate{Forwarded: -1}
+
 func newTransaction(in *Inbox, pooled *pgxpool.Conn, inv *host.Invocation) *transaction {
 	tx := &transaction{inbox: in, pooled: pooled, source: sessionOf(pooled.Conn()).source, path: inv.Queue, queue: broker.ParsePath(inv.Queue).Entity, unit: inv.Unit}
 	tx.statements.meter, _ = inv.Trace.(statementMeter)
@@ -113,7 +117,7 @@ func (tx *transaction) Handled(res *host.Result) {
 		postpone(s, "database "+tx.inbox.db.opt.Name+": a table has changed under a cached plan")
 	case s.Verdict == broker.VerdictCommit:
 		for i := range s.Effects {
-			if e := &s.Effects[i]; settlesMessage(e) {
+			if e := &s.Effects[i]; e.SettlesMessage() {
 				e.Index = tx.fresh[e.Index]
 			}
 		}
@@ -121,10 +125,6 @@ func (tx *transaction) Handled(res *host.Result) {
 	case s.Verdict == broker.VerdictRollback && tx.outage != nil && tx.fatal == nil && s.FailReason != broker.ReasonDeadlineExceeded:
 		postpone(s, "database "+tx.inbox.db.opt.Name+": "+oneLine(tx.outage))
 	}
-}
-
-func settlesMessage(e *broker.Effect) bool {
-	return e.Kind == broker.EffectDeadLetter || e.Kind == broker.EffectDefer
 }
 
 // whyNoCommit catches a handler that ignored an error. The caller holds mu.
@@ -206,7 +206,10 @@ func withVersion(unit *broker.Unit, ran *broker.Ran) *broker.Unit {
 func (tx *transaction) fates(effects []broker.Effect) any {
 	fates := map[string]fate{}
 	for i := range effects {
-		if e := &effects[i]; settlesMessage(e) && slices.Contains(tx.fresh, e.Index) {
+		switch e := &effects[i]; {
+		case e.Kind == broker.EffectRetry:
+			fates[keyText(tx.keys[e.Index])] = retried
+		case e.SettlesMessage() && slices.Contains(tx.fresh, e.Index):
 			fates[keyText(tx.keys[e.Index])] = fate{
 				Deferred: e.Kind == broker.EffectDefer, Reason: []byte(e.Reason), Description: []byte(e.Text), Forwarded: forwardedAt(&tx.unit.Messages[e.Index]),
 			}

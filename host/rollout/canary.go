@@ -115,10 +115,10 @@ func (c *Canary) Run(ctx context.Context, inv *host.Invocation) host.Result {
 // Tries reports whether the version on trial has that digest.
 func (c *Canary) Tries(digest string) bool { return digest == c.share.Digest }
 
-// failed reports whether a handler failed, was postponed, or dead-lettered messages. Both versions are evaluated alike, so an outage that hits both aborts
-// nothing.
+// failed reports whether a handler failed, was postponed, or dead-lettered or retried messages. Both versions are evaluated alike, so an outage that
+// hits both aborts nothing.
 func failed(s *broker.Settlement) bool {
-	return s.Verdict == broker.VerdictRollback || s.Verdict == broker.VerdictPostpone || broker.Buries(s)
+	return s.Verdict == broker.VerdictRollback || s.Verdict == broker.VerdictPostpone || broker.FailsMessage(s)
 }
 
 // onTrial counts an attempt of the canary and limits its result: either it commits, or the current version gets the unit.
@@ -156,11 +156,13 @@ func (c *Canary) onTrial(res host.Result, u *broker.Unit) host.Result {
 	return res
 }
 
-// deadLetterText is the reason and description of the first dead letter of s.
+// deadLetterText is the reason and description of the first dead letter of s, or else the error of its first retry.
 func deadLetterText(s *broker.Settlement) string {
 	reason, description := s.Reason, s.Description
 	if i := slices.IndexFunc(s.Effects, func(e broker.Effect) bool { return e.Kind == broker.EffectDeadLetter }); i >= 0 {
 		reason, description = s.Effects[i].Reason, s.Effects[i].Text
+	} else if i := slices.IndexFunc(s.Effects, func(e broker.Effect) bool { return e.Kind == broker.EffectRetry }); i >= 0 {
+		return s.Effects[i].RetryText()
 	}
 	return strings.TrimSuffix(cmp.Or(reason, broker.OutcomeDeadLettered)+": "+description, ": ")
 }

@@ -47,15 +47,18 @@ func (b *failureBudget) admits(now time.Time, isFirstOrLast bool) bool {
 	return b.spent < failureBurst/2 || isFirstOrLast && b.spent < failureBurst
 }
 
-// keepFailures keeps the failure of an attempt. Of a commit it keeps one for each message that it dead-letters, because the others have not failed.
+// keepFailures keeps the failure of an attempt. Of a commit it keeps one for each message that it dead-letters or retries, because the others have not failed.
 func (p *plugin) keepFailures(inv *host.Invocation, res *host.Result) {
 	switch s := &res.Settlement; s.Verdict {
 	case broker.VerdictDeadLetter:
 		p.failed(inv, res, cmp.Or(s.Reason, broker.OutcomeDeadLettered), s.Description)
 	case broker.VerdictCommit:
 		for i := range s.Effects {
-			if e := &s.Effects[i]; e.Kind == broker.EffectDeadLetter {
+			switch e := &s.Effects[i]; e.Kind {
+			case broker.EffectDeadLetter:
 				p.failedOn(inv.Unit.Messages[e.Index:e.Index+1], inv, res, cmp.Or(e.Reason, broker.OutcomeDeadLettered), e.Text)
+			case broker.EffectRetry:
+				p.failedOn(inv.Unit.Messages[e.Index:e.Index+1], inv, res, broker.ReasonHandlerError, e.RetryText())
 			}
 		}
 	default:

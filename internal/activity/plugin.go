@@ -113,7 +113,7 @@ func (p *plugin) Ended(inv *host.Invocation, res *host.Result) {
 		}
 		return
 	}
-	failed := s.Verdict == broker.VerdictRollback || broker.Buries(s)
+	failed := s.Verdict == broker.VerdictRollback || broker.FailsMessage(s)
 	u := &res.Usage
 	used := Peaks{
 		limitTime: int64(res.Elapsed), limitMemory: u.Memory, limitFuel: int64(res.Fuel), limitHostCalls: int64(u.HostCalls),
@@ -195,7 +195,7 @@ func (s *Stats) called(c *host.HTTPCall) {
 
 // Refused implements host.Recorder.
 func (p *plugin) Refused(inv *host.Invocation, res *host.Result, why error) {
-	if !broker.Buries(&res.Settlement) { // else Ended has counted it
+	if !broker.FailsMessage(&res.Settlement) { // else Ended has counted it
 		p.lock()
 		messageType, _ := p.paceOf(inv.Unit)
 		tallyIn(&p.pending.tallies, inv.Digest).Failed++

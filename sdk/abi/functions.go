@@ -47,6 +47,7 @@ var Functions = [...]Function{
 	{"dead_letter", "reason:i32 reason_len:i32 description:i32 description_len:i32", "i32"},
 	{"message_dead_letter", "index:i32 reason:i32 reason_len:i32 description:i32 description_len:i32", "i32"},
 	{"message_defer", "index:i32", "i32"},
+	{"message_retry", "index:i32 text:i32 text_len:i32 pause_ms:i64", "i32"},
 	{"retry_after", "pause_ms:i64", "i32"},
 	{"fail", "text:i32 text_len:i32", "i32"},
 

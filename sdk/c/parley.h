@@ -312,6 +312,7 @@ int32_t PARLEY_HOST(queue_enable)(const void *queue, uint32_t queue_len, int64_t
 int32_t PARLEY_HOST(dead_letter)(const void *reason, uint32_t reason_len, const void *description, uint32_t description_len);
 int32_t PARLEY_HOST(message_dead_letter)(uint32_t index, const void *reason, uint32_t reason_len, const void *description, uint32_t description_len);
 int32_t PARLEY_HOST(message_defer)(uint32_t index);
+int32_t PARLEY_HOST(message_retry)(uint32_t index, const void *text, uint32_t text_len, int64_t pause_ms);
 int32_t PARLEY_HOST(retry_after)(int64_t pause_ms);
 int32_t PARLEY_HOST(fail)(const void *text, uint32_t text_len);
 int32_t PARLEY_HOST(log)(int32_t level, const void *text, uint32_t text_len);
@@ -565,11 +566,19 @@ PARLEY_CHECKED int32_t parley_message_dead_letter(uint32_t index, parley_bytes r
 }
 
 // Sets a message of the unit aside, to be received by its sequence number only. As `message_dead_letter` it stages: it happens
-// when `parley_handle` returns 0, while the unit's other messages are consumed. Of these two functions the last call for a
-// message counts. The number is number 1 of `message_number`.
+// when `parley_handle` returns 0, while the unit's other messages are consumed. Of these functions the last call for a message
+// counts. The number is number 1 of `message_number`.
 // index: which message of the unit
 PARLEY_CHECKED int32_t parley_message_defer(uint32_t index) {
 	return parley_v1_message_defer(index);
+}
+
+// Stages a failure of one message, as `message_dead_letter` stages its dead letter.
+// index: which message of the unit
+// text: its last error
+// pause_ms: as for `retry_after`; −1 is the queue's backoff
+PARLEY_CHECKED int32_t parley_message_retry(uint32_t index, parley_bytes text, int64_t pause_ms) {
+	return parley_v1_message_retry(index, text.at, text.len, pause_ms);
 }
 
 // How long to wait before the next attempt, for when the attempt rolls back, instead of the queue's backoff. It is capped at one

@@ -221,6 +221,11 @@ declare module "parley" {
     reply(body?: Body, options?: MessageOptions): void;
     /** Dead-letters this message when the unit commits. The other messages are consumed, and the unit's effects happen. */
     deadLetter(reason: string, description?: string): void;
+    /**
+     * Fails this message alone when the unit commits. The other messages are consumed, and the unit's effects happen. It counts a failed
+     * delivery, and returns after `delay` milliseconds or the queue's backoff. It throws in a session, dialog or job.
+     */
+    retry(error?: unknown, delay?: number): void;
     /** Defers this plain message when the unit commits. It can then be received only by its sequence number. */
     defer(): void;
   }
@@ -326,7 +331,7 @@ declare module "parley" {
   /** A secret, which plugin.yaml requests with the capability secret:NAME. It can be read at the top level of a module. */
   export function secret(name: string): string;
 
-  /** Throw it to dead-letter all messages of the unit and drop its effects. */
+  /** Throw it to dead-letter all messages of the unit and drop its effects. A batch of plain messages is retried one by one first. */
   export class DeadLetter extends Error {
     constructor(reason: string, description?: string);
     readonly reason: string;

@@ -318,6 +318,7 @@ const host = struct {
     extern "parley_v1" fn dead_letter([*]const u8, usize, [*]const u8, usize) i32;
     extern "parley_v1" fn message_dead_letter(u32, [*]const u8, usize, [*]const u8, usize) i32;
     extern "parley_v1" fn message_defer(u32) i32;
+    extern "parley_v1" fn message_retry(u32, [*]const u8, usize, i64) i32;
     extern "parley_v1" fn retry_after(i64) i32;
     extern "parley_v1" fn fail([*]const u8, usize) i32;
     extern "parley_v1" fn log(i32, [*]const u8, usize) i32;
@@ -600,11 +601,19 @@ pub fn messageDeadLetter(index: usize, reason: []const u8, description: []const 
 }
 
 /// Sets a message of the unit aside, to be received by its sequence number only. As `message_dead_letter` it stages: it happens
-/// when `parley_handle` returns 0, while the unit's other messages are consumed. Of these two functions the last call for a
-/// message counts. The number is number 1 of `message_number`.
+/// when `parley_handle` returns 0, while the unit's other messages are consumed. Of these functions the last call for a message
+/// counts. The number is number 1 of `message_number`.
 /// index: which message of the unit
 pub fn messageDefer(index: usize) Error!void {
     _ = try check(host.message_defer(@intCast(index)));
+}
+
+/// Stages a failure of one message, as `message_dead_letter` stages its dead letter.
+/// index: which message of the unit
+/// text: its last error
+/// pause_ms: as for `retry_after`; −1 is the queue's backoff
+pub fn messageRetry(index: usize, text: []const u8, pause_ms: i64) Error!void {
+    _ = try check(host.message_retry(@intCast(index), at(text), text.len, pause_ms));
 }
 
 /// How long to wait before the next attempt, for when the attempt rolls back, instead of the queue's backoff. It is capped at one

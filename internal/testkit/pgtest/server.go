@@ -14,6 +14,7 @@ import (
 	"sync/atomic"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/jackc/pgx/v5"
 
@@ -114,6 +115,17 @@ func (s *Server) Kill(t testing.TB) {
 		}
 		return true
 	})
+}
+
+// CPU returns the CPU time of the server's live processes. It needs Linux.
+func (s *Server) CPU() (used time.Duration) {
+	for _, p := range append(childrenOf(s.process.cmd.Process.Pid), s.process.cmd.Process) {
+		stat, _ := os.ReadFile(fmt.Sprintf("/proc/%d/schedstat", p.Pid))
+		var running time.Duration
+		_, _ = fmt.Sscan(string(stat), &running) // 0 if it has just ended
+		used += running
+	}
+	return used
 }
 
 // childrenOf finds processes by their parent, because each backend has its own process group.

@@ -228,6 +228,7 @@ func TestSettlement(t *testing.T) {
 			own("good"), broker.Effect{Kind: broker.EffectDeadLetter, Index: 1, Reason: "Bad", Text: "it is bad"},
 			broker.Effect{Kind: broker.EffectDefer, Index: 2}, own("too"),
 		)
+		want(t, run(t, p, plain("sort", "good"), plain("", "busy")), own("good"), broker.Effect{Kind: broker.EffectRetry, Index: 1, Text: "it is busy", After: 1500 * time.Millisecond})
 		want(t, run(t, p, said("handled", nil)), own("-10"))
 		r := run(t, p, said("dead", nil))
 		if s := r.Settlement; s.Verdict != broker.VerdictDeadLetter || s.Reason != "Bad" || s.Description != "it is bad" || r.InstanceLost {

@@ -382,6 +382,9 @@ declare function host_message_dead_letter(index: u32, reason: usize, reason_len:
 @external("parley_v1", "message_defer")
 declare function host_message_defer(index: u32): i32;
 // @ts-ignore: decorator
+@external("parley_v1", "message_retry")
+declare function host_message_retry(index: u32, text: usize, text_len: i32, pause_ms: i64): i32;
+// @ts-ignore: decorator
 @external("parley_v1", "retry_after")
 declare function host_retry_after(pause_ms: i64): i32;
 // @ts-ignore: decorator
@@ -855,12 +858,23 @@ export function messageDeadLetter(index: u32, reason: string, description: strin
 
 /**
  * Sets a message of the unit aside, to be received by its sequence number only. As `message_dead_letter` it stages: it happens
- * when `parley_handle` returns 0, while the unit's other messages are consumed. Of these two functions the last call for a
- * message counts. The number is number 1 of `message_number`.
+ * when `parley_handle` returns 0, while the unit's other messages are consumed. Of these functions the last call for a message
+ * counts. The number is number 1 of `message_number`.
  * index: which message of the unit
  */
 export function messageDefer(index: u32): void {
   check(host_message_defer(index));
+}
+
+/**
+ * Stages a failure of one message, as `message_dead_letter` stages its dead letter.
+ * index: which message of the unit
+ * text: its last error
+ * pause_ms: as for `retry_after`; −1 is the queue's backoff
+ */
+export function messageRetry(index: u32, text: string, pause_ms: i64): void {
+  const text_ = bytes(text);
+  check(host_message_retry(index, at(text_), text_.byteLength, pause_ms));
 }
 
 /**

@@ -387,6 +387,7 @@ mod host {
         pub fn dead_letter(reason: *const u8, reason_len: usize, description: *const u8, description_len: usize) -> i32;
         pub fn message_dead_letter(index: u32, reason: *const u8, reason_len: usize, description: *const u8, description_len: usize) -> i32;
         pub fn message_defer(index: u32) -> i32;
+        pub fn message_retry(index: u32, text: *const u8, text_len: usize, pause_ms: i64) -> i32;
         pub fn retry_after(pause_ms: i64) -> i32;
         pub fn fail(text: *const u8, text_len: usize) -> i32;
         pub fn log(level: i32, text: *const u8, text_len: usize) -> i32;
@@ -650,11 +651,19 @@ pub fn message_dead_letter(index: u32, reason: &str, description: &str) -> Resul
 }
 
 /// Sets a message of the unit aside, to be received by its sequence number only. As `message_dead_letter` it stages: it happens
-/// when `parley_handle` returns 0, while the unit's other messages are consumed. Of these two functions the last call for a
-/// message counts. The number is number 1 of `message_number`.
+/// when `parley_handle` returns 0, while the unit's other messages are consumed. Of these functions the last call for a message
+/// counts. The number is number 1 of `message_number`.
 /// index: which message of the unit
 pub fn message_defer(index: u32) -> Result<()> {
     check(unsafe { host::message_defer(index) }).map(drop)
+}
+
+/// Stages a failure of one message, as `message_dead_letter` stages its dead letter.
+/// index: which message of the unit
+/// text: its last error
+/// pause_ms: as for `retry_after`; −1 is the queue's backoff
+pub fn message_retry(index: u32, text: &str, pause_ms: i64) -> Result<()> {
+    check(unsafe { host::message_retry(index, text.as_ptr(), text.len(), pause_ms) }).map(drop)
 }
 
 /// How long to wait before the next attempt, for when the attempt rolls back, instead of the queue's backoff. It is capped at one

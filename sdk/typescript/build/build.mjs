@@ -95,7 +95,7 @@ setFlagsFromString("--wasm-tiering-budget=100000000");
 const [dir, entry, out, cacheFolder] = process.argv.slice(2);
 const cache = new PluginCache(cacheFolder);
 try {
-  const { code: unlinked, bundle, environment, globals, helpers, members, promises, warning, lines, files } = await bundlePlugin(realpathSync(dir), entry, cache);
+  const { code: unlinked, bundle, callsRetry, environment, globals, helpers, members, promises, warning, lines, files } = await bundlePlugin(realpathSync(dir), entry, cache);
   if (warning) writeFileSync(`${out}.warning`, warning);
   const hasFiles = bundle.includes("parley/web/fs/system.ts");
   const hasHttp = bundle.includes("parley/web/http/request.ts");
@@ -118,6 +118,7 @@ try {
   const ownCode = code.slice(prelude.length);
   const omitted = Object.entries({ ...privileged, ...ofWorkflows, ...ofOutput }).flatMap(([name, method]) => (method.test(ownCode) ? [] : [name]));
   if (!usesOpenTelemetry(bundle)) omitted.push(...TELEMETRY_FUNCTIONS);
+  if (!callsRetry) omitted.push("message_retry");
   if (!hasFiles) omitted.push("files");
   const engine = await cached(["engine", ...omitted].join("-"), async () => buildEngine(await compileRuntime(), omitted));
   const setup = hasHttp ? await setupForHttp(polyfills, promises) : undefined;

@@ -25,6 +25,9 @@ import { absentMember, browserWarnings, cryptoWarnings, isOfNode, missingInPacka
 import { openTelemetry } from "./telemetry.mjs";
 import { choiceWarnings, chooseBuilds, nodeVariants, surveyVariants } from "./variants.mjs";
 
+/** Hosts of 0.9 lack the import behind message.retry. Many packages have a method of that name, so only the plugin's own files are searched. */
+const RETRY_CALL = /(?<!\bthis)(?:\.retry|\["retry"\])(?:\?\.|\??\.(?:apply|bind|call))?\(/;
+
 /** @satisfies {import("esbuild").BuildOptions} */
 const common = {
   bundle: true,
@@ -202,6 +205,7 @@ export async function bundlePlugin(dir, entry, cache) {
   const environment = environmentPrelude({ inProduction, readsNodeEnv: bundle.includes(ENVIRONMENT) }, BRIDGE);
   const forNode = Object.keys(metafile.inputs).map((name) => resolve(dir, name)).filter((file) => surveys.node.has(file) && !surveys.browser.has(file));
   const members = usedMembers(bundle);
+  const callsRetry = RETRY_CALL.test(onlyFiles(bundle, metafile.inputs, (file) => !isOfPackage(file)));
   const throwingMembers = isExplicit ? usedMembers(onlyFiles(bundle, metafile.inputs, isSearched)) : members;
   // The bundler warns only of the plugin's own code, as for a key that an object has twice.
   const lacking = warningsAbout(missing.filter(({ importer }) => !isOfClient(importer)), bundle);
@@ -209,5 +213,5 @@ export async function bundlePlugin(dir, entry, cache) {
   const warning = [...warnings.slice(0, MAX_WARNINGS).map(explain), ...lacking, ...globalWarnings(bundle), ...cryptoWarnings(bundle, members.crypto), ...ofBuilds].join("; ");
   const { code, map, helpers, promises } = await prepareAwaits(bundle, bundleMap, BRIDGE);
   const { sources: files, mappings } = JSON.parse(map);
-  return { code, bundle, environment, globals, helpers, members: throwingMembers, promises, warning, files: fileTable(files), lines: lineTable(mappings) };
+  return { code, bundle, callsRetry, environment, globals, helpers, members: throwingMembers, promises, warning, files: fileTable(files), lines: lineTable(mappings) };
 }

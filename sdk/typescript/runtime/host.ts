@@ -26,6 +26,7 @@ interface Host {
   message_key: Reader<[index: number, label: Input]>;
   message_dead_letter(index: number, reason: Input, description: Input): number;
   message_defer(index: number): number;
+  message_retry(index: number, text: Input, pause: number): number;
   dialog_begin: Reader<[from: Input, to: Input, contract: Input, group: Input, lifetime: number]>;
   dialog_send(conversation: Input, type: Input, properties: Input, body: Input): number;
   dialog_end(conversation: Input): number;

@@ -3,8 +3,9 @@ import type * as api from "parley";
 import { integer, milliseconds, optionalText, PROPERTY_BOOLEAN, PROPERTY_FLOAT, PROPERTY_INTEGER, PROPERTY_TIME } from "../../../clients/node/src/shared/arguments";
 import { hostFor } from "./attempt";
 import { decode, decodeStrictly, unpackPairs } from "./bytes";
-import { checked, ERR_FORMAT, ERR_INDEX, HostError, optional, required } from "./errors";
+import { checked, ERR_FORMAT, ERR_INDEX, ERR_NOT_AVAILABLE, HostError, optional, RetryAfter, required } from "./errors";
 import type { Bytes } from "./host";
+import { summaryOf } from "./outcome";
 import { encodeBody, STANDARD_FIELDS, stageProperties } from "./outgoing";
 
 const KINDS: Record<string, api.Message["kind"]> = { S: "application", D: "end", E: "error", T: "timer" };
@@ -125,6 +126,13 @@ export class Message implements api.Message {
 
   deadLetter(reason: string, description?: string) {
     checked(this.#host.message_dead_letter(this.#index, reason, description), "dead-letter the message");
+  }
+
+  retry(error?: unknown, delay = error instanceof RetryAfter ? error.delay : undefined) {
+    const text = error === undefined || typeof error === "string" ? error : summaryOf(error);
+    const result = this.#host.message_retry(this.#index, text, delay === undefined ? -1 : milliseconds(delay));
+    const needs = result === ERR_NOT_AVAILABLE ? "a call of message.retry() in the plugin's own files" : "a plain message without a session";
+    checked(result, `retry the message alone, which needs ${needs}`);
   }
 
   defer() {

@@ -18,7 +18,7 @@ var effectiveKeys = strings.Fields(`
 	host.outbound.ca host.outbound.proxy host.outbound.allow_networks host.outbound.deny_networks host.outbound.proxy_filters_addresses
 	host.api.max_body host.api.max_requests host.api.max_streams host.api.idempotency_window
 	host.console.path host.console.trace_url host.console.allowed_hosts
-	plugins.name plugins.source plugins.queue plugins.max_queue_readers plugins.top plugins.instances plugins.max_invocations
+	plugins.name plugins.source plugins.queue plugins.max_queue_readers plugins.top plugins.batch_wait plugins.instances plugins.max_invocations
 	plugins.limits plugins.config plugins.capabilities plugins.secrets plugins.push plugins.on_unavailable plugins.max_postponement
 	plugins.max_unanswered plugins.unavailable_statuses plugins.args plugins.env plugins.service_name plugins.trace_paths`)
 

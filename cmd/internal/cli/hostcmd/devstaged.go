@@ -74,6 +74,8 @@ func stagedText(u *broker.Unit, e *broker.Effect) string {
 		return "turned queue " + e.Queue + " on"
 	case broker.EffectDeadLetter:
 		return fmt.Sprintf("message %d dead-lettered: %s: %s", u.Messages[e.Index].SequenceNumber, e.Reason, e.Text)
+	case broker.EffectRetry:
+		return fmt.Sprintf("message %d failed alone: %s", u.Messages[e.Index].SequenceNumber, e.RetryText())
 	case broker.EffectDefer:
 		return fmt.Sprintf("message %d deferred", u.Messages[e.Index].SequenceNumber)
 	}

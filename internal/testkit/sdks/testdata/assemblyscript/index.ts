@@ -118,6 +118,7 @@ function sort(): void {
     const body = parley.messageBody(i);
     const text = parley.text(body);
     if (text == "bad") parley.messageDeadLetter(i, "Bad", "it is bad");
+    else if (text == "busy") parley.messageRetry(i, "it is busy", 1500);
     else if (text == "later") parley.messageDefer(i);
     else own(body);
   }

@@ -67,6 +67,8 @@ static int32_t sort(void) {
 		parley_bytes body = parley_message_body(i);
 		if (parley_same(body, T("bad")))
 			PARLEY_TRY(parley_message_dead_letter(i, T("Bad"), T("it is bad")));
+		else if (parley_same(body, T("busy")))
+			PARLEY_TRY(parley_message_retry(i, T("it is busy"), 1500));
 		else if (parley_same(body, T("later")))
 			PARLEY_TRY(parley_message_defer(i));
 		else

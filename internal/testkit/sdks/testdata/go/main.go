@@ -137,6 +137,8 @@ func sort(u *sdk.Unit) error {
 		switch string(m.Body()) {
 		case "bad":
 			err = m.DeadLetter("Bad", "it is bad")
+		case "busy":
+			err = m.Retry(sdk.RetryAfter(errors.New("it is busy"), 1500*time.Millisecond))
 		case "later":
 			err = m.Defer()
 		default:

@@ -129,6 +129,7 @@ fn sort() -> Outcome {
         let body = parley::message_body(i)?;
         match body.as_slice() {
             b"bad" => parley::message_dead_letter(i, "Bad", "it is bad")?,
+            b"busy" => parley::message_retry(i, "it is busy", 1500)?,
             b"later" => parley::message_defer(i)?,
             _ => own(body)?,
         }

@@ -107,6 +107,7 @@ async function query(message: Message, unit: Unit) {
 function sort(unit: Unit) {
   for (const message of unit.messages) {
     if (message.text() === "bad") message.deadLetter("Bad", "it is bad");
+    else if (message.text() === "busy") message.retry("it is busy", 1500);
     else if (message.text() === "later") message.defer();
     else unit.send("own", message.bytes());
   }

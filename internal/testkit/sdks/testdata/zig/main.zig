@@ -126,6 +126,8 @@ fn sort() !void {
         const body = try parley.messageBody(i);
         if (std.mem.eql(u8, body, "bad")) {
             try parley.messageDeadLetter(i, "Bad", "it is bad");
+        } else if (std.mem.eql(u8, body, "busy")) {
+            try parley.messageRetry(i, "it is busy", 1500);
         } else if (std.mem.eql(u8, body, "later")) {
             try parley.messageDefer(i);
         } else {

@@ -1,0 +1,67 @@
+package postgres
+
+import (
+	"testing"
+
+	"parley/broker"
+	"parley/internal/testkit/tier"
+)
+
+// commitRetrying is commit for a handler that does nothing for message i but retry it.
+func (d *delivery) commitRetrying(i int) *delivery {
+	d.Helper()
+	effects := []broker.Effect{{Kind: broker.EffectRetry, Index: i}}
+	for k, m := range d.tx.Unit().Messages {
+		if k != i {
+			must(d.query("INSERT INTO log (body) VALUES ($1)", string(m.Body)))
+			effects = append(effects, broker.Effect{Kind: broker.EffectSendTo, Queue: "out", Message: broker.Outgoing{Body: m.Body}})
+		}
+	}
+	return d.end(broker.Settlement{Verdict: broker.VerdictCommit, Effects: effects}).wantVerdict(broker.VerdictCommit, "")
+}
+
+func newBatchRig(t *testing.T) *rig {
+	tier.Slow(t)
+	r := newRig(t)
+	r.takesBatches = true
+	return r
+}
+
+func TestARetriedMessageRunsAgainUntilItCommits(t *testing.T) {
+	r := newBatchRig(t)
+	r.send("", "a", "b", "c")
+	written := r.redis.Written(t)
+	r.receive(10).claim().commitRetrying(1).settle()
+	r.receive(10).claim().commitRetrying(0).settle()
+	r.receive(10).claim().commit().settle()
+	r.want("a c b", "a c b")
+
+	r.loseWrites(written)
+	r.receive(10).claim().wantSkipped(broker.VerdictCommit).settle()
+	r.sweep()
+	r.want("a c b", "a c b")
+	r.wantBodies("in", "")
+}
+
+func TestOnlyTheRetriedAndTheNewMessagesRunAfterACrash(t *testing.T) {
+	r := newBatchRig(t)
+	r.send("", "a", "b", "c")
+	r.receive(10).claim().commitRetrying(1).die()
+	r.sweep()
+	r.send("", "d")
+	r.receive(10).claim().commitRetrying(1).settle() // of b and d, so it is the fourth of the unit
+	r.want("a c b", "a c b")
+	r.receive(10).claim().commit().settle()
+	r.want("a c b d", "a c b d")
+}
+
+// A sweep consumes the messages of a receipt that could expire before their redelivery.
+func TestASweepLeavesARetriedMessageInItsQueue(t *testing.T) {
+	r := newBatchRig(t)
+	r.apply("queues: [{name: in, default_message_time_to_live: 1h}]")
+	r.send("", "a", "b", "c")
+	r.receive(10).claim().commitRetrying(1).die()
+	r.sweep()
+	r.want("a c", "a c")
+	r.wantBodies("in", "b")
+}

@@ -147,11 +147,17 @@ func pluginName(index int) string { return "plugin-" + strconv.Itoa(index) }
 func (p *plan) pluginConfig(e *entity, index int, at site) map[string]any {
 	keys := map[string]any{"name": pluginName(index), "queue": e.name, "max_queue_readers": p.readers(e)}
 	maps.Copy(keys, e.plugin)
+	if at.isLastRelease {
+		delete(keys, "batch_wait")
+	}
 	if e.consumer == push {
 		keys["push.url"] = at.pushURL
 		return nest(keys)
 	}
 	keys["source"] = at.module(e.variant(cmp.Or(e.version, "A")))
+	if p.retriesSingly(e) && !at.isLastRelease {
+		keys["source"] = at.module(retrying)
+	}
 	keys["config"] = map[string]string{
 		"jobs": strconv.FormatBool(e.is(jobQueue)), "ends": strconv.FormatBool(e.endsDialogs()), "files": strconv.FormatBool(e.packsFiles),
 		"uploads": at.uploadURL, "lends": strconv.FormatBool(e.name == program.Lender),

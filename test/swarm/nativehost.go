@@ -31,6 +31,8 @@ type nativeHandler struct {
 	EndsDialogs bool
 	Writes      bool // output
 	Database    bool
+	Top         int
+	BatchWait   string // "": it takes no batches
 
 	attempts *attemptLog
 }
@@ -39,9 +41,11 @@ func (w *world) nativeHost() nativeHost {
 	host := nativeHost{URL: w.url, Namespace: w.namespace, ConfigFile: w.path(configFile), Tasks: w.has["tasks"]}
 	for _, q := range w.all(consumed) {
 		if q.consumer == handler {
+			top, _ := q.plugin["top"].(int)
+			batchWait, _ := q.plugin["batch_wait"].(string)
 			host.Handlers = append(host.Handlers, nativeHandler{
 				Queue: q.name, Kind: q.kind, Concurrency: w.readers(q), EndsDialogs: q.endsDialogs(),
-				Writes: w.has["output"] && q.is(anyJobQueue), Database: q.database,
+				Writes: w.has["output"] && q.is(anyJobQueue), Database: q.database, Top: top, BatchWait: batchWait,
 			})
 		}
 	}
@@ -68,6 +72,9 @@ func serveNatively(ctx context.Context, description string) error {
 		options := []parley.HandlerOption{parley.Concurrency(h.Concurrency)}
 		if h.Database {
 			options = append(options, parley.Database("app"))
+		}
+		if wait, err := time.ParseDuration(h.BatchWait); err == nil {
+			options = append(options, parley.Top(h.Top), parley.BatchWait(wait))
 		}
 		if h.Kind != workflowQueue && h.Kind != orderQueue {
 			server.HandleFunc(h.Queue, h.handle, options...)
@@ -116,6 +123,9 @@ func (h nativeHandler) handle(ctx context.Context, m *parley.Message) error {
 	d := h.delivery(ctx, m)
 	if h.Kind == messageQueue {
 		d.Session = m.SessionID + m.Group
+	}
+	if h.BatchWait != "" {
+		d.Retry = m.Retry
 	}
 	result, err := program.Handle(d, m.Body)
 	switch {

@@ -116,6 +116,7 @@ var settings = []setting{
 
 	{key: "max_queue_readers", of: worker, plugin: true, percent: 35, draw: when(quick, 1, 2, 32)},
 	{key: "top", of: messageQueue, plugin: true, percent: 80, draw: when(runsModule, 2, 8, 32, 100)},
+	{key: "batch_wait", of: messageQueue, plugin: true, percent: 45, draw: drawBatchWait},
 	{key: "instances", of: worker, plugin: true, percent: 60, draw: drawInstances},
 	{key: "max_invocations", of: worker, plugin: true, percent: 20, draw: when(runsModule, 5, 100000)},
 	{key: "limits.time", of: worker, plugin: true, percent: 30, draw: when(func(p *plan, e *entity) bool { return quick(p, e) && runsModule(p, e) }, "5s", "15s")},

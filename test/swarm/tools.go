@@ -93,6 +93,9 @@ func (w *tools) prepare(t *rig.TB, plans []*plan) (err error) {
 	if anyHas("release") {
 		err = w.compileModules(t, w.release, variants)
 	}
+	if anyHas("batch_wait") {
+		variants, err = append(variants, retrying), errors.Join(err, w.buildRetrying(t))
+	}
 	return errors.Join(err, w.compileModules(t, w.parley, variants))
 }
 

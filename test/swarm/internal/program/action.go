@@ -57,6 +57,7 @@ type Delivery struct {
 	Jobs        Jobs
 	Note        func(Mark)                           // records the attempt outside its transaction; may be nil
 	Upload      func(attempt string, size int) error // only plugins have it
+	Retry       func(error) error                    // fails the message alone; may be nil
 	Unit
 
 	SandboxFault string // as in Mark
@@ -124,6 +125,10 @@ func (a *Action) run(d *Delivery, mark *Mark, doomed bool) error {
 		failure = Failure(d.Failures)
 	case a.Reject && !d.Resubmitted:
 		failure = ErrRejected
+	}
+	// Its effects would commit, so it stages none. A program that fails twice takes its whole batch with it instead.
+	if errors.Is(failure, ErrFailed) && d.Retry != nil && d.Session == "" && a.Fail != 2 {
+		return errors.Join(append(errs, d.Retry(failure))...)
 	}
 	mark.At, mark.Doomed, mark.Job, mark.Version = time.Now().UnixMicro(), failure != nil, d.ID, d.Version
 	mark.SandboxFault = d.SandboxFault

@@ -74,6 +74,9 @@ func lend(u *sdk.Unit) error {
 
 func main() {}
 
+// retryOf is set only by ../retry.go.
+var retryOf func(sdk.Message) func(error) error
+
 func handle(u *sdk.Unit) error {
 	fault := sandboxFault(u)
 	for m := range u.Messages() {
@@ -94,6 +97,9 @@ func handleMessage(u *sdk.Unit, m sdk.Message, sandboxFault string) error {
 	d, isJob := delivery(u, m, sandboxFault), u.Config("jobs") == "true"
 	if d.Key = m.Key(program.KeyLabel); !isJob {
 		d.Session = m.Session() + m.Group()
+	}
+	if retryOf != nil {
+		d.Retry = retryOf(m)
 	}
 	result, err := program.Handle(d, m.Body())
 	switch {

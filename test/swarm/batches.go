@@ -1,0 +1,50 @@
+package main
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+
+	"parley/sdk/build"
+	"parley/test/internal/rig"
+	"parley/test/swarm/internal/program"
+)
+
+// drawBatchWait gives a handler batches of plain messages. It then also retries single messages; see program.Delivery.Retry.
+func drawBatchWait(p *plan, d dice, e *entity) any {
+	// Its sends would be repeated under new uids after a loss, and a receiver with a database would commit them again.
+	mayRepeatSends := p.has["database"] && !e.database && p.has["rewind"]
+	if e.consumer != handler || e.name == program.Lender || p.has["fairness"] || mayRepeatSends {
+		return nil
+	}
+	if e.plugin["top"] == nil {
+		e.plugin["top"] = pick(d, 2, 8, 32)
+	}
+	return pick(d, "0s", "20ms", "300ms")
+}
+
+func (e *entity) joinsPlain() bool { return e.plugin["batch_wait"] != nil }
+
+// retrying is the variant that retries single messages. It is a module of its own, because a host of the last release rejects that import.
+const retrying = "MA-retrying"
+
+// retriesSingly reports whether the plugin of e runs the variant retrying.
+func (p *plan) retriesSingly(e *entity) bool {
+	return e.joinsPlain() && !e.packsFiles && !p.has["typescript"] && p.messageCanary() != e
+}
+
+// buildRetrying builds testdata/plugin with testdata/retry.go, in a folder of the same module.
+func (w *tools) buildRetrying(t *rig.TB) error {
+	testdata := filepath.Join(w.source, "testdata")
+	dir, err := os.MkdirTemp(testdata, "retrying-")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(dir)
+	source, err := os.ReadFile(filepath.Join(testdata, "retry.go"))
+	err = errors.Join(err, os.CopyFS(dir, os.DirFS(filepath.Join(testdata, "plugin"))), os.WriteFile(filepath.Join(dir, "retry.go"), source, 0o600))
+	if err != nil {
+		return err
+	}
+	return build.Build(t.Ctx, dir, w.module(retrying))
+}

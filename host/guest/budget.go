@@ -138,8 +138,11 @@ func (p *Plugin) held() int64 { return p.footprint.bytes.Load() }
 func (b *Budget) lastUsed() int64 { return b.lastOverhead.Load() + b.linear.Load() }
 
 // isRoomy reports whether memory is far from short. It takes no lock. b may be nil.
-func (b *Budget) isRoomy() bool {
-	return b == nil || b.waiting.Load() == 0 && b.lastUsed() < b.percent(roomyPercent)
+func (b *Budget) isRoomy() bool { return b.isRoomyWith(0) }
+
+// isRoomyWith is isRoomy with so many more bytes in use.
+func (b *Budget) isRoomyWith(bytes int64) bool {
+	return b == nil || b.waiting.Load() == 0 && b.lastUsed()+bytes < b.percent(roomyPercent)
 }
 
 // countRecycled notes a change of recycled. b may be nil.

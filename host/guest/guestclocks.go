@@ -4,6 +4,7 @@ import "time"
 
 // reading returns the time that the guest sees.
 func (in *instance) reading() time.Time {
+	in.noteReading()
 	switch {
 	case in.trial != nil:
 		return in.trial.readWall()
@@ -11,6 +12,13 @@ func (in *instance) reading() time.Time {
 		return in.inv.Clock()
 	}
 	return in.now()
+}
+
+// noteReading records that a handler has read a clock; see isPaced.
+func (in *instance) noteReading() {
+	if reads := &in.plugin.snapshots.readsClock; !reads.Load() && in.handling() {
+		reads.Store(true)
+	}
 }
 
 // walltime is the clock that WASI shows. Runtimes read it for purposes of their own, such as collecting garbage, so reading it cannot be an error.
@@ -50,6 +58,7 @@ func (in *instance) nanotime() int64 {
 		return in.trial.readTicks()
 	}
 	if !in.plugin.opts.Deterministic && !in.plugin.opts.timeless {
+		in.noteReading()
 		return mono() + in.tickOffset
 	}
 	in.ticks += int64(time.Microsecond)

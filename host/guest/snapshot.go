@@ -52,7 +52,8 @@ type snapshots struct {
 	turn       sync.Mutex // held by the restore that reads the clock
 	restoredAt int64      // mono: when the last one did; guarded by turn
 
-	restores atomic.Int64
+	restores   atomic.Int64
+	readsClock atomic.Bool // a handler has done so
 }
 
 // use returns the snapshot, which the caller must release. Without one for those secrets, it reports whether the caller should have one taken.
@@ -130,8 +131,8 @@ func (p *Plugin) takeSnapshot() {
 	switch {
 	case err != nil:
 		p.snapshots.keep(nil, "It has no snapshot to restore them from, because "+err.Error())
-	case len(taken.readings) > 0:
-		p.snapshots.keep(taken, "Its start keeps the time, so restoring one from a snapshot waits as long as a start, though without using the CPU")
+	case p.isPaced(taken):
+		p.snapshots.keep(taken, "It reads a clock, so restoring one from a snapshot waits as long as a start, though without using the CPU")
 	default:
 		p.snapshots.keep(taken, "")
 	}

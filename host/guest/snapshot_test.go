@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"regexp"
+	"runtime"
 	"strconv"
 	"strings"
 	"sync"
@@ -106,6 +107,7 @@ func TestRestoredInstancesRepeatNoID(t *testing.T) {
 		"nothing": {1000, ""}, "Math.random later": {1000, ""}, "uuid later": {1000, ""}, "nanoid later": {1000, ""}, "ulid later": {1000, ""},
 		"a Map": {10, ""}, "deep calls": {10, ""}, "lodash": {10, waits},
 		"Date.now": {1000, waits}, "an hour after Date.now": {1000, waits}, "counting from Date.now": {100, waits},
+		"Date.now and a counter later": {1000, ""}, "hrtime later": {100, ""},
 	} {
 		t.Run(start, func(t *testing.T) {
 			t.Parallel()
@@ -133,7 +135,8 @@ func TestStartsThatWouldRepeatAnIDGetNoSnapshot(t *testing.T) {
 		"Date.now as text": {clock, false}, "Date as text": {clock, false}, "Date.now as a remainder": {clock, false}, "seconds as a remainder": {clock, false},
 		"performance.now": {clock, false}, "performance.now as text": {clock, false}, "performance.now as a remainder": {clock, false},
 		"timeOrigin": {clock, false}, "hrtime": {clock, false}, "hrtime as a remainder": {clock, false}, "readings in a millisecond": {clock, false},
-		"a metric": {"records a metric", true}, "a timer": {"sets a timer", true}, "a sleep": {"sleeps", true}, "a file": {"writes a file", true}, "an open file": {"leaves one open", true},
+		"two readings": {clock, false},
+		"a metric":     {"records a metric", true}, "a timer": {"sets a timer", true}, "a sleep": {"sleeps", true}, "a file": {"writes a file", true}, "an open file": {"leaves one open", true},
 	} {
 		t.Run(start, func(t *testing.T) {
 			t.Parallel()
@@ -168,6 +171,32 @@ func TestConcurrentRestoresGetTheirOwnPresent(t *testing.T) {
 		})
 	}
 	group.Wait()
+}
+
+func TestRestoresThatKeepTheTimeComeNoFasterThanStarts(t *testing.T) {
+	t.Parallel()
+	p := loadStart(t, "counting from Date.now", guest.Options{Instances: guest.PerAttempt})
+	p.TakeSnapshot()
+	const restores = 16
+	began := time.Now()
+	var group sync.WaitGroup
+	for range restores {
+		group.Go(func() { attemptOfType(t, p, "fail") })
+	}
+	group.Wait()
+	if took, least := time.Since(began), p.QuickestStart()*(restores-1)/time.Duration(runtime.GOMAXPROCS(0)); took < least || p.Restores() == 0 {
+		t.Errorf("%d restores took %v, and starts take at least %v", p.Restores(), took, least)
+	}
+}
+
+func TestTrialStartsNeedRoomInTheBudget(t *testing.T) {
+	t.Parallel()
+	for budget, want := range map[int64]bool{256 << 20: false, 16 << 30: true} {
+		p := loadStart(t, "large", guest.Options{Budget: guest.NewBudget(budget)})
+		if says := p.TakeSnapshot(); p.HasSnapshot() != want {
+			t.Errorf("with a budget of %d, the try says %q", budget, says)
+		}
+	}
 }
 
 func TestTheUptimeOfARestoredInstanceBeginsAtItsRestore(t *testing.T) {

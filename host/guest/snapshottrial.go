@@ -7,6 +7,7 @@ import (
 	"errors"
 	"math"
 	mathrand "math/rand/v2"
+	"sync"
 	"time"
 
 	"parley/sdk/abi"
@@ -65,20 +66,25 @@ func (t *trial) object(reason error) {
 	}
 }
 
+// trials lets one plugin try at a time, so that the room that it has found in the budget is its own.
+var trials sync.Mutex
+
 // trySnapshot returns a snapshot of the plugin, or why it cannot have one now.
 func (p *Plugin) trySnapshot(ctx context.Context) (*snapshot, error) {
-	if !p.opts.Budget.isRoomy() {
+	trials.Lock()
+	defer trials.Unlock()
+	if !p.opts.Budget.isRoomyWith(3 * p.startCost.memory.Load()) { // two starts and the copy
 		return nil, errNoRoom
 	}
 	var seed [32]byte
 	_, _ = rand.Read(seed[:]) // it never fails
 	s := &snapshot{budget: p.opts.Budget, secrets: p.opts.Secrets.current(), wall: time.Now().Truncate(time.Millisecond)}
 	early := &trial{wall: s.wall, wallStep: time.Microsecond, tick: time.Microsecond}
-	late := &trial{wall: s.wall.Add(trialDistance), wallStep: 3 * time.Microsecond, tick: slowTick}
+	late := &trial{wall: s.wall.Add(trialDistance), wallStep: time.Millisecond, tick: slowTick}
 	return s, p.startTrial(ctx, s, seed, early, func(memory []byte) error {
 		s.ticks = early.ticks
 		return p.startTrial(ctx, s, seed, late, func(later []byte) (err error) {
-			if s.readings, err = findReadings(memory, later, timeStep(s.wall, s.wall.Add(trialDistance))); err != nil {
+			if s.readings, err = findReadings(memory, later, timeStep(s.wall, s.wall.Add(trialDistance)), timeStep(s.wall, late.wall)); err != nil {
 				return err
 			}
 			return s.store(memory, uint64(p.info.Memory.Min)*pageSize)
@@ -133,16 +139,18 @@ func timeStep(from, to time.Time) uint64 {
 	return math.Float64bits(float64(to.UnixMilli())) - math.Float64bits(float64(from.UnixMilli()))
 }
 
-// findReadings returns the addresses at which two memories differ. Each must hold a time that has moved by step.
-func findReadings(early, late []byte, step uint64) (addresses []int, _ error) {
+// findReadings returns the addresses at which two memories differ. Each must hold a time that has moved by the same step, from least to most.
+// The late clock gives each reading another millisecond, so all come from one reading: the time between two would be lost.
+func findReadings(early, late []byte, least, most uint64) (addresses []int, _ error) {
+	var step uint64
 	if len(early) != len(late) {
 		return nil, errStartIsTimed
 	}
 	for at := 0; at < len(early); at += 8 {
-		switch binary.LittleEndian.Uint64(late[at:]) - binary.LittleEndian.Uint64(early[at:]) {
-		case 0:
-		case step:
-			addresses = append(addresses, at)
+		switch moved := binary.LittleEndian.Uint64(late[at:]) - binary.LittleEndian.Uint64(early[at:]); {
+		case moved == 0:
+		case moved == step || step == 0 && least <= moved && moved <= most:
+			addresses, step = append(addresses, at), moved
 		default:
 			return nil, errStartIsTimed
 		}

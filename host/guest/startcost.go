@@ -19,6 +19,7 @@ type startCost struct {
 	starting, running atomic.Int64 // nanoseconds
 	replaced          atomic.Int64
 	quickest          atomic.Int64 // nanoseconds of the shortest whole start; 0: none yet
+	memory            atomic.Int64 // bytes of the latest instance after its start
 }
 
 // noteStart records how long a start took. Of concurrent ones, the shorter may be lost.

@@ -98,7 +98,7 @@ func (p *Plugin) exchangeFailed(ctx context.Context, inv *host.Invocation, faile
 	}
 	p.pool.put(failed)
 	p.startCost.replaced.Add(1)
-	if in := p.restored(ctx, inv); in != nil {
+	if in := p.restored(ctx, inv, false); in != nil {
 		return in, nil
 	}
 	in := p.newInstance(nil)

@@ -43,7 +43,7 @@ function normalize(url: string): string {
   if (url === lastUrl) return lastNormalized;
   const [sent] = url.split("#", 1);
   const withPath = sent.includes("/", "https://".length) ? sent : `${sent}/`;
-  lastNormalized = NORMALIZED_URL.test(withPath) ? withPath : withoutFragment(new URL(url));
+  lastNormalized = NORMALIZED_URL.test(withPath) && !withPath.includes("xn--") ? withPath : withoutFragment(new URL(url));
   lastUrl = url;
   return lastNormalized;
 }

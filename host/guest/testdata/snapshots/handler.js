@@ -21,12 +21,15 @@ const starts = {
     depth(4000);
     return () => depth(4000) + unique();
   },
+  "Date.now and a counter later": () => {
+    let count = 0;
+    return () => `${Date.now()}-${count++}`;
+  },
+  "hrtime later": () => process.hrtime.bigint,
   "Date.now": () => constant(Date.now()),
   "an hour after Date.now": () => constant(Date.now() + 3_600_000),
   "counting from Date.now": () => {
     let next = Date.now();
-    let sum = 0;
-    while (sum < 200_000) sum++; // the start takes some milliseconds
     return () => [next++, next++, next++].join(" ");
   },
   "timeOrigin later": () => () => [performance.timeOrigin, performance.now()].map((n, i) => (i ? `uptime:${Math.floor(n / 1000)}` : n)).join(" "),
@@ -64,6 +67,7 @@ const starts = {
     for (const began = Date.now(); Date.now() === began; ) readings++;
     return constant(readings);
   },
+  "two readings": () => constant([Date.now(), Date.now()]),
   "performance.now": () => constant(performance.now()),
   "performance.now as text": () => constant(`${performance.now()}`),
   "performance.now as a remainder": () => constant(Math.floor(performance.now()) % 1000),
@@ -76,6 +80,7 @@ const starts = {
   "a file": async () => (await import("node:fs")).writeFileSync("/tmp/a", "a") ?? unique,
   "an open file": async () => (await import("node:fs")).openSync("/tmp", "r") && unique,
 
+  large: () => constant(new Uint8Array(40 << 20).fill(1).length),
   values: () => constant(`${config("own")} ${secret("key")}`),
   "a counter": () => {
     const big = new Uint8Array(1 << 20);
@@ -91,6 +96,9 @@ const starts = {
 };
 
 const id = await starts[config("start")]();
+
+// A start that takes under 2 ms is not replaced by a restore that would have to wait.
+if (/count|Date.now$|hrtime later/.test(config("start"))) for (let sum = 0; sum < 200_000; ) sum++;
 
 export default function handle(message) {
   if (message.type !== "pass") throw new Error(`<${id()}>`);

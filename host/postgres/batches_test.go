@@ -43,16 +43,49 @@ func TestARetriedMessageRunsAgainUntilItCommits(t *testing.T) {
 	r.wantBodies("in", "")
 }
 
-func TestOnlyTheRetriedAndTheNewMessagesRunAfterACrash(t *testing.T) {
+func TestOnlyNewMessagesRunInTheRepeatOfACommittedBatch(t *testing.T) {
 	r := newBatchRig(t)
 	r.send("", "a", "b", "c")
 	r.receive(10).claim().commitRetrying(1).die()
 	r.sweep()
 	r.send("", "d")
-	r.receive(10).claim().commitRetrying(1).settle() // of b and d, so it is the fourth of the unit
-	r.want("a c b", "a c b")
+	r.receive(10).claim().commitRetrying(0).settle() // only d is new, and it is the fourth of the unit
+	r.want("a c", "a c")
+	r.receive(10).claim().commit().settle()
 	r.receive(10).claim().commit().settle()
 	r.want("a c b d", "a c b d")
+}
+
+func TestACommitThatRetriesAMessageIsNotRepeatedAfterALoss(t *testing.T) {
+	r := newBatchRig(t)
+	r.apply("queues: [{name: in, max_delivery_count: 1, retry: {initial: 0s}}]")
+	r.send("", "a", "b")
+	written := r.redis.Written(t)
+	r.receive(10).claim().commit(broker.Effect{Kind: broker.EffectRetry, Index: 1}).settle()
+	r.loseWrites(written)
+	r.receive(10).claim().wantSkipped(broker.VerdictCommit).settle()
+	r.sweep()
+	r.want("a b", "a b")
+	r.wantBodies(deadLetters, "b")
+
+	must(r.b.Resubmit(t.Context(), deadLetters, r.messages(deadLetters)[0].SequenceNumber))
+	r.receive(10).claim().commit().settle()
+	r.want("a b b", "a b b")
+}
+
+func TestEqualSendsOfSuccessiveRetriesAreSeparateMessages(t *testing.T) {
+	r := newBatchRig(t)
+	r.send("", "a")
+	uids := map[string]bool{}
+	for range 3 {
+		r.receive(1).claim().commit(broker.Effect{Kind: broker.EffectRetry}).settle()
+	}
+	for _, m := range r.messages("out") {
+		uids[m.UID("out")] = true
+	}
+	if len(uids) != 3 {
+		t.Errorf("the three sends have the uids %v", uids)
+	}
 }
 
 // A sweep consumes the messages of a receipt that could expire before their redelivery.

@@ -252,7 +252,7 @@ func (in *Inbox) claim(ctx context.Context, tx *transaction) (handled map[string
 	for i, key := range tx.keys {
 		if !slices.Contains(keys, key) {
 			m := &tx.unit.Messages[i]
-			keys, resubmits, forwarded = append(keys, key), append(resubmits, int32(m.ResubmitCount)), append(forwarded, forwardedAt(m))
+			keys, resubmits, forwarded = append(keys, key), append(resubmits, int32(m.ResubmitCount)), append(forwarded, turnOf(m))
 		}
 	}
 	var batch pgx.Batch
@@ -267,6 +267,16 @@ func (in *Inbox) claim(ctx context.Context, tx *transaction) (handled map[string
 		return nil, err
 	}
 	return handled, json.Unmarshal(handledJSON, &handled)
+}
+
+// turnOf orders the deliveries of m for parley.claim, which runs a message with a fate again if its turn is later than the fate's. So a retried
+// message runs once for each delivery count. Those turns are negative, because a host of 0.9 passes 0 and cannot repeat a retry. A message that
+// has been a dead letter needs the turns of dead letters, and so always runs after a retry.
+func turnOf(m *broker.Message) int64 {
+	if at := forwardedAt(m); at != 0 || m.ResubmitCount > 0 {
+		return at
+	}
+	return int64(m.DeliveryCount) - 1<<32
 }
 
 // forwardedAt returns when m last became a dead letter that was forwarded, in Unix milliseconds, or 0.

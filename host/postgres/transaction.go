@@ -45,15 +45,12 @@ type transaction struct {
 
 // fate is what a handler did with a message other than consume it.
 type fate struct {
-	Deferred    bool   `json:"deferred,omitempty"`
-	Reason      []byte `json:"reason,omitempty"` // bytes, because jsonb rejects some characters
-	Description []byte `json:"description,omitempty"`
-	Forwarded   int64  `json:"forwarded,omitempty"` // forwardedAt of the message
+	Deferred    bool           `json:"deferred,omitempty"`
+	Reason      []byte         `json:"reason,omitempty"` // bytes, because jsonb rejects some characters
+	Description []byte         `json:"description,omitempty"`
+	Forwarded   int64          `json:"forwarded,omitempty"` // forwardedAt of the message, or if it was retried its turnOf
+	Retry       *time.Duration `json:"retry,omitempty"`     // the pause of a retry
 }
-
-// retried is the fate that takes a message's key out of the inbox again. parley.claim runs a message with a fate if it was forwarded
-// since, and here every copy was. So the hosts of earlier releases run it too.
-var retried = fate{Forwarded: -1}
 
 func newTransaction(in *Inbox, pooled *pgxpool.Conn, inv *host.Invocation) *transaction {
 	tx := &transaction{inbox: in, pooled: pooled, source: sessionOf(pooled.Conn()).source, path: inv.Queue, queue: broker.ParsePath(inv.Queue).Entity, unit: inv.Unit}
@@ -78,6 +75,8 @@ func (tx *transaction) skipHandled(handled map[string]*fate) {
 		case !was:
 			tx.fresh = append(tx.fresh, i)
 		case f == nil:
+		case f.Retry != nil:
+			tx.repeatedFates = append(tx.repeatedFates, broker.Effect{Kind: broker.EffectRetry, Index: i, Text: string(f.Description), After: *f.Retry})
 		case f.Deferred:
 			tx.repeatedFates = append(tx.repeatedFates, broker.Effect{Kind: broker.EffectDefer, Index: i})
 		default:
@@ -207,9 +206,10 @@ func (tx *transaction) fates(effects []broker.Effect) any {
 	fates := map[string]fate{}
 	for i := range effects {
 		switch e := &effects[i]; {
+		case !e.SettlesMessage() || !slices.Contains(tx.fresh, e.Index):
 		case e.Kind == broker.EffectRetry:
-			fates[keyText(tx.keys[e.Index])] = retried
-		case e.SettlesMessage() && slices.Contains(tx.fresh, e.Index):
+			fates[keyText(tx.keys[e.Index])] = fate{Retry: &e.After, Description: []byte(e.Text), Forwarded: min(turnOf(&tx.unit.Messages[e.Index]), -1)}
+		default:
 			fates[keyText(tx.keys[e.Index])] = fate{
 				Deferred: e.Kind == broker.EffectDefer, Reason: []byte(e.Reason), Description: []byte(e.Text), Forwarded: forwardedAt(&tx.unit.Messages[e.Index]),
 			}

@@ -39,6 +39,8 @@ type List struct {
 	Neffects int
 	Ids      []string // of the messages that the effects send
 	Holder   string   // the lock token's reader under whose group lock they run, if they come from outside a handler
+
+	isReceipt bool // it leaves out the effects that settle a message, though the uids of sends depend on them
 }
 
 // OnTrial marks unit number u as run by a canary. It must precede the unit's effects.
@@ -91,7 +93,7 @@ func (en *Encoder) EncodeEffects(ctx context.Context, c *List, u int, queue stri
 	growsState := false
 	ids := identities{queue: queue, unit: unit, effects: effects}
 	for i := range effects {
-		if overruled(effects, i) {
+		if overruled(effects, i) || c.isReceipt && effects[i].SettlesMessage() {
 			continue
 		}
 		if id := effects[i].Message.MessageID; id != "" {

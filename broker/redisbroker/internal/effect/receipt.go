@@ -22,12 +22,14 @@ var storedArity = map[string]int{"S": 5, "Q": 6, "q": 3, "B": 7, "E": 5, "T": 4,
 
 // EncodeReceipt implements broker.Receipts.EncodeEffects.
 func (en *Encoder) EncodeReceipt(ctx context.Context, queue string, unit *broker.Unit, effects []broker.Effect) ([]byte, error) {
-	var list List
+	list := List{isReceipt: true}
 	list.describeJob(unit, effects)
 	en.listHandled(&list, queue, unit, effects)
-	effects = slices.DeleteFunc(slices.Clone(effects), func(e broker.Effect) bool { return e.SettlesMessage() })
-	count := list.Neffects + len(effects)
+	count := list.Neffects
 	for i := range effects {
+		if !effects[i].SettlesMessage() {
+			count++
+		}
 		if effects[i].IsText { // see markText
 			count++
 		}

@@ -104,7 +104,7 @@ func (c *Canary) Run(ctx context.Context, inv *host.Invocation) host.Result {
 	}
 	res := c.versions[0].Run(ctx, inv)
 	if res.Settlement.Verdict != broker.VerdictRelease && !inv.Workflow.IsPinned() && mayTry(inv.Queue, inv.Attempt) {
-		c.current.addUnit(inv.Unit, failed(&res.Settlement) || broker.DialogError(&res.Settlement) != nil)
+		c.current.addUnit(inv.Unit, firstFailed(inv.Unit, &res.Settlement) || broker.DialogError(&res.Settlement) != nil)
 		if isEarlyRequest(inv.Unit) && !failed(&res.Settlement) {
 			c.currentRequests.add(!hasReply(inv.Unit, res.Settlement.Effects))
 		}
@@ -119,6 +119,14 @@ func (c *Canary) Tries(digest string) bool { return digest == c.share.Digest }
 // hits both aborts nothing.
 func failed(s *broker.Settlement) bool {
 	return s.Verdict == broker.VerdictRollback || s.Verdict == broker.VerdictPostpone || broker.FailsMessage(s)
+}
+
+// firstFailed is failed, but a batch that commits is judged by its first message. Nearly every large batch has a bad one, in both versions.
+func firstFailed(u *broker.Unit, s *broker.Settlement) bool {
+	if !u.IsBatch() || s.Verdict != broker.VerdictCommit {
+		return failed(s)
+	}
+	return slices.ContainsFunc(s.Effects, func(e broker.Effect) bool { return e.Index == 0 && e.SettlesMessage() && e.Kind != broker.EffectDefer })
 }
 
 // onTrial counts an attempt of the canary and limits its result: either it commits, or the current version gets the unit.
@@ -146,7 +154,7 @@ func (c *Canary) onTrial(res host.Result, u *broker.Unit) host.Result {
 		s.Trial = true
 		return res
 	}
-	c.canary.addUnit(u, true)
+	c.canary.addUnit(u, firstFailed(u, s))
 	c.fallBack(u)
 	again := broker.Settlement{Unit: s.Unit, Verdict: broker.VerdictRollback, FailReason: s.FailReason, FailText: s.FailText, Trial: true}
 	if s.Verdict != broker.VerdictRollback {

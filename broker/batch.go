@@ -27,7 +27,7 @@ func CheckBatch(path string, top int, wait time.Duration, queue *QueueSettings) 
 	case queue != nil && queue.Fairness.Key != "":
 		return ErrInvalid.With("batch_wait does not apply to queue %q, because a batch would mix the tenants of its fairness; remove one of the two", path)
 	case top < 2 || top > MaxBatch:
-		return ErrInvalid.With("batch_wait needs top, the size of a batch, from 2 to %d", MaxBatch)
+		return ErrInvalid.With("with batch_wait, top is the size of a batch and must be 2 to %d, got %d", MaxBatch, max(top, 1))
 	}
 	return nil
 }

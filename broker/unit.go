@@ -13,6 +13,7 @@ type Unit struct {
 	// once; "" for plain messages and sessions.
 	EndpointState State
 	AutoEnd       bool // the queue ends a conversation if the handler of its EndDialog or Error does not
+	IsUncertain   bool // a host died while it held one of the messages, which was not counted
 	// Following are the next units of the same session, in order, if TurnRequest.Run allowed any. They run after this one in its slot. Each may start only
 	// if the one before it ended with VerdictCommit, and gets its State from that one; the rest must be released. One Turn must settle them all, in order.
 	// If the broker rejects a commit, it releases the units after it.
@@ -44,6 +45,7 @@ const (
 // Outcome reasons of failed attempts. They prefix last_error and appear in the span.
 const (
 	ReasonHandlerError      = "HandlerError"
+	ReasonRetried           = "Retried" // by an EffectRetry, so the attempt's effects have committed
 	ReasonTrap              = "Trap"
 	ReasonStackOverflow     = "StackOverflow"
 	ReasonDeadlineExceeded  = "DeadlineExceeded"

@@ -32,14 +32,14 @@ type recoveries interface {
 	Recovered(a *Attempt, s *broker.Settlement, settled Settled)
 }
 
-// IsRetry reports whether a message of u has had an earlier attempt: it has failed, was postponed, or was resubmitted.
+// IsRetry reports whether a message of u has had an earlier attempt: it has failed, was postponed or resubmitted, or is uncertain.
 func IsRetry(u *broker.Unit) bool {
 	for i := range u.Messages {
 		if m := &u.Messages[i]; m.DeliveryCount > 0 || m.Resubmitted != 0 || m.Postponements() > 0 {
 			return true
 		}
 	}
-	return false
+	return u.IsUncertain
 }
 
 // Attempt describes a delivery attempt at its start. It is valid during the call of Observer.Attempt only; Unit is

@@ -23,7 +23,8 @@ type reporter struct {
 	clock       *clock
 	dueAt       func(time.Time) // schedules maintenance
 
-	lastEmpty atomic.Value // a time.Time
+	lastEmpty        atomic.Value // a time.Time
+	isTopUnexplained atomic.Bool  // top is set without batch_wait, and the log has not said what that means for plain messages
 }
 
 func (r *reporter) turned(rd broker.Reader, sent []finished, reply *broker.TurnReply, start, end time.Time) {
@@ -40,6 +41,9 @@ func (r *reporter) turned(rd broker.Reader, sent []finished, reply *broker.TurnR
 		r.settled(rd, f, res, Settled{Consequence: res.Consequence, Err: res.Err, Start: start, End: end, WasLast: res.WasLast, Retried: res.Retried})
 	}
 	r.leaseLost(rd, lost)
+	if r.isTopUnexplained.Load() && len(reply.Units) > 1 && reply.Units[0].Group == "" && r.isTopUnexplained.Swap(false) {
+		r.log.write(slog.LevelInfo, "plain messages come one at a time despite top; batch_wait joins them")
+	}
 	r.count.turn(countUnits(reply.Units), reply.Waiting)
 	if !reply.NextDue.IsZero() {
 		r.dueAt(reply.NextDue)
@@ -186,7 +190,7 @@ func (r *reporter) logRetries(s *broker.Settlement, c broker.Consequence) {
 	for i := range s.Effects {
 		if e := &s.Effects[i]; e.Kind == broker.EffectRetry {
 			one := broker.Unit{Messages: s.Unit.Messages[e.Index : e.Index+1]}
-			failed := broker.Settlement{Unit: &one, Verdict: broker.VerdictRollback, FailReason: broker.ReasonHandlerError, FailText: e.RetryText()}
+			failed := broker.Settlement{Unit: &one, Verdict: broker.VerdictRollback, FailReason: broker.ReasonRetried, FailText: e.RetryText()}
 			r.logFailure(&failed, &broker.SettleResult{Consequence: c})
 		}
 	}

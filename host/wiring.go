@@ -67,6 +67,7 @@ func (h *Host) newMonitor(p *PluginConfig, before *monitor) *monitor {
 		name: p.Name, queue: p.Queue, plugin: &m.plugin, observer: h.cfg.Observer, failures: h.cfg.Failures, recorder: recorder,
 		count: m.count, log: m.log, outcomes: h.outcomes, backoffs: m.backoffs, clock: &h.clock, dueAt: h.maintenance.dueAt,
 	}
+	m.reporter.isTopUnexplained.Store(p.Top > 1 && p.BatchWait == nil)
 	h.wireAttempts(m, p, recorder)
 	m.activation = activation{
 		runReader:  h.readersOf(m, p),

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"os"
 	"slices"
 	"strings"
@@ -154,9 +155,24 @@ func TestTopAloneJoinsNoPlainMessages(t *testing.T) {
 	}
 }
 
+func TestTopAloneAdvisesBatchWait(t *testing.T) {
+	t.Parallel()
+	c, logFile := must(parley.OpenEmbedded(t.Context(), parley.Options{})), must(os.Create(t.TempDir()+"/log"))
+	defer func() { check(errors.Join(c.Close(), logFile.Close())) }()
+	s := parley.NewServer(c, parley.ServerOptions{Logger: slog.New(slog.NewTextHandler(logFile, nil)), Config: "queues: [{name: in}]"})
+	s.Handle("in", parley.HandlerFunc(func(context.Context, *parley.Message) error { return nil }), parley.Top(10))
+	check(s.Start(t.Context()))
+	sendBodies(t, c, slices.Repeat([]string{"m"}, 200)...)
+	awaitCounts(t, c, "the commits", func(n broker.Counts) bool { return n.Total == 0 })
+	check(s.Shutdown(context.Background()))
+	if log := string(must(os.ReadFile(logFile.Name()))); strings.Count(log, "batch_wait joins them") != 1 {
+		t.Errorf("the log is %s", log)
+	}
+}
+
 func TestANativeHandlerCannotTakeBatchesOfJobsOrTenants(t *testing.T) {
 	t.Parallel()
-	for queue, want := range map[string]string{", jobs: {}": "job queue", ", fairness: {key: tenant}": "fairness", "": "needs top"} {
+	for queue, want := range map[string]string{", jobs: {}": "job queue", ", fairness: {key: tenant}": "fairness", "": "must be 2 to 1000, got 1"} {
 		_, _, err := startBatching(t, queue, new(batchLog).around(nil), parley.BatchWait(0))
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("with %q: got %v, want %q", queue, err, want)
@@ -190,7 +206,7 @@ func TestABatchIsOneSpanThatEachMessagesTraceLeadsTo(t *testing.T) {
 		return found
 	}
 	first, retried, last := attemptIn("m0"), attemptIn("m7"), attemptIn(traceOf(size-1))
-	if first.Outcome != "committed" || retried.Outcome != "rolled_back" || !strings.Contains(retried.Text, "not now") || last.TraceID != first.TraceID {
+	if first.Outcome != "committed" || retried.Outcome != "retried" || !strings.Contains(retried.Text, "not now") || last.TraceID != first.TraceID {
 		t.Errorf("the attempts are %+v, %+v and %+v", first, retried, last)
 	}
 	if first.Wait <= last.Wait {

@@ -348,7 +348,7 @@ func (at *attempt) setApart(messages []broker.Message, effects []broker.Effect) 
 		case broker.EffectDefer:
 			one.fate = broker.Deferred
 		case broker.EffectRetry:
-			one.fate, one.reason, one.description = broker.RolledBack, broker.ReasonHandlerError, e.RetryText()
+			one.fate, one.reason, one.description = broker.RolledBack, broker.ReasonRetried, e.RetryText()
 		}
 		at.apart = append(slices.DeleteFunc(at.apart, func(earlier apart) bool { return earlier.index == e.Index }), one)
 	}
@@ -400,6 +400,9 @@ func (t *Telemetry) Died(d *broker.DeadAttempt) {
 	at.result.Settlement.Verdict = broker.VerdictRollback
 	at.result.Settlement.FailReason = broker.ReasonHostCrash
 	at.result.Settlement.FailText = "the host died or stalled past its lease"
+	if d.Uncertain {
+		at.result.Settlement.FailText += "; not counted, since the message may not have started"
+	}
 	t.metrics.attempt(at)
 	at.result.Workflow = workflow.CrashReport(&d.Message) // after the metrics, which need a whole report
 	if ranStep := at.result.Workflow != nil && !d.Uncertain; ranStep && t.metrics != nil {

@@ -146,8 +146,8 @@ func (at *attempt) step() broker.Step {
 	return s
 }
 
-// outcomeDeferred is only in steps. Spans and metrics count a deferral as a commit.
-const outcomeDeferred = "deferred"
+// These are only in steps. Spans and metrics count a deferral as a commit, and a retried message as rolled back.
+const outcomeDeferred, outcomeRetried = "deferred", "retried"
 
 // addOwnOutcomes gives each message of a commit its own outcome, if the commit has set any apart.
 func (at *attempt) addOwnOutcomes(s *broker.Step) {
@@ -160,6 +160,8 @@ func (at *attempt) addOwnOutcomes(s *broker.Step) {
 		switch {
 		case i < 0:
 			return outcome, reason, text
+		case at.apart[i].fate == broker.RolledBack:
+			return outcomeRetried, at.apart[i].reason, clean(cut(at.apart[i].description, broker.MaxAttemptText))
 		case at.apart[i].fate != broker.Deferred:
 			return outcomes[at.apart[i].fate], cmp.Or(at.apart[i].reason, broker.OutcomeDeadLettered), clean(cut(at.apart[i].description, broker.MaxAttemptText))
 		}

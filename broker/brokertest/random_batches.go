@@ -85,10 +85,15 @@ func (d hosts) withRetries(u *modelUnit, st broker.Settlement) broker.Settlement
 // retryAlone takes the messages that effects retry out of u. Each is rolled back like a unit of its own, after the turn's commits.
 func (u *modelUnit) retryAlone(effects []broker.Effect) (retried []*modelMessage) {
 	m := u.reader.queue.m
-	for _, e := range effects {
-		if e.Kind != broker.EffectRetry {
+	for index := range u.msgs {
+		at := slices.IndexFunc(effects, func(e broker.Effect) bool { return e.Kind == broker.EffectRetry && e.Index == index })
+		if at < 0 {
+			if len(retried) > 0 {
+				m.returns = append(m.returns, func() { u.reader.queue.rolled = 0 })
+			}
 			continue
 		}
+		e := effects[at]
 		if len(u.msgs) > 1 {
 			m.seen["retry in a batch"]++
 		}

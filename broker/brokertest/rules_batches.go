@@ -123,6 +123,32 @@ var batchRules = []test{
 		e.openBatching(plainQueue, 1, 10, 0).one("a", "b")
 		e.audit()
 	}},
+	{"a crash counts against no first delivery of a reader that makes batches, but against a retry (BA-2, G9)", func(e *env) {
+		counts := func(id string) []int {
+			m := e.stored(plainQueue, id)
+			return []int{m.DeliveryCount, m.Uncertain}
+		}
+		w := e.openBatching(plainQueue, 4, 3, time.Second)
+		e.send(plainQueue, "retried", "good", "last")
+		w.settle(commit(w.one("retried", "good", "last"), retry(0, 0)))
+		e.send(plainQueue, "waits")
+		w.one("retried")
+		e.expire()
+		e.equal("counts", [][]int{counts("retried"), counts("waits")}, "[[2 0] [0 1]]")
+		e.equal("its next unit is uncertain", e.open(plainQueue, 2).receive().Units[1].IsUncertain, true)
+		e.audit()
+	}},
+	{"only retries of neighbours in a batch are consecutive failures of the queue (BA-3)", func(e *env) {
+		e.alter(plainQueue, func(q *broker.QueueSettings) {
+			q.Poison.On, q.Poison.Rollbacks, q.Poison.Scope = true, 2, "queue"
+		})
+		w := e.openBatching(plainQueue, 1, 4, 0)
+		e.send(plainQueue, numbered("m", 8)...)
+		apart := w.settle(commit(w.one("m0", "m1", "m2", "m3"), retry(0, time.Hour), retry(2, time.Hour)))
+		inARow := w.settle(commit(w.one("m4", "m5", "m6", "m7"), retry(1, time.Hour), retry(2, time.Hour)))
+		e.equal("what follows", []bool{apart.Retried == broker.RolledBack, inARow.Retried == broker.QueueTurned}, "[true true]")
+		e.audit()
+	}},
 	{"the messages of a dead reader's batches all return, each alone (BA-2, G9)", func(e *env) {
 		w := e.openBatching(plainQueue, 2, 40, time.Second)
 		e.send(plainQueue, numbered("m", 50)...)
@@ -232,7 +258,7 @@ func retriedToLimits(e *env) {
 	e.equal("first", w.settle(commit(w.one("good", "bad"), retry(1, -1))).Retried, broker.RolledBack)
 	e.equal("second", w.settle(commit(w.one("bad"), retry(0, -1))).Retried, broker.DeadLettered)
 	dead := e.dead(plainQueue)[0].Dead
-	e.equal("dead letter", []any{dead.Reason, dead.LastError, len(dead.Attempts)}, "[MaxDeliveryCountExceeded HandlerError: not now 2]")
+	e.equal("dead letter", []any{dead.Reason, dead.LastError, len(dead.Attempts)}, "[MaxDeliveryCountExceeded Retried: not now 2]")
 
 	e.alter(plainQueue, func(q *broker.QueueSettings) { q.Poison.On, q.Poison.Rollbacks = true, 1 })
 	e.send(plainQueue, "good", "poison")

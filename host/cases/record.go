@@ -25,6 +25,9 @@ func Record(m *broker.Message, state broker.GroupState) *File {
 		if last.Outcome == broker.ReasonRemoteUnavailable && m.Postponements() > 0 {
 			step.Want.Outcome = Postponed
 		}
+		if text, isRetried := strings.CutPrefix(m.Dead.LastError, broker.ReasonRetried+": "); isRetried {
+			step.Want = &Want{Effects: []Effect{{Effect: functions[broker.EffectRetry], Message: new(0), Description: start(text)}}}
+		}
 		if last.Outcome == broker.OutcomeDeadLettered {
 			step.Want = &Want{Outcome: DeadLettered, Reason: start(m.Dead.Reason), Description: start(m.Dead.Description)}
 		}

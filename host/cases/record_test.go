@@ -35,6 +35,7 @@ func TestRecord(t *testing.T) {
 		want     *Want
 	}{
 		{"a failure", letter(broker.ReasonTrap, "Trap: unreachable\nmain.go:7"), 2, &Want{Outcome: RolledBack, LastError: "Trap: unreachable…"}},
+		{"a single retry", letter(broker.ReasonRetried, "Retried: later"), 2, &Want{Effects: Effects{{Effect: "message_retry", Message: new(0), Description: "later"}}}},
 		{"a dead letter that was asked for", letter(broker.OutcomeDeadLettered, "Trap: before"), 3, &Want{Outcome: DeadLettered, Reason: "R", Description: "D"}},
 	} {
 		text, err := Text(Record(tc.m, broker.GroupState{"k": []byte("1"), "raw": {0xff}}))

@@ -10,8 +10,8 @@ func TestBatchWaitIsRejectedWhereItCannotWork(t *testing.T) {
 	for text, want := range map[string]string{
 		plugin + "top: 2, batch_wait: 0s}]":                                                    "",
 		plugin + "top: 1000, batch_wait: 5m}]":                                                 "",
-		plugin + "batch_wait: 1s}]":                                                            "f.yaml:1: batch_wait needs top",
-		plugin + "top: 1001, batch_wait: 1s}]":                                                 "from 2 to 1000",
+		plugin + "batch_wait: 1s}]":                                                            "f.yaml:1: with batch_wait, top is the size",
+		plugin + "top: 1001, batch_wait: 1s}]":                                                 "2 to 1000, got 1001",
 		plugin + "top: 2, batch_wait: 6m}]":                                                    "0s to 5m",
 		plugin + "top: 2, batch_wait: 50}]":                                                    "batch_wait",
 		plugin + "batch_wait: 1s}]\nqueues: [{name: q, jobs: {}}]":                             "job queue",

@@ -58,7 +58,7 @@ func (p *plugin) keepFailures(inv *host.Invocation, res *host.Result) {
 			case broker.EffectDeadLetter:
 				p.failedOn(inv.Unit.Messages[e.Index:e.Index+1], inv, res, cmp.Or(e.Reason, broker.OutcomeDeadLettered), e.Text)
 			case broker.EffectRetry:
-				p.failedOn(inv.Unit.Messages[e.Index:e.Index+1], inv, res, broker.ReasonHandlerError, e.RetryText())
+				p.failedOn(inv.Unit.Messages[e.Index:e.Index+1], inv, res, broker.ReasonRetried, e.RetryText())
 			}
 		}
 	default:

@@ -224,6 +224,7 @@ declare module "parley" {
     /**
      * Fails this message alone when the unit commits. The other messages are consumed, and the unit's effects happen. It counts a failed
      * delivery, and returns after `delay` milliseconds or the queue's backoff. It throws in a session, dialog or job.
+     * The last call of `retry`, `deadLetter` or `defer` for a message wins.
      */
     retry(error?: unknown, delay?: number): void;
     /** Defers this plain message when the unit commits. It can then be received only by its sequence number. */
@@ -288,7 +289,7 @@ declare module "parley" {
 
   export type Sql = <Row = Record<string, unknown>>(text: TemplateStringsArray, ...values: SqlValue[]) => Promise<Rows<Row>>;
 
-  /** One attempt at a unit of work: one plain message, or messages of one conversation group or session. */
+  /** One attempt at a unit of work: one plain message, a batch of them, or messages of one conversation group or session. */
   export interface Unit<T = unknown> {
     readonly messages: readonly Message<T>[];
     readonly state: State;

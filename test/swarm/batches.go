@@ -33,7 +33,14 @@ func (p *plan) retriesSingly(e *entity) bool {
 	return e.joinsPlain() && !e.packsFiles && !p.has["typescript"] && p.messageCanary() != e
 }
 
-// buildRetrying builds testdata/plugin with testdata/retry.go, in a folder of the same module.
+const retrySource = `package main
+
+import "parley/sdk"
+
+func init() { retryOf = func(m sdk.Message) func(error) error { return m.Retry } }
+`
+
+// buildRetrying builds testdata/plugin with retrySource, in a folder of the same module.
 func (w *tools) buildRetrying(t *rig.TB) error {
 	testdata := filepath.Join(w.source, "testdata")
 	dir, err := os.MkdirTemp(testdata, "retrying-")
@@ -41,8 +48,7 @@ func (w *tools) buildRetrying(t *rig.TB) error {
 		return err
 	}
 	defer os.RemoveAll(dir)
-	source, err := os.ReadFile(filepath.Join(testdata, "retry.go"))
-	err = errors.Join(err, os.CopyFS(dir, os.DirFS(filepath.Join(testdata, "plugin"))), os.WriteFile(filepath.Join(dir, "retry.go"), source, 0o600))
+	err = errors.Join(os.CopyFS(dir, os.DirFS(filepath.Join(testdata, "plugin"))), os.WriteFile(filepath.Join(dir, "retry.go"), []byte(retrySource), 0o600))
 	if err != nil {
 		return err
 	}

@@ -25,7 +25,7 @@ func encodeRetry(unit *broker.Unit, e *broker.Effect) ([]any, error) {
 		pause = e.After.Milliseconds()
 	}
 	jitter := strconv.FormatFloat(rand.Float64(), 'f', 4, 64)
-	return []any{"Y", unit.Messages[e.Index].Ref, record.EscapeReason(broker.ReasonHandlerError + ": " + e.RetryText()), pause, jitter}, nil
+	return []any{"Y", unit.Messages[e.Index].Ref, record.EscapeReason(broker.ReasonRetried + ": " + e.RetryText()), pause, jitter}, nil
 }
 
 // isRetried reports whether the last of the effects that settle the message at index retries it.

@@ -25,6 +25,9 @@ type Unit struct {
 	Group string // name of the lock; "" of a plain message
 }
 
+// BatchesLine is in the record of a reader that makes batches. Its slots then do not tell which first deliveries of plain messages have started.
+const BatchesLine = "batches\n"
+
 // AppendUnit adds the line of a unit to a reader's record.
 //
 // A batch gets a line for each message, because lazy/unlisted.lua finds a plain message only in a line of its own.

@@ -2,7 +2,7 @@
 -- uncertain when a slot held several; everything goes back, at once and at the front. A lease that was granted by a server which has
 -- since been replaced, or started anew, counts nothing: its reader may have done what that server lost. What a host's reader held is told by an event host_lost.
 -- The attempt of a job that is being cancelled is not counted either, so that the job cannot fail first. Nor is a suspect that its holder
--- had not admitted yet, since it never reached a handler.
+-- had not admitted yet, since it never reached a handler. A reader that makes batches moves first deliveries between slots, so those are uncertain.
 -- lib: names base history entry lock readers stored foreign waits notify park attempt dead giveback dialog transmit tokens fairindex scheduled reach gate jobcancel
 -- KEYS 1: meta of the queue or sub-queue.
 -- ARGV 1: now in ms, '' for the server's  2: reader  3: flags (d direct writes)  4: 1: peek-lock that expired, not a host's death
@@ -29,12 +29,14 @@ local record = call('HGET', c.P .. 'win', name) or ''
 local client = ARGV[4] == '1' and string.match(record, '\n@([^\n]*)') or client_of(name)
 local made_by = '|' .. (client or '') .. ',,'
 local screens_suspects = find(name, '^r:.*:%d+si?$') or find(record, '\nscreened\n', 1, true)
+local batches_line = string.match(record, '\n(batches\n)')
 local list, per, known, have, held = units(c, name), {}, {}, {}, pending(c, name)
 for _, r in ipairs(held) do have[r] = true end
 for _, u in ipairs(list) do
   local suspect = screens_suspects and stored_suspect_state(c, u.refs[1])
   u.is_unstarted, u.is_apart = suspect == 'waiting', suspect == 'running'
-  if not u.is_unstarted then per[u.slot] = (per[u.slot] or 0) + 1 end
+  u.is_batched = batches_line and u.g == '' and call('HEXISTS', c.P .. 'att', u.refs[1]) == 0
+  if not (u.is_unstarted or u.is_batched) then per[u.slot] = (per[u.slot] or 0) + 1 end
   u.cancelled_job = c.jobs and cancelling_job(c, u.g)
   if not (innocent or u.cancelled_job or u.is_unstarted) then
     for _, r in ipairs(u.refs) do known[r] = true end
@@ -99,7 +101,7 @@ for i, slot in ipairs(slots) do
   local postponed = i > 1 and exhausted()
   for _, u in ipairs(of_slot[slot]) do
     local refs = present(have, u.refs)
-    local counted = per[u.slot] == 1 and not is_stranded
+    local counted = per[u.slot] == 1 and not (is_stranded or u.is_batched)
     if counted then failed = failed + #refs else unsure = unsure + #refs end
     if postponed and (#refs > 0 or u.g ~= '') then -- orphans has dealt with a plain message that is gone
       later[#later + 1] = win_line(slot, table.concat(u.refs, ','), u.g)
@@ -124,7 +126,7 @@ if #held > 0 and ARGV[4] ~= '1' and not resumed and not in_outage then
     'messages', int(#held), 'sequence_numbers', table.concat(numbers, ','), 'attempts', int(failed), 'uncertain', int(unsure))
 end
 if #later > 0 then -- due names the reader again
-  call('HSET', c.P .. 'win', name, RESUMED .. table.concat(later))
+  call('HSET', c.P .. 'win', name, RESUMED .. (batches_line or '') .. table.concat(later))
   flush()
   return out
 end

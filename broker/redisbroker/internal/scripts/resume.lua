@@ -19,13 +19,14 @@ local lease = call('ZSCORE', c.P .. 'rd', old)
 local repeated = call('ZSCORE', c.P .. 'rd', new)
 if not repeated and (not lease or tonumber(lease) < now) then return {'FENCED'} end
 local holder_name = repeated and new or old
-local number = string.match(call('HGET', c.P .. 'win', holder_name) or '#0', '^#([^\n]*)')
+local record = call('HGET', c.P .. 'win', holder_name) or '#0'
+local number = string.match(record, '^#([^\n]*)')
 local was_done = number == unknown
 if not was_done and number ~= last then return {'FENCED'} end
 local said, results = call('HGET', c.P .. 'lr', holder_name) or '', ''
 if was_done and string.match(said, '^[^\n]*') == unknown then results = sub(said, #unknown + 2) end
 local out = {'OK', number, results}
-local have, win = {}, {}
+local have, win = {}, {string.match(record, '\n(batches\n)')}
 for _, r in ipairs(pending(c, holder_name)) do have[r] = true end
 local mine, list = {}, units(c, old) -- as it was before anything moved
 list.never_read = was_done

@@ -11,14 +11,15 @@ import (
 
 // A reader makes batches itself. The scripts deliver plain messages one by one, and its record names each, so a host of any release can reap it.
 
-// gatheringSlot is the slot in the record for messages that wait for a batch. In a real slot they would make the crash of its unit uncertain.
+// gatheringSlot is the slot in the record for messages that wait for a batch. In a real slot, a host of 0.9 would take the crash of its unit for uncertain.
 const gatheringSlot = 1 << 20
 
 // gathering holds the plain messages that wait for a batch.
 type gathering struct {
-	waiting    []gathered // oldest first
-	sawGroups  bool       // the last delivery had a unit of a group
-	seesOthers bool       // units that join no batch have flooded the slots, so each gets one place for now
+	waiting     []gathered // oldest first
+	hasGathered bool       // the reader has been asked for batches
+	sawGroups   bool       // the last delivery had a unit of a group
+	seesOthers  bool       // units that join no batch have flooded the slots, so each gets one place for now
 }
 
 // gathered is a message that waits for a batch. Its times are by Reader.streakClock.
@@ -84,6 +85,7 @@ func (r *Reader) mayBatch(req *broker.TurnRequest) bool {
 
 // gatheringTurn is a Turn that joins plain messages.
 func (r *Reader) gatheringTurn(ctx context.Context, req broker.TurnRequest) (broker.TurnReply, error) {
+	r.hasGathered = true
 	rep, err := r.settleAndFetch(ctx, r.fetchFor(req, r.streakClock()))
 	if err != nil || r.isGone() {
 		return rep, err

@@ -42,6 +42,9 @@ func (h *holdings) describe(q *Request, now time.Time) (closed map[int]bool) {
 		}
 	})
 	q.Held, closed = h.kept(q.settle)
+	if h.hasGathered {
+		q.Held = record.BatchesLine + q.Held
+	}
 	return closed
 }
 

@@ -241,4 +241,5 @@ func (h *held) setCounts(m *broker.Message, s string) {
 	m.DeliveryCount, _ = strconv.Atoi(f[0])
 	m.PoisonCount, _ = strconv.Atoi(f[1])
 	h.alone = h.alone || f[2] != "0"
+	h.unit.IsUncertain = h.alone
 }

@@ -53,7 +53,7 @@ func Funcs() template.FuncMap {
 var tones = map[string]string{
 	"active": "ok", "committed": "ok", "runs": "ok", "true": "ok", "queue_enabled": "ok", "circuit_closed": "ok", "maintenance_resumed": "ok",
 	"locked": "info", "canary": "info", "shadow": "info", "plugin_deployed": "info", "plugin_tried": "info", "resubmitted": "info",
-	"retrying": "warn", "rolled_back": "warn", "postponed": "warn", "unknown": "warn", "disabled": "warn", "send_disabled": "warn",
+	"retrying": "warn", "retried": "warn", "rolled_back": "warn", "postponed": "warn", "unknown": "warn", "disabled": "warn", "send_disabled": "warn",
 	"receive_disabled": "warn", "dead_letters": "warn", "queue_filling": "warn", "held_back": "warn", "history_gap": "warn", "conversation_parked": "warn", "circuit_opened": "warn",
 	"ended_with_error": "bad", "received_error": "bad",
 	"off": "bad", "dead": "bad", "dead_lettered": "bad", "error": "bad", "refused": "bad", "given_up": "bad", "lost": "bad", "ER": "bad",

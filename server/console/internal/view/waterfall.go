@@ -119,7 +119,7 @@ func withPauses(steps []api.TraceStep) (all []api.TraceStep) {
 		}
 		m, start := message{s.Queue, s.ID, s.Number}, s.Time.Time().Add(-s.Duration)
 		before, deliverable := previous[m], start.Add(-fromSeconds(s.Wait))
-		hasBackedOff := before.Outcome == "rolled_back" || before.Outcome == "postponed" || before.Outcome == "refused"
+		hasBackedOff := before.Outcome == "rolled_back" || before.Outcome == "retried" || before.Outcome == "postponed" || before.Outcome == "refused"
 		if pause := deliverable.Sub(before.Time.Time()); hasBackedOff && s.Delivery == before.Delivery+1 && pause >= minBackoff {
 			all = append(all, api.TraceStep{Depth: s.Depth, Step: stepBackoff, Summary: "backoff", Time: api.Time(deliverable), Duration: pause})
 		}

@@ -74,7 +74,7 @@ func lend(u *sdk.Unit) error {
 
 func main() {}
 
-// retryOf is set only by ../retry.go.
+// retryOf is set only in the variant that retries single messages.
 var retryOf func(sdk.Message) func(error) error
 
 func handle(u *sdk.Unit) error {

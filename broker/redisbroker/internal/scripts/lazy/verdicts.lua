@@ -68,6 +68,9 @@ function retry_singles(settlement, unit)
       local counted = effects.trial and effects.trial[unit.number] or true
       local own = fail(settlement.queue, settlement.now, '', {ref}, retry.why .. committer(unit), retry.pause_ms, retry.jitter, counted)
       if not outcome or own == 'trip' or outcome == 'bury' then outcome = own end
+    elseif outcome and settlement.queue.pcount > 0 then -- this message ends the queue's row of failures
+      settlement.queue.pcount = 0
+      call('HSET', settlement.queue.P .. 'meta', 'pcount', '0')
     end
   end
   return outcome and 'retried ' .. outcome

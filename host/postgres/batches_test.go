@@ -21,13 +21,13 @@ func (d *delivery) commitRetrying(i int) *delivery {
 }
 
 func newBatchRig(t *testing.T) *rig {
-	tier.Slow(t)
 	r := newRig(t)
 	r.takesBatches = true
 	return r
 }
 
 func TestARetriedMessageRunsAgainUntilItCommits(t *testing.T) {
+	tier.Slow(t)
 	r := newBatchRig(t)
 	r.send("", "a", "b", "c")
 	written := r.redis.Written(t)
@@ -44,6 +44,7 @@ func TestARetriedMessageRunsAgainUntilItCommits(t *testing.T) {
 }
 
 func TestOnlyNewMessagesRunInTheRepeatOfACommittedBatch(t *testing.T) {
+	tier.Slow(t)
 	r := newBatchRig(t)
 	r.send("", "a", "b", "c")
 	r.receive(10).claim().commitRetrying(1).die()
@@ -57,6 +58,7 @@ func TestOnlyNewMessagesRunInTheRepeatOfACommittedBatch(t *testing.T) {
 }
 
 func TestACommitThatRetriesAMessageIsNotRepeatedAfterALoss(t *testing.T) {
+	tier.Slow(t)
 	r := newBatchRig(t)
 	r.apply("queues: [{name: in, max_delivery_count: 1, retry: {initial: 0s}}]")
 	r.send("", "a", "b")
@@ -74,6 +76,7 @@ func TestACommitThatRetriesAMessageIsNotRepeatedAfterALoss(t *testing.T) {
 }
 
 func TestEqualSendsOfSuccessiveRetriesAreSeparateMessages(t *testing.T) {
+	tier.Slow(t)
 	r := newBatchRig(t)
 	r.send("", "a")
 	uids := map[string]bool{}
@@ -90,6 +93,7 @@ func TestEqualSendsOfSuccessiveRetriesAreSeparateMessages(t *testing.T) {
 
 // A sweep consumes the messages of a receipt that could expire before their redelivery.
 func TestASweepLeavesARetriedMessageInItsQueue(t *testing.T) {
+	tier.Slow(t)
 	r := newBatchRig(t)
 	r.apply("queues: [{name: in, default_message_time_to_live: 1h}]")
 	r.send("", "a", "b", "c")

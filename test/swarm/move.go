@@ -19,7 +19,11 @@ func (w *world) move(o operation) {
 		w.must(host.Stop(syscall.SIGTERM))
 	}
 	w.commandAll("ACL", "SETUSER", "mover", "on", ">secret", "allkeys", "allchannels", "allcommands")
-	w.commandAll("ACL", "SETUSER", "default", "resetkeys")
+	clients := "default"
+	if w.has["no-info"] {
+		clients = "blind"
+	}
+	w.commandAll("ACL", "SETUSER", clients, "resetkeys")
 	home := w.url
 	if w.cluster == nil {
 		home = w.nodes[0].URL() // past the proxy
@@ -34,7 +38,7 @@ func (w *world) move(o operation) {
 		return w.copyNamespace(other.URL(), home)
 	}, "the namespace"))
 	other.Kill(w.t)
-	w.commandAll("ACL", "SETUSER", "default", "allkeys")
+	w.commandAll("ACL", "SETUSER", clients, "allkeys")
 	for _, host := range w.hosts {
 		w.must(host.Start(w.ctx))
 	}

@@ -59,9 +59,10 @@ type task struct {
 	stoppable     bool      // somebody may have cancelled it
 	stoppableFrom time.Time // but not before
 
-	sharesSignals       bool // with the other jobs of its id
-	mayStartAgain       bool // as a new message, since Redis may have lost the first
-	mayLackConversation bool
+	sharesSignals         bool // with the other jobs of its id
+	mayStartAgain         bool // as a new message, since Redis may have lost the first
+	mayComeFromOtherBatch bool // its sender, or an ancestor, was in a batch whose commit Redis may have lost
+	mayLackConversation   bool
 }
 
 // mayBeCancelledBy reports whether a cancel can explain what the task did at that time, which is zero if unknown.

@@ -53,7 +53,8 @@ func (c *checker) checkAttempts(t task, call int, attempts []*program.Mark) {
 	}
 	_, limit := c.deliveryLimits(t.queue)
 	limit = cmp.Or(own.Attempts, limit)
-	mayChangeKey := cmp.Or(lostCall.onlyIf(t.mayStartAgain), sharedStepName.onlyIf(own.Name != "" && c.lostBetween(t.since, time.Time{})))
+	mayChangeKey := cmp.Or(lostCall.onlyIf(t.mayStartAgain), otherBatch.onlyIf(t.mayComeFromOtherBatch),
+		sharedStepName.onlyIf(own.Name != "" && c.lostBetween(t.since, time.Time{})))
 	firstAfter := map[string]*program.Mark{} // by the signals that the workflow had read, since other signals make it other work
 	for _, a := range attempts {
 		firstAfter[a.Heard] = cmp.Or(firstAfter[a.Heard], a)

@@ -61,7 +61,7 @@ func (w *trace) childAfter(index int, heard string) task {
 	start := w.Calls[index].Child.After(heard)
 	return task{
 		Program: start.Program, queue: w.entity(start.Queue), started: maybe, stoppable: true,
-		since: w.task.since, mayStartAgain: w.mayStartAgain, priority: w.priority,
+		since: w.task.since, mayStartAgain: w.mayStartAgain, mayComeFromOtherBatch: w.mayComeFromOtherBatch, priority: w.priority,
 	}
 }
 

@@ -55,6 +55,7 @@ func (c *checker) checkStarts(t task, a *program.Action, committed *program.Mark
 // checkStart checks one started program. sender is nil unless the commit that sent it has lasted.
 func (c *checker) checkStart(t task, start program.Start, sender *program.Mark) {
 	next := task{Program: start.Program, queue: c.entity(start.Queue), jobID: start.Program.ID, since: t.since, mayStartAgain: t.mayStartAgain}
+	next.mayComeFromOtherBatch = t.mayComeFromOtherBatch || t.queue.joinsPlain() && !t.queue.database && c.lostBetween(t.since, time.Time{})
 	mayOutlastSender := !t.queue.database && next.queue.database && c.lostBetween(t.since, time.Time{})
 	if sender != nil {
 		if next.started = surely; !start.Repeatable {

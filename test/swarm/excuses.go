@@ -24,6 +24,7 @@ var (
 	lostCall          = newExcuse("lost-call", "Calls that Redis accepted in the lost interval can be lost: sends, starts, signals, cancels and reruns.")
 	unansweredCall    = newExcuse("unanswered-call", "In any failure, a call that got no answer may or may not have taken effect.")
 	lostSender        = newExcuse("lost-sender", "The receiver's commit stays even if the sender never runs again.")
+	otherBatch        = newExcuse("other-batch", "Without one, a failover can repeat a batch's sends under new uids, so use each message's own `Key`.")
 	lostRelative      = newExcuse("lost-relative", "If only one of a parent and its child has a database, the other can run again with another outcome than the first has seen.")
 	lostSide          = newExcuse("lost-side", "If only one of a workflow and its service has a database, the other can run again and end their dialog in another way than the first has seen.")
 	otherSignals      = newExcuse("other-signals", "A step that follows other signals is other work.")

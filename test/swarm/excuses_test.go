@@ -10,7 +10,7 @@ import (
 func TestEachExcuseQuotesTheGuarantees(t *testing.T) {
 	t.Parallel()
 	var unwrapped string
-	for _, name := range []string{"concepts/guarantees.md", "internals/recovery-rules.md", "internals/workflow-rules.md"} {
+	for _, name := range []string{"concepts/guarantees.md", "concepts/batches.md", "internals/recovery-rules.md", "internals/workflow-rules.md"} {
 		page, err := os.ReadFile("../../docs/" + name)
 		if err != nil {
 			t.Fatal(err)

@@ -316,7 +316,7 @@ func (p *plan) print(out io.Writer) {
 		_, _ = fmt.Fprintf(out, "%s at %d ms: %+v, late %t\n", l.ID, l.pause, *l.Loan, l.isLate)
 	}
 	for _, q := range p.all(consumed) {
-		_, _ = fmt.Fprintf(out, "queue %q: database %t\n", q.name, q.database)
+		_, _ = fmt.Fprintf(out, "queue %q: database %t, batches %t\n", q.name, q.database, q.joinsPlain())
 	}
 	for _, o := range p.operator {
 		_, _ = fmt.Fprintln(out, o)

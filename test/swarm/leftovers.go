@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/testkit/redistest"
 	"parley/internal/workflow/journal"
 )
 
@@ -132,7 +133,7 @@ func (w *world) leftovers() (problems []string, err error) {
 		c := node.Client(w.t)
 		keys, err := c.Keys(w.ctx, "{*/*}:*").Result()
 		for _, key := range keys {
-			if !lastingKeys.MatchString(key) && c.PTTL(w.ctx, key).Val() == -1 {
+			if !lastingKeys.MatchString(key) && c.PTTL(w.ctx, key).Val() == -1 && !w.isDuePayload(key) {
 				problems = append(problems, fmt.Sprintf("rule 5: the key %q is left", key))
 			}
 		}
@@ -141,4 +142,17 @@ func (w *world) leftovers() (problems []string, err error) {
 		}
 	}
 	return problems, nil
+}
+
+var payloadKey = regexp.MustCompile(`^\{(.*)/=(\w+)\}:payload$`)
+
+// isDuePayload reports whether key is a payload that is listed for collection, as that of an interrupted upload is for an hour.
+// tenantLeftovers allows none in a run without faults.
+func (w *world) isDuePayload(key string) bool {
+	parts := payloadKey.FindStringSubmatch(key)
+	return parts != nil && slices.ContainsFunc(w.nodes, func(node *redistest.Server) bool {
+		c := node.Client(w.t)
+		defer func() { _ = c.Close() }()
+		return c.ZScore(w.ctx, "{"+parts[1]+"}:due_payloads", parts[2]).Err() == nil
+	})
 }

@@ -29,6 +29,7 @@ const runaway = "t-runaway"
 type habit struct {
 	stage     func(inv *host.Invocation) []broker.Effect
 	hasJobs   bool
+	isPlain   bool   // its messages have no session
 	keeps     string // the queue that it fills; "": it keeps nothing
 	notStaged string // why no handler can stage it
 }
@@ -93,7 +94,7 @@ var habits = map[string]habit{
 	"EffectCommandEnable": {stage: once(broker.Effect{Kind: broker.EffectCommandEnable, Queue: "shared"})},
 	"EffectDeadLetter":    {keeps: runaway, stage: once(broker.Effect{Kind: broker.EffectDeadLetter, Reason: "Bad", Text: strings.Repeat("x", 4000)})},
 	"EffectDefer":         {keeps: runaway, stage: once(broker.Effect{Kind: broker.EffectDefer})},
-	"EffectRetry":         {keeps: runaway, stage: once(broker.Effect{Kind: broker.EffectRetry, Text: strings.Repeat("x", 4000), After: time.Hour})},
+	"EffectRetry":         {keeps: runaway, isPlain: true, stage: once(broker.Effect{Kind: broker.EffectRetry, Text: strings.Repeat("x", 4000), After: time.Hour})},
 	"EffectReceipt":       {notStaged: "the host puts it in the place of other effects"},
 	"EffectJobResult":     {hasJobs: true, stage: once(broker.Effect{Kind: broker.EffectJobResult, Queue: runaway, Value: largeValue[:100]})},
 	"EffectJournal":       {keeps: runaway, hasJobs: true, stage: once(waitingWith(make([]byte, 300_000)))},
@@ -157,7 +158,7 @@ func (r habitRunner) Run(_ context.Context, inv *host.Invocation) host.Result {
 }
 
 func (r *crowdedRedis) next() broker.Outgoing {
-	if r.habit.hasJobs {
+	if r.habit.hasJobs || r.habit.isPlain {
 		return broker.Outgoing{MessageID: rand.Text()}
 	}
 	return broker.Outgoing{SessionID: rand.Text()}

@@ -1,6 +1,7 @@
 package test
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -30,6 +31,7 @@ type habit struct {
 	stage     func(inv *host.Invocation) []broker.Effect
 	hasJobs   bool
 	isPlain   bool   // its messages have no session
+	limit     int64  // of Redis; 0: 32 MiB
 	keeps     string // the queue that it fills; "": it keeps nothing
 	notStaged string // why no handler can stage it
 }
@@ -80,10 +82,11 @@ var habits = map[string]habit{
 	"EffectSendTo as jobs": {keeps: runaway, hasJobs: true, stage: staging(func() broker.Effect {
 		return broker.Effect{Kind: broker.EffectSendTo, Queue: runaway, Message: broker.Outgoing{Delay: time.Hour}}
 	})},
-	"EffectBegin":       {keeps: runaway, stage: onNewDialogs(broker.Effect{})},
-	"EffectSend":        {keeps: "shared", stage: onNewDialogs(broker.Effect{Kind: broker.EffectSend, Message: broker.Outgoing{Body: largeValue[:5000]}})},
-	"EffectEnd":         {stage: onNewDialogs(broker.Effect{Kind: broker.EffectEnd})},
-	"EffectTimer":       {keeps: runaway, stage: onNewDialogs(broker.Effect{Kind: broker.EffectTimer, After: time.Hour})},
+	"EffectBegin": {keeps: runaway, stage: onNewDialogs(broker.Effect{})},
+	"EffectSend":  {keeps: "shared", stage: onNewDialogs(broker.Effect{Kind: broker.EffectSend, Message: broker.Outgoing{Body: largeValue[:5000]}})},
+	"EffectEnd":   {stage: onNewDialogs(broker.Effect{Kind: broker.EffectEnd})},
+	// In 32 MiB, Redis doubles its tables just while this plugin is being stopped. That adds 8 % at once, and ends at 93 to 95 %.
+	"EffectTimer":       {keeps: runaway, limit: 64 << 20, stage: onNewDialogs(broker.Effect{Kind: broker.EffectTimer, After: time.Hour})},
 	"EffectCancelTimer": {keeps: runaway, stage: onNewDialogs(broker.Effect{Kind: broker.EffectCancelTimer})},
 	"EffectMove":        {keeps: runaway, stage: onNewDialogs(broker.Effect{Kind: broker.EffectMove})},
 	"EffectPutState":    {keeps: runaway, stage: once(broker.Effect{Kind: broker.EffectPutState, Key: "cart", Value: largeValue})},
@@ -197,7 +200,7 @@ func startCrowdedRedis(t *testing.T, h habit) *crowdedRedis {
 	for range 16 {
 		must(r.Send(t.Context(), runaway, r.next()))
 	}
-	r.setLimit(32 << 20)
+	r.setLimit(cmp.Or(h.limit, 32<<20))
 	running := must(host.New(host.Config{
 		Readers: r.Broker, Waker: r.Broker, Maintainer: r.Broker, Log: quiet, Plugins: []host.PluginConfig{{Name: runaway, Queue: runaway, Runner: habitRunner{r}}},
 	}))

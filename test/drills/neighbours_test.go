@@ -45,8 +45,10 @@ type neighbourhood struct {
 	sent        int // to good; read it after stopSenders
 }
 
+// The time limit is that of the entries. Waits for other plugins do not count against it, so on a busy machine the default could last minutes.
 const templateConfig = `queues: [{name: done}, {name: rows, max_size: 1MiB}]
-plugin_templates: [{name: "t-*", config: {api: API_URL}, secret_key: "file:KEY_FILE", capabilities: ["http:API_URL", "queue:done", "queue:rows"]}]`
+plugin_templates: [{name: "t-*", config: {api: API_URL}, secret_key: "file:KEY_FILE", limits: {time: 5s},
+  capabilities: ["http:API_URL", "queue:done", "queue:rows"]}]`
 
 // createFromTemplate gives each plugin its habit as a secret, because those are variables too.
 func (n *neighbourhood) createFromTemplate() {

@@ -99,7 +99,8 @@ func TestOneBadMessageOfABatchFailsAlone(t *testing.T) {
 			awaitCounts(t, client, "only a dead letter", func(n broker.Counts) bool { return n.DeadLetter == 1 && n.Total == 1 })
 			dead := must(client.Broker().Peek(t.Context(), "in/$DeadLetterQueue", 0, 9))[0]
 			ran, want := strings.Fields(log.String()), strings.Fields(c.batches)
-			if slices.Sort(ran[1:]); !slices.Equal(ran, want) || dead.MessageID != "bad" || dead.Dead.Reason != c.reason {
+			slices.Sort(ran[1:])
+			if !slices.Equal(ran, want) || dead.MessageID != "bad" || dead.Dead.Reason != c.reason {
 				t.Errorf("the batches are %q, and %s died of %s", ran, dead.MessageID, dead.Dead.Reason)
 			}
 			if keys := slices.Compact(log.keys["bad"]); len(keys) != 1 || keys[0] == log.keys["a"][0] {

@@ -61,7 +61,8 @@ func (m *metrics) countMessages(at *attempt, span trace.SpanContext) {
 	}
 	key, committed := typeKey{queue: at.queue, plugin: at.plugin}, at.settled.Consequence == broker.Committed
 	for _, d := range at.delivered {
-		if key.kind, key.outcome = d.kind, at.outcome(); d.fate != broker.Committed && committed {
+		key.kind, key.outcome = d.kind, at.outcome()
+		if d.fate != broker.Committed && committed {
 			key.outcome = outcomes[d.fate]
 		}
 		m.seriesOfType(key).add(at.start, end, span)

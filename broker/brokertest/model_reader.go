@@ -33,7 +33,8 @@ func (r *modelReader) handOut(req broker.TurnRequest, units []*broker.Unit) erro
 		if u.IsBatch() && !req.Batch {
 			return fmt.Errorf("%v is a batch, and none was asked for", unitNames(u))
 		}
-		if room[u.Slot]--; room[u.Slot] < 0 && (u.IsBatch() || !req.Batch || !slices.Contains(req.Free, u.Slot)) { // other units may fill the places of a batch
+		room[u.Slot]--
+		if room[u.Slot] < 0 && (u.IsBatch() || !req.Batch || !slices.Contains(req.Free, u.Slot)) { // other units may fill the places of a batch
 			return fmt.Errorf("%v was put into slot %d, which was not offered", unitNames(u), u.Slot)
 		}
 		if err := r.take(u, req.Top); err != nil {

@@ -48,7 +48,8 @@ func (d hosts) workInBatches(*rapid.T) {
 		d.touch(allQueues...)
 		d.compare()
 	}
-	if d.openOn(q); !q.status.CanReceive() {
+	d.openOn(q)
+	if !q.status.CanReceive() {
 		return
 	}
 	r := q.readers[len(q.readers)-1]

@@ -26,7 +26,8 @@ func (p *Plugin) restored(ctx context.Context, inv *host.Invocation, mayBeIdle b
 	defer s.release()
 	var pause time.Duration
 	if p.isPaced(s) {
-		if pause = time.Duration(p.startCost.quickest.Load()); pause < time.Duration(shortRun) { // a timer could take longer than such a start
+		pause = time.Duration(p.startCost.quickest.Load())
+		if pause < time.Duration(shortRun) { // a timer could take longer than such a start
 			return nil
 		}
 		if idle := p.awaitPace(pause, inv, mayBeIdle); idle != nil {

@@ -36,7 +36,8 @@ func (h *held) joinsBatch() bool { return h.unit.Group == "" && !h.atts }
 func (g *gathering) nextBatch(top int, now time.Time) (size int, wait time.Duration) {
 	bytes := 0
 	for i, m := range g.waiting {
-		if bytes += m.size; i > 0 && bytes > record.MaxUnitBytes {
+		bytes += m.size
+		if i > 0 && bytes > record.MaxUnitBytes {
 			return i, 0
 		}
 		if left := m.due.Sub(now); i == 0 || left < wait {

@@ -179,7 +179,11 @@ func TestAnUpgradeMovesTheJobsThatReplayAndListsTheOthers(t *testing.T) {
 	}
 	const stays = `r stays JournalMismatch: entry 1 of the journal is step "renamed R", but the code now has step "charge" there`
 	x.equal("a module that is not deployed", upgrade(api.UpgradeRequest{DryRun: true, Module: module(x, 'C')}), []string{stays, "a replays"})
-	x.eventually("the source in the history", func() bool { return len(pinned()) == 3 })
+	x.eventually("the source in the history", func() bool { // until then the list has it too, but last
+		d, err := x.Deployment(x.ctx, "p")
+		x.check(err)
+		return len(d.History) == 3
+	})
 	x.equal("jobs of B, R and A", pinned(), []int64{0, 1, 1})
 	x.equal("the upgrade", upgrade(api.UpgradeRequest{}), []string{stays, "a moved"})
 	x.equal("jobs afterwards", pinned(), []int64{1, 1, 0})

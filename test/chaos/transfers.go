@@ -32,11 +32,12 @@ const bankTables = `
 	CREATE TABLE requested (id int PRIMARY KEY, payer int, payee int, amount bigint, session text);
 	CREATE TABLE booked (id int, previous int, payer int, payee int, amount bigint, booking uuid DEFAULT gen_random_uuid())`
 
+// requestTransfers pads a body to more than its follow-up. Nobody consumes those, so otherwise a full Redis would hold a long backlog back.
 const requestTransfers = `
 	WITH new AS (
 		INSERT INTO requested SELECT id, id * 7 %% 500, id * 13 %% 499, (1 + id %% 97) * %d::bigint, CASE WHEN id %% 2 = 0 THEN 's' || id %% 100 END
 		FROM generate_series(%d, %d) id RETURNING *)
-	INSERT INTO parley.outbox (queue, session_id, body) SELECT 'in', session, concat_ws(' ', id, payer, payee, amount) FROM new ORDER BY id`
+	INSERT INTO parley.outbox (queue, session_id, body) SELECT 'in', session, rpad(concat_ws(' ', id, payer, payee, amount), 64) FROM new ORDER BY id`
 
 // forgetKeys switches the inbox off: no key is ever found again.
 const forgetKeys = `

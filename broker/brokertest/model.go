@@ -83,3 +83,13 @@ func (m *model) side(handle string) *modelSide {
 	}
 	return nil
 }
+
+// hasOverdueInTransmission reports whether the delay of a send has ended before it reached its queue.
+func (m *model) hasOverdueInTransmission() bool {
+	for _, msg := range m.msgs {
+		if msg.fate == flying && msg.delay > 0 && !msg.due.After(m.now) {
+			return true
+		}
+	}
+	return false
+}

@@ -48,10 +48,10 @@ func (d clock) keep() {
 		_, _ = d.h.Broker.Maintain(d.ctx) // it may report the broken connection; the next pass does the rest
 		d.h.Calm()
 	}
-	rep, err := d.h.Broker.Maintain(d.ctx)
-	d.note("keep: %d transmitted, %d promoted, %d died", rep.Transmitted, rep.Promoted, len(rep.DeadReaders))
-	if err != nil {
-		d.fail("keep: %v", err)
+	d.maintain()
+	if d.m.hasOverdueInTransmission() { // a pass serves a queue once, perhaps before such a message arrives
+		d.h.Hints(d.hints && !lost)
+		d.maintain()
 	}
 	for _, r := range d.readers(d.expired) {
 		r.reap()
@@ -59,5 +59,13 @@ func (d clock) keep() {
 	d.kept = true
 	if d.hints && !lost {
 		d.m.seen["housekeeping by hints alone"]++
+	}
+}
+
+func (d clock) maintain() {
+	rep, err := d.h.Broker.Maintain(d.ctx)
+	d.note("keep: %d transmitted, %d promoted, %d died", rep.Transmitted, rep.Promoted, len(rep.DeadReaders))
+	if err != nil {
+		d.fail("keep: %v", err)
 	}
 }

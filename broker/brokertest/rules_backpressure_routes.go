@@ -161,6 +161,21 @@ var routedBackpressureRules = slices.Concat(
 			e.equal("one that is overdue", rowNames(e.drainAll(sinkQueue)), "[a2]")
 			e.audit()
 		}},
+		{"a send whose delay ends in transmission arrives by hints alone, with no further wait (FC-12)", func(e *env) {
+			e.status(sinkQueue, broker.QueueOff)
+			e.send(plainQueue, "m")
+			e.readerConsumer(plainQueue)(1)[0](delayed(rows(sinkQueue, "a", 1), time.Second)...)
+			e.keepFor(2 * time.Second)
+			e.status(sinkQueue, broker.QueueActive)
+			e.h.Advance(time.Minute)
+			for range 2 {
+				e.h.Hints(true)
+				e.keep()
+			}
+			e.h.Hints(false)
+			e.equal("ready", e.queue(sinkQueue).Counts.Ready, 1)
+			e.audit()
+		}},
 	})
 
 func (e *env) setWait(queue string) {

@@ -46,7 +46,7 @@ func TestChartInstallsAnEnvironment(t *testing.T) {
 		const containers = 4 // the host, the check, the migration and apply
 		for want, times := range map[string]int{
 			`{name: PARLEY_NAMESPACE, value: "live"}`: containers, `{name: PARLEY_REDIS, value: "redis://live"}`: containers, "name: PARLEY_ENV": containers,
-			`"--", "shop"]`: 1, `service_namespace="live",messaging_destination_name=~"a|c"`: 2,
+			`"--", "shop"]`: 1, `service_namespace="live",messaging_destination_name=~"a|c"`: 3,
 		} {
 			if got := strings.Count(out, want); got != times {
 				t.Errorf("%s: %s occurs %d times, want %d", selects, want, got, times)

@@ -50,6 +50,10 @@ func failOver(w *world, i int) error {
 	if i > 0 {
 		return errNoFault
 	}
+	// A key that expires is a write in the file too, but no client's.
+	if err := w.failover.Master.Client(w.t).Do(w.t.Ctx, "DEBUG", "SET-ACTIVE-EXPIRE", 0).Err(); err != nil {
+		return err
+	}
 	w.failover.Begin(w.t)
 	defer w.failover.Stalled.Resume(w.t) // durable queues need a replica of the new master
 	var size int64

@@ -331,6 +331,21 @@ func (x *templateRig) awaitLossAdvice(want string) {
 	})
 }
 
+// loseSince first lets the host read the plugins, since it cannot miss what it has never seen.
+func (x *templateRig) loseSince(written int64, plugins ...string) {
+	x.t.Helper()
+	m := x.deploys
+	for _, plugin := range append(plugins, "") { // it takes the next change only when it has read the one before
+		m.noteChange(plugin)
+		redistest.Eventually(x.t, "the host to take the change", func() bool {
+			m.mu.Lock()
+			defer m.mu.Unlock()
+			return len(m.changed) == 0
+		})
+	}
+	x.redis.Lose(x.t, written)
+}
+
 func TestALostDeployIsAnIncidentUntilItIsRepeated(t *testing.T) {
 	t.Parallel()
 	const yaml = `{queues: [{name: q}], plugins: [{name: p, queue: q, source: m.wasm}], plugin_templates: [{name: "t-*"}]}`
@@ -350,7 +365,7 @@ func TestALostDeployIsAnIncidentUntilItIsRepeated(t *testing.T) {
 	setValue()
 	_, err := x.admin.RollBackPlugin(t.Context(), api.RollbackRequest{Plugin: "p", Wait: time.Minute}, nil)
 	x.must(err)
-	x.redis.Lose(t, written)
+	x.loseSince(written, "p", "t-a")
 	good := broker.ShortDigest(sha256Of(module("good")))
 	x.awaitLossAdvice("deploy version " + good + " of p, set the values of t-a again")
 	_, err = x.tryDeploy("p", brokenModule)
@@ -366,7 +381,7 @@ func TestALostDeployIsAnIncidentUntilItIsRepeated(t *testing.T) {
 	for _, isLost := range []bool{true, false} {
 		_, err = x.admin.RollBackPlugin(t.Context(), api.RollbackRequest{Plugin: "p", Wait: time.Minute}, nil)
 		if x.must(err); isLost {
-			x.redis.Lose(t, written)
+			x.loseSince(written, "p")
 			x.awaitLossAdvice("end the trial of p again")
 		}
 	}
@@ -375,7 +390,7 @@ func TestALostDeployIsAnIncidentUntilItIsRepeated(t *testing.T) {
 	x.stop()
 	x.reloadRig = x.addHost("b", yaml)
 	x.deploy("p", module("next"))
-	x.redis.Lose(t, 0)
+	x.loseSince(0, "p")
 	x.awaitLossAdvice("deploy version " + broker.ShortDigest(sha256Of(module("next"))) + " of p, deploy t-a and set its values again")
 }
 

@@ -348,8 +348,8 @@ func TestLargeAttemptsDoNotOvershootTheShare(t *testing.T) {
 
 func TestALargePluginThatDoesNotGrowRunsOn(t *testing.T) {
 	t.Parallel()
-	r := startCrowdedRedis(t, habit{stage: func(*host.Invocation) []broker.Effect { return nil }})
-	for i := range 200 {
+	r := startCrowdedRedis(t, habit{limit: 128 << 20, stage: func(*host.Invocation) []broker.Effect { return nil }})
+	for i := range 1200 { // so many that scripts and client buffers, which come later, stay within the 3 % that await allows
 		check(r.SetSessionState(t.Context(), "t-good", fmt.Sprint(i), broker.GroupState{"cart": largeValue[:50_000]}))
 	}
 	r.setLimit(r.used() * 100 / 92)

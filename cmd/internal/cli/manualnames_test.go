@@ -2,6 +2,7 @@ package cli
 
 import (
 	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"parley/broker"
 	"parley/cmd/internal/cli/manual"
 	"parley/sdk/abi"
 )
@@ -24,6 +26,28 @@ func namesIn(t *testing.T, page manual.Page, row string, atLeast int) (names []s
 	return names
 }
 
+// reasons returns the built-in reasons of failed attempts and dead letters.
+func reasons(t *testing.T) (names []string) {
+	files, err := filepath.Glob("../../../broker/*.go")
+	if err != nil {
+		t.Fatal(err)
+	}
+	constant := regexp.MustCompile(`Reason\w+ += "([^"]+)"`)
+	for _, file := range files {
+		source, err := os.ReadFile(file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, match := range constant.FindAllStringSubmatch(string(source), -1) {
+			names = append(names, match[1])
+		}
+	}
+	if names = slices.DeleteFunc(names, func(name string) bool { return !broker.SystemReason(name) }); len(names) < 35 {
+		t.Fatalf("the broker has only the reasons %q", names)
+	}
+	return names
+}
+
 func TestTheFirstHitHasEachName(t *testing.T) {
 	t.Parallel()
 	names := slices.Concat(
@@ -31,6 +55,7 @@ func TestTheFirstHitHasEachName(t *testing.T) {
 		namesIn(t, "reference/events", "`([a-z_]+)`", 20),
 		namesIn(t, "reference/metrics", "`([a-z_.]+)` \\| `([a-z_]+)`", 100),
 		namesIn(t, "reference/errors", `([A-Z]\w+)(?: \((\d+)\))? \|`, 60),
+		reasons(t),
 	)
 	eachCommand(rootCommand((&app{getenv: os.Getenv}).deps()), func(name string, _ *cobra.Command) { names = append(names, name) })
 	for _, function := range abi.Functions {

@@ -37,6 +37,8 @@ func TestTheFirstHitAnswersAQuestion(t *testing.T) {
 		"Redis is full":                       "## Redis is full",
 		"What happens when Redis fails over?": "Sentinel",
 		"archive_retention":                   "archive_retention",
+		"lock_duration":                       "## Lock tokens",
+		"HandlerError":                        "## What counts as an attempt",
 	} {
 		hits := Search(question)
 		if len(hits) == 0 || !strings.Contains(hits[0].Page.Text(), answer) {

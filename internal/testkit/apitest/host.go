@@ -109,6 +109,14 @@ func (n *Namespace) must(err error) {
 	}
 }
 
+// Kill ends the host as kill -9 does. It returns when the process has gone, since only then is its port free.
+func (h *Host) Kill() {
+	h.namespace.t.Helper()
+	h.namespace.must(h.Process.Kill())
+	_, err := h.Process.Wait()
+	h.namespace.must(err)
+}
+
 // Request returns the request "METHOD /path" with the namespace's token, and headers of the form "Name: value".
 func (h *Host) Request(line, body string, headers ...string) *http.Request {
 	method, path, _ := strings.Cut(line, " ")

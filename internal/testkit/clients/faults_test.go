@@ -212,7 +212,7 @@ func killedHost(s *session) {
 	must(s.t, s.host.Process.Signal(syscall.SIGSTOP)) // so that the kill is sure to meet requests under way
 	send()
 	s.do("send_batch", object{"body": []any{}}) // which needs no host: the driver has read the orders before it
-	must(s.t, s.host.Process.Kill())
+	s.host.Kill()
 	s.await(1, "error")
 	restart()
 	for _, reply := range replies {
@@ -274,11 +274,7 @@ func waitersOutliveTheHost(s *session) {
 	job := object{"name": "j", "uid": field(s.do("start_job", withProperties("j", 7, nil)), "uid")}
 	result, watched := s.begin("result", job), s.begin("watch", job)
 	s.await(1, "state")
-	must(s.t, s.host.Process.Kill())
-	redistest.Eventually(s.t, "the host's port is closed", func() bool {
-		_, err := http.Get(s.host.URL)
-		return err != nil && strings.Contains(err.Error(), "refused")
-	})
+	s.host.Kill()
 	s.fails("HostUnreachable", s.host.URL, "send", object{"body": 1, "client": object{"url": s.host.URL, "token": "t", "timeout": 900}})
 	restart()
 	s.work(1)

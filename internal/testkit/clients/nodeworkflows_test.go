@@ -41,7 +41,8 @@ func ordersSurviveKills(t *testing.T, folder string) {
 	const queues = "queues: [{name: orders, jobs: {}, lock_duration: 2s, max_delivery_count: 100, retry: {initial: 10ms, max: 50ms}}, {name: ledger}]"
 	server := redistest.Start(t, redistest.Persistent())
 	namespace := apitest.NewNamespace(t, server.URL(), "shop")
-	hosts := []*apitest.Host{namespace.Serve(anyPort + queues), namespace.Serve(anyPort + queues)}
+	configs := []string{fixedPort(t) + queues, fixedPort(t) + queues}
+	hosts := []*apitest.Host{namespace.Serve(configs[0]), namespace.Serve(configs[1])}
 	b, err := redisbroker.Open(t.Context(), redisbroker.Options{URL: server.URL(), Namespace: "shop"})
 	must(t, err)
 	defer b.Close()
@@ -71,9 +72,8 @@ func ordersSurviveKills(t *testing.T, folder string) {
 			server.Kill(t)
 			server.Restart(t)
 		default:
-			must(t, hosts[i].Process.Kill())
-			_, _ = hosts[i].Process.Wait()
-			hosts[i] = namespace.Serve(strings.Replace(anyPort, "127.0.0.1:0", strings.TrimPrefix(hosts[i].URL, "http://"), 1) + queues)
+			hosts[i].Kill()
+			hosts[i] = namespace.Serve(configs[i])
 		}
 	}
 	awaitEnded(orders)

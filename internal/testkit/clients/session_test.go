@@ -24,6 +24,13 @@ func TestMain(m *testing.M) { redistest.Main(m) }
 
 const anyPort = `host: {api: {listen: "127.0.0.1:0"}}` + "\n"
 
+// fixedPort is anyPort for a host that restarts. The kernel could give a port of its own choice to another program meanwhile.
+func fixedPort(t *testing.T) string {
+	port, err := redistest.FreePort()
+	must(t, err)
+	return fmt.Sprintf(`host: {api: {listen: "127.0.0.1:%d"}}`+"\n", port)
+}
+
 var queueNumber atomic.Int64
 
 // session is one scenario with one client, on a queue of its own.
@@ -85,10 +92,9 @@ func (s *session) use(namespace *apitest.Namespace, host *apitest.Host) {
 // ownHost starts a host that the scenario may kill, and returns the function that starts it again on the same port.
 func (s *session) ownHost(config string, env ...string) (restart func()) {
 	namespace := apitest.NewNamespace(s.t, redistest.Shared(s.t).URL(), redistest.Namespace(s.t), env...)
-	s.use(namespace, namespace.Serve(anyPort+config))
-	return func() {
-		s.host = namespace.Serve(strings.Replace(anyPort, "127.0.0.1:0", strings.TrimPrefix(s.host.URL, "http://"), 1) + config)
-	}
+	config = fixedPort(s.t) + config
+	s.use(namespace, namespace.Serve(config))
+	return func() { s.host = namespace.Serve(config) }
 }
 
 // withOwnDriver returns the session with a process that the scenario may block or kill.

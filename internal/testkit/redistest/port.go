@@ -11,7 +11,7 @@ import (
 // Ports are taken below the range that the kernel gives to outgoing
 // connections, so that a server that restarts finds its port free.
 const (
-	lowestPort  = 10000
+	lowestPort  = 11000 // browsers and fetch refuse 10080
 	highestPort = 32000
 )
 

@@ -66,10 +66,16 @@ export async function eventually(what, check, timeout = 60_000) {
   throw new Error(`timed out waiting for ${what}`);
 }
 
+/** A port below the range from which the kernel chooses, so that no other program is given it while its server starts or restarts. */
 export async function freePort() {
-  const server = createServer().listen(0, "127.0.0.1");
-  await once(server, "listening");
-  const { port } = server.address();
+  const port = 11_000 + Math.floor(Math.random() * 21_000); // browsers and fetch refuse 10080
+  const server = createServer().listen(port, "127.0.0.1");
+  try {
+    await once(server, "listening");
+  } catch (error) {
+    if (error.code === "EADDRINUSE") return freePort();
+    throw error;
+  }
   await once(server.close(), "close");
   return port;
 }

@@ -233,10 +233,13 @@ func atOneMillisecond(work measure.Workload) measure.Workload {
 	return work
 }
 
+// cores is read before guest.ReserveProcessor raises GOMAXPROCS.
+var cores = runtime.GOMAXPROCS(0)
+
 // build makes the report from the results of all rounds.
 func build(o options, redis string, works []measure.Workload, m measured) report {
 	r := report{
-		Machine: machine{runtime.Version(), redis, runtime.GOMAXPROCS(0), m.rounds, o.messages, o.aof, runtime.GOOS + "/" + runtime.GOARCH, cpuModel()},
+		Machine: machine{runtime.Version(), redis, cores, m.rounds, o.messages, o.aof, runtime.GOOS + "/" + runtime.GOARCH, cpuModel()},
 		Conditions: append([]string{
 			fmt.Sprintf("one private redis-server on the loopback interface, AOF %s, no snapshots or AOF rewrites during a measurement, emptied before each; "+
 				"bodies of %d bytes unless it says otherwise below", o.aof, measure.BodySize),

@@ -36,7 +36,8 @@ func BenchmarkRealCustomers(b *testing.B) {
 		b.Run(kind.name, func(b *testing.B) {
 			x := newScaleRig(b)
 			modules, rdb := x.buildEdits(kind.file, kind.word, edits), x.redis.Client(b)
-			yaml := fmt.Sprintf(`{host: {cache: '%s'}, plugin_templates: [{name: "t-*", queue: {jobs: {}}}]}`, b.TempDir())
+			// The TypeScript handler has no API to call, and fails. A warm instance stays all the same, so its memory counts.
+			yaml := fmt.Sprintf(`{host: {cache: '%s'}, plugin_templates: [{name: "t-*", instances: warm, queue: {jobs: {}}}]}`, b.TempDir())
 			h := x.startProcess(yaml)
 			storedKiB := func() (sum float64) {
 				for _, key := range rdb.Keys(b.Context(), "*").Val() {

@@ -42,10 +42,13 @@ func parleyInstances(guests *Guests) []measure.Workload {
 		}
 	}
 	// It takes more of the small instances to stand out from the noise of this process's heap.
-	return []measure.Workload{work(ParleyInstanceGo, guestTriage, 8), work(ParleyInstanceTS, "triage-ts", 4), work(ParleyInstanceC, guestTriageC, 16)}
+	return []measure.Workload{work(ParleyInstanceGo, guestTriage, 8), work(ParleyInstanceTS, "triage-ts", 8), work(ParleyInstanceC, guestTriageC, 16)}
 }
 
-// warmInstances adds instances to a plugin that has one, so that what they share is not counted.
+// firstInstances are enough for a plugin to have all that its instances share, including the snapshot that repeated starts give it.
+const firstInstances = 3
+
+// warmInstances adds instances to a plugin that has firstInstances, so that what they share is not counted.
 type warmInstances struct {
 	plugin        *guest.Plugin
 	added         int
@@ -55,13 +58,13 @@ type warmInstances struct {
 // Prepare implements measure.Side.
 func (w *warmInstances) Prepare(ctx context.Context, n int) (err error) {
 	w.added = n
-	w.before, err = w.memoryWith(ctx, 1)
+	w.before, err = w.memoryWith(ctx, firstInstances)
 	return err
 }
 
 // Run implements measure.Side.
 func (w *warmInstances) Run(ctx context.Context) (err error) {
-	w.after, err = w.memoryWith(ctx, 1+w.added)
+	w.after, err = w.memoryWith(ctx, firstInstances+w.added)
 	return err
 }
 
@@ -93,8 +96,8 @@ func (w *warmInstances) attempt(ctx context.Context, barrier sendBarrier) error 
 
 // Verify implements measure.Side.
 func (w *warmInstances) Verify(context.Context) error {
-	if idle := w.plugin.Idle(); idle != 1+w.added {
-		return fmt.Errorf("the plugin has %d instances, want %d", idle, 1+w.added)
+	if idle := w.plugin.Idle(); idle != firstInstances+w.added {
+		return fmt.Errorf("the plugin has %d instances, want %d", idle, firstInstances+w.added)
 	}
 	return nil
 }

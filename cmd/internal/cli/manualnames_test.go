@@ -2,7 +2,6 @@ package cli
 
 import (
 	"os"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -10,8 +9,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"parley/broker"
 	"parley/cmd/internal/cli/manual"
+	"parley/internal/testkit/reasons"
 	"parley/sdk/abi"
 )
 
@@ -26,28 +25,6 @@ func namesIn(t *testing.T, page manual.Page, row string, atLeast int) (names []s
 	return names
 }
 
-// reasons returns the built-in reasons of failed attempts and dead letters.
-func reasons(t *testing.T) (names []string) {
-	files, err := filepath.Glob("../../../broker/*.go")
-	if err != nil {
-		t.Fatal(err)
-	}
-	constant := regexp.MustCompile(`Reason\w+ += "([^"]+)"`)
-	for _, file := range files {
-		source, err := os.ReadFile(file)
-		if err != nil {
-			t.Fatal(err)
-		}
-		for _, match := range constant.FindAllStringSubmatch(string(source), -1) {
-			names = append(names, match[1])
-		}
-	}
-	if names = slices.DeleteFunc(names, func(name string) bool { return !broker.SystemReason(name) }); len(names) < 35 {
-		t.Fatalf("the broker has only the reasons %q", names)
-	}
-	return names
-}
-
 func TestTheFirstHitHasEachName(t *testing.T) {
 	t.Parallel()
 	names := slices.Concat(
@@ -55,7 +32,7 @@ func TestTheFirstHitHasEachName(t *testing.T) {
 		namesIn(t, "reference/events", "`([a-z_]+)`", 20),
 		namesIn(t, "reference/metrics", "`([a-z_.]+)` \\| `([a-z_]+)`", 100),
 		namesIn(t, "reference/errors", `([A-Z]\w+)(?: \((\d+)\))? \|`, 60),
-		reasons(t),
+		reasons.Declared(t, "../../../broker"),
 	)
 	eachCommand(rootCommand((&app{getenv: os.Getenv}).deps()), func(name string, _ *cobra.Command) { names = append(names, name) })
 	for _, function := range abi.Functions {

@@ -1,5 +1,5 @@
 # Values with every feature of the chart turned on. make test-stack installs them.
-image: {repository: registry.example/parley, tag: "0.10.0"}
+image: {repository: registry.example/parley, tag: "0.11.0"}
 
 host:
   redis: redis://parley@redis:6379

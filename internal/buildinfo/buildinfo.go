@@ -8,7 +8,7 @@ import (
 )
 
 // Release is the number of the release that this source is or will become. The packages, the chart and the manual carry the same.
-const Release = "0.10.0"
+const Release = "0.11.0"
 
 // Version and Commit are what the linker stamped into package main; empty if nothing was.
 var Version, Commit string

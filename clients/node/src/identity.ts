@@ -1,7 +1,7 @@
 // How a worker introduces itself to the host, for `parley workers`.
 
 /** As in package.json, which a bundle does not have. */
-const version = "0.10.0";
+const version = "0.11.0";
 
 function processName(): string {
   try {

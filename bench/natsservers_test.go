@@ -36,7 +36,7 @@ func TestEachNATSServerIsAContender(t *testing.T) {
 			t.Errorf("%s runs another server: %s", work.Name, work.Does)
 		}
 	}
-	want := []string{"jetstream:2.9.1", "jetstream:2.14.2", "asynq", "bullmq", "parley-plain-format-1"}
+	want := []string{"jetstream:2.9.1", "jetstream:2.14.2", "asynq", "bullmq"}
 	if !slices.Equal(against, want) {
 		t.Errorf("rows against %v, want %v", against, want)
 	}

@@ -54,7 +54,7 @@ func renderSaved(t *testing.T, values map[string]float64) (read func(path string
 
 func TestPagesShowTheSavedReport(t *testing.T) {
 	read, err := renderSaved(t, map[string]float64{
-		contenders.ParleyEndToEnd: 43_321, "jetstream-e2e-16:2.9.1": 2000, contenders.ParleyWorkflowLatencyAlways: 2500, contenders.ParleyFormat1: 5000,
+		contenders.ParleyEndToEnd: 43_321, "jetstream-e2e-16:2.9.1": 2000, contenders.ParleyWorkflowLatencyAlways: 2500,
 	})
 	if err != nil {
 		t.Fatal(err)

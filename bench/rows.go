@@ -42,7 +42,6 @@ var allRows = append([]row{
 	{flag: "plain", work: "plain queue", ours: contenders.ParleyPlain, theirs: contenders.JetStream},
 	{flag: "plain", work: "plain queue", ours: contenders.ParleyPlain, theirs: contenders.Asynq},
 	{flag: "plain", work: "plain queue", ours: contenders.ParleyPlain, theirs: contenders.BullMQDrain},
-	{flag: "plain", work: "plain queue", ours: contenders.ParleyPlain, theirs: contenders.ParleyFormat1},
 	{flag: "network", work: "plain queue, round trip of 1 ms", ours: contenders.ParleyPlain + distant, theirs: contenders.JetStream + distant},
 	{flag: "network", work: "16 senders, round trip of 1 ms", ours: contenders.ParleyEndToEnd16 + distant, theirs: contenders.JetStreamEndToEnd16 + distant},
 	{flag: "network", work: "one UPDATE, round trip of 1 ms", ours: contenders.ParleyPostgres + distant, theirs: contenders.RiverUpdate + distant},

@@ -11,7 +11,6 @@ import (
 // Names of the workloads of Parley.
 const (
 	ParleyPlain         = "parley-plain"
-	ParleyFormat1       = "parley-plain-format-1"
 	ParleySessions      = "parley-sessions"
 	ParleyRandom1000    = "parley-random-1000"
 	ParleyHotSession    = "parley-hot-session"
@@ -36,7 +35,6 @@ const (
 var ParleyConditions = []string{
 	"Parley: a whole host in this process, with its housekeeping and real lease; Go plugins built with the SDK, metered, " +
 		"with every limit at its default; exporters off; queues with default settings; every message has its id and is settled exactly once",
-	"Parley: storage format 4, except in " + ParleyFormat1,
 	fmt.Sprintf("Parley: max_queue_readers %d, so 2 readers of %d slots; handlers as fast as these get up to 32 units a slot: 512 in flight, 256 with bodies over 1 KiB", parleySlots, parleySlots/2),
 }
 
@@ -60,7 +58,6 @@ func parleyDrains(messages int, guests *Guests) []measure.Workload {
 	const noop = ", Go plugin that reads type and body"
 	return []measure.Workload{
 		drain(ParleyPlain, "plain messages"+noop, messages, fillPlain),
-		{Name: ParleyFormat1, Kind: measure.Rate, Count: messages, Open: openParleyFormat1(guests), Does: ParleyPlain + " in storage format 1"},
 		drain(ParleySessions, fmt.Sprintf("%d sessions, round robin, each in order under its lock%s", parleySessions, noop),
 			messages, fillSessions),
 		drain(ParleyRandom1000, "1000 sessions in random order"+noop, messages, fillRandomSessions(1000)),

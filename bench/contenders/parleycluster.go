@@ -80,9 +80,6 @@ func (c *parleyCluster) connect(ctx context.Context, guests *Guests, hosts int) 
 	if c.sender, err = clusterClient(ctx, c.cluster.URL(), "sender"); err != nil {
 		return err
 	}
-	if _, err := c.sender.broker.UpgradeFormat(ctx, false); err != nil {
-		return err
-	}
 	for i := range hosts {
 		h, err := startHostProcess(ctx, guests, c.cluster.URL(), fmt.Sprintf("host-%d", i))
 		if err != nil {

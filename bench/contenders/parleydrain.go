@@ -28,22 +28,6 @@ func openParleyDrain(ctx context.Context, addr string, guests *Guests, fill fill
 	return &parleyDrain{parley: p, fill: fill}, nil
 }
 
-// openParleyFormat1 opens the plain drain in a namespace that was never upgraded.
-func openParleyFormat1(guests *Guests) func(context.Context, string) (measure.Side, error) {
-	return func(ctx context.Context, addr string) (measure.Side, error) {
-		runner, err := guests.load(ctx, guestNoop)
-		if err != nil {
-			return nil, err
-		}
-		p, err := joinParley(ctx, addr)
-		if err != nil {
-			return nil, errors.Join(err, runner.Close(ctx))
-		}
-		p.activate(parleySource, runner, parleySlots)
-		return &parleyDrain{parley: p, fill: fillPlain}, nil
-	}
-}
-
 // Prepare fills the queue while the host does not run.
 func (d *parleyDrain) Prepare(ctx context.Context, n int) error {
 	d.want = n

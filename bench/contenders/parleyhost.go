@@ -38,20 +38,8 @@ func connectParley(ctx context.Context, addr string) (*redisbroker.Broker, error
 	return redisbroker.Open(ctx, redisbroker.Options{URL: "redis://" + addr})
 }
 
-// openParley connects, turns on the latest storage format and defines nothing yet.
+// openParley connects and defines nothing yet.
 func openParley(ctx context.Context, addr string) (*parley, error) {
-	p, err := joinParley(ctx, addr)
-	if err != nil {
-		return nil, err
-	}
-	if _, err := p.broker.UpgradeFormat(ctx, false); err != nil {
-		return nil, errors.Join(err, p.Close())
-	}
-	return p, nil
-}
-
-// joinParley connects and leaves the storage format as it is, which is format 1 on an empty server.
-func joinParley(ctx context.Context, addr string) (*parley, error) {
 	connection, err := connectParley(ctx, addr)
 	if err != nil {
 		return nil, err

@@ -114,8 +114,7 @@ func (d *securedDrain) connect(ctx context.Context, guests *Guests, addr, ca str
 		return err
 	}
 	d.activate(parleySource, runner, parleySlots)
-	_, err = connection.UpgradeFormat(ctx, false)
-	return err
+	return nil
 }
 
 // follow makes a server the replica of master, and waits until it is in sync.

@@ -4,7 +4,7 @@
 //	go run ./test/chaos                     every scenario, 40 s each, as a table
 //	go run ./test/chaos -for 5s -only cut   those whose names hold "cut", 5 s each
 //	go run ./test/chaos -list               their names
-//	go run ./test/chaos -upgraded -plain    on the latest storage format, with messages that it delivers as ranges
+//	go run ./test/chaos -plain              with only plain messages, which are delivered as ranges
 //
 // Each scenario has a server, two hosts as processes of the released command, and producers. The plugin ledger (testdata/ledger) keeps in the
 // state of each conversation which number comes next, and tells the queue done of every message in the same transaction, so what

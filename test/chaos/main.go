@@ -36,7 +36,6 @@ func run(ctx context.Context, args []string, out, errs io.Writer) int {
 	flags.SetOutput(errs)
 	length := flags.Duration("for", 40*time.Second, "how long each scenario has load and faults")
 	only := flags.String("only", "", "run the scenarios whose names hold one of these, separated by commas")
-	upgraded := flags.Bool("upgraded", false, "raise each namespace to the latest storage format")
 	plain := flags.Bool("plain", false, "send only plain messages, which take the fast path; leaves out the PostgreSQL scenarios")
 	list := flags.Bool("list", false, "print the names of the scenarios")
 	if err := flags.Parse(args); err != nil {
@@ -50,7 +49,7 @@ func run(ctx context.Context, args []string, out, errs io.Writer) int {
 	}
 	var chosen []scenario
 	for _, s := range scenarios() {
-		if s.upgraded = *upgraded; *plain {
+		if *plain {
 			s.shape = s.shape.onlyPlain()
 		}
 		if wanted(s.name, *only) && !(*plain && s.transfers) {

@@ -19,7 +19,6 @@ type scenario struct {
 	cluster  bool
 	replicas bool                        // one for each master
 	lease    time.Duration               // 0: 2 s
-	upgraded bool                        // the namespace is raised to the latest storage format before the load begins
 	shape    shape                       // zero: normal
 	every    time.Duration               // between the end of one fault and the next
 	fault    func(w *world, i int) error // nil: the scenario is only a load

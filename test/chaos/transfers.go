@@ -64,7 +64,7 @@ type bank struct {
 }
 
 func newBank(t *rig.TB, s *scenario, with tools) (*bank, error) {
-	b := &bank{world: &world{t: t, dir: t.TempDir(), upgraded: s.upgraded}, postgres: pgtest.Start(t), scale: 1}
+	b := &bank{world: &world{t: t, dir: t.TempDir()}, postgres: pgtest.Start(t), scale: 1}
 	b.database, b.commits = b.postgres.NewDatabase(t, bankTables), pgtest.NewProxy(t, b.postgres)
 	if _, err := postgres.Migrate(t.Ctx, b.database.OwnerURL, namespace, b.database.Name, false); err != nil {
 		return nil, err

@@ -19,21 +19,9 @@ func (s shape) onlyPlain() shape {
 	return shape{plain: s.sessions + s.dialogs + s.topics, perSecond: s.perSecond, work: s.work, pad: s.pad}
 }
 
-// upgrade raises the namespace to the latest storage format while its hosts run, if the scenario asks for that.
-func (w *world) upgrade(url string) error {
-	if !w.upgraded {
-		return nil
-	}
-	b, err := w.open(url)
-	if err == nil {
-		_, err = b.UpgradeFormat(w.t.Ctx, false)
-	}
-	return err
-}
-
 // watchRanges samples the readers' records of a scenario that should deliver ranges. judge ends that, and fails the scenario if it saw none.
 func (w *world) watchRanges(s *scenario) (judge func(*verdict)) {
-	if !s.upgraded || s.shape.plain == 0 {
+	if s.shape.plain == 0 {
 		return func(*verdict) {}
 	}
 	var db redistest.Client

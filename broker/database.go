@@ -38,11 +38,13 @@ type Receipts interface {
 
 // Recovery is the sweep of one database's receipts after the broker has restarted or failed over. Until it ends, the queues that
 // they can change are behind the recovery fence: they deliver nothing, and calls that depend on their state return ErrUnreachable.
-// Both methods return ErrUnreachable if the broker has changed again.
+// All methods return ErrUnreachable if the broker has changed again.
 type Recovery interface {
 	// ApplyReceipts passes the fence, applies one or more of the first receipts in order, and returns how many. If it returns 0, the first
 	// cannot be applied now, as for Receipts.ApplyReceipt, and locked says whether only a reader's lock is in its way.
 	ApplyReceipts(ctx context.Context, receipts []QueueReceipt) (applied int, locked bool, err error)
+	// AdmitCommits lets running attempts apply their own receipts again. Deliveries and timers still wait for End.
+	AdmitCommits(ctx context.Context) error
 	// End lifts the fence, unless another database has yet to sweep.
 	End(ctx context.Context) error
 }

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// OutageReader is implemented by a Reader that helps a host through the outages of remote services. Its methods may be called concurrently with
+// OutageReader is the part of a Reader that helps a host through the outages of remote services. Its methods may be called concurrently with
 // the others, and after Close.
 type OutageReader interface {
 	// FairKey returns the fairness key of u as PROPERTY=VALUE, or "" if the queue is not fair.

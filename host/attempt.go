@@ -18,12 +18,13 @@ type attempts struct {
 	name      string
 	template  Invocation // what all invocations have in common
 	plugin    *currentPlugin
-	observer  Observer // may be nil, like recorder, database, jobs and pinned
+	observer  Observer // may be nil, like recorder, database and pinned
 	recorder  Recorder
 	database  Database
 	jobs      *runningJobs
 	pinned    PinnedVersions
 	workflows workflow.Engine
+	store     Store
 	gate      Gate // may be nil
 
 	outages        outagePolicy
@@ -35,27 +36,12 @@ type attempts struct {
 	unloadable     unloadableVersions
 }
 
-// attemptLimits is a broker.Reader that knows the limits of its queue.
-type attemptLimits interface {
-	IsLastAttempt(context.Context, *broker.Unit) bool
-}
-
-// memoryShare is a broker.Reader that keeps a template's plugin from filling the broker.
-type memoryShare interface {
-	HasMemoryShare() bool
-	MayStart() bool
-	MaySettle(context.Context, *broker.Settlement) bool
-}
-
 // of returns the function that runs the units of rd. retired is closed when rd stops receiving.
 func (a *attempts) of(rd broker.Reader, slots int, retired <-chan struct{}) runUnit {
-	slot := attemptSlot{inv: a.template, reader: rd.Name(), currentName: rd.Name, retired: retired}
-	slot.outages, _ = rd.(broker.OutageReader)
-	if limits, ok := rd.(attemptLimits); ok {
-		slot.inv.IsLastAttempt = limits.IsLastAttempt
-	}
-	if share, ok := rd.(memoryShare); ok && share.HasMemoryShare() {
-		slot.share = share
+	slot := attemptSlot{inv: a.template, reader: rd.Name(), currentName: rd.Name, outages: rd, retired: retired}
+	slot.inv.IsLastAttempt = rd.IsLastAttempt
+	if rd.HasMemoryShare() {
+		slot.share = rd
 	}
 	all := slices.Repeat([]attemptSlot{slot}, slots)
 	return func(ctx context.Context, slot int, u *broker.Unit) finished { return a.runAll(ctx, &all[slot], u) }
@@ -66,8 +52,8 @@ func (a *attempts) of(rd broker.Reader, slots int, retired <-chan struct{}) runU
 type attemptSlot struct {
 	reader      string              // its first name, for spans
 	currentName func() string       // of the reader, which changes when it recovers from a lost reply
-	outages     broker.OutageReader // the reader, or nil if it is not an OutageReader
-	share       memoryShare         // the reader, or nil if its queue has no share
+	outages     broker.OutageReader // the reader
+	share       broker.MemoryShare  // the reader, or nil if its queue has no share
 	retired     <-chan struct{}
 
 	inv  Invocation
@@ -103,7 +89,7 @@ func (a *attempts) run(ctx context.Context, own *attemptSlot, u *broker.Unit) fi
 func (a *attempts) attempt(ctx context.Context, own *attemptSlot, u *broker.Unit, p *plugin, before int64, throttled bool) finished {
 	inv := &own.inv
 	inv.Unit, inv.Attempt, inv.Trace = u, attemptNumber(u), nil
-	if inv.FairKey = ""; p.callsOut && own.outages != nil {
+	if inv.FairKey = ""; p.callsOut {
 		inv.FairKey = own.outages.FairKey(ctx, u)
 	}
 	inv.Digest = p.digestFor(inv)

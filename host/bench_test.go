@@ -11,6 +11,8 @@ import (
 
 // endless is a broker that always has work, for the cost of the host alone.
 type endless struct {
+	Store // nil: it has no jobs
+
 	left  atomic.Int64
 	turns atomic.Int64
 	done  chan struct{}
@@ -27,9 +29,17 @@ func (e *endless) NewHandle(string) (string, error) { return "", nil }
 
 func (e *endless) CheckEffect(context.Context, *broker.Unit, *broker.Effect) error { return nil }
 
+func (e *endless) Namespace() string { return "" }
+
+func (e *endless) Ping(context.Context) error { return nil }
+
+func (e *endless) Sweep(_ context.Context, queues []string) ([]string, error) { return queues, nil }
+
 func (e *endless) Wakes(ctx context.Context, _ func(string)) error { <-ctx.Done(); return ctx.Err() }
 
 type endlessReader struct {
+	plainReader
+
 	e        *endless
 	slots    int
 	units    []broker.Unit
@@ -43,6 +53,10 @@ func (r *endlessReader) Name() string                { return "r" }
 func (r *endlessReader) Slots() int                  { return r.slots }
 func (r *endlessReader) Renew(context.Context) error { return nil }
 func (r *endlessReader) Close(context.Context) error { return nil }
+
+func (r *endlessReader) ShareSlots(context.Context, int, int) (broker.SlotShare, error) {
+	return broker.SlotShare{Target: r.slots, Granted: r.slots}, nil
+}
 
 func (r *endlessReader) Turn(_ context.Context, req broker.TurnRequest) (broker.TurnReply, error) {
 	r.e.turns.Add(1)

@@ -8,11 +8,14 @@ import (
 )
 
 // Database runs every attempt of a plugin inside a database transaction. Package postgres implements it.
-// It may also have the method WaitingForConnection() bool, which is true while one of the plugin's attempts waits for a connection.
 type Database interface {
 	// Begin starts the transaction and claims the messages of inv.Unit for reader. If the handler must not run, because the messages
 	// were handled before or the database is unavailable, it returns no transaction and the attempt's result.
 	Begin(ctx context.Context, inv *Invocation, reader string) (Transaction, Result)
+	// WaitingForConnection reports whether one of the plugin's attempts waits for a connection.
+	WaitingForConnection() bool
+	// RefusedConnections reports whether the server has lately rejected a connection because it has too many.
+	RefusedConnections() bool
 }
 
 // Transaction is the database transaction of one attempt. The host calls Handled and then End, once each.

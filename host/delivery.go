@@ -27,7 +27,6 @@ var errLeaseOver = fmt.Errorf("host: the reader's lease ended: %w", broker.ErrLo
 type delivery struct {
 	deliverySetup
 	rd     broker.Reader
-	sharer broker.SlotSharer // rd, if its slots can change
 	slots  *slots
 	owner  loopOwner
 	guests context.Context // context of the running attempts; cancelling it interrupts them
@@ -61,10 +60,8 @@ func newDelivery(setup deliverySetup, rd broker.Reader) *delivery {
 	d.setIdleEnd(now)
 	d.leaseRenewed(now)
 	d.guests, d.cancel = context.WithCancelCause(d.life.guests)
-	most := rd.Slots()
-	if sharer, ok := rd.(broker.SlotSharer); ok {
-		d.sharer, d.state.shareAt, most = sharer, now.Add(shareInterval), max(most, d.control.wantedSlots)
-	}
+	d.state.shareAt = now.Add(shareInterval)
+	most := max(rd.Slots(), d.control.wantedSlots)
 	run := d.attemptsOf(rd, most, d.control.retired)
 	d.slots = newSlots(d.tasks, most, d.latency, func(slot int, u *broker.Unit) finished { return run(d.guests, slot, u) })
 	d.slots.setOpen(rd.Slots())

@@ -15,6 +15,8 @@ import (
 // checks on every call that the host keeps its part of the reader protocol, and collects what was broken in faults. Everything else is
 // tested on brokers that run (onEachBroker).
 type fakeBroker struct {
+	Store // nil: it has no jobs
+
 	mu       sync.Mutex // guards everything below
 	queues   map[string]*fakeQueue
 	hosts    []func(string)
@@ -195,3 +197,27 @@ func (b *fakeBroker) Maintain(context.Context) (broker.MaintenanceReport, error)
 	}
 	return rep, nil
 }
+
+func (b *fakeBroker) Sweep(_ context.Context, queues []string) (found []string, err error) {
+	if err := b.begin("sweep", ""); err != nil {
+		return nil, err
+	}
+	defer b.mu.Unlock()
+	for _, name := range queues {
+		q := b.queues[name]
+		switch {
+		case q == nil || q.gone:
+			err = broker.ErrUnknownEntity.With("queue %s", name)
+		case q.off:
+		case len(q.ready) > 0:
+			found = append(found, name)
+		default:
+			q.asleep = true
+		}
+	}
+	return found, err
+}
+
+func (b *fakeBroker) Namespace() string { return "" }
+
+func (b *fakeBroker) Ping(context.Context) error { return nil }

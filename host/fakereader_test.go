@@ -10,6 +10,8 @@ import (
 
 // fakeReader is a reader of a fakeBroker.
 type fakeReader struct {
+	plainReader
+
 	b      *fakeBroker
 	q      *fakeQueue
 	name   string
@@ -21,6 +23,14 @@ type fakeReader struct {
 	inCall bool
 }
 
+// plainReader is the part of a reader whose queue has no limits, no fairness and no memory share.
+type plainReader struct{ broker.MemoryShare }
+
+func (plainReader) HasMemoryShare() bool                                { return false }
+func (plainReader) IsLastAttempt(context.Context, *broker.Unit) bool    { return false }
+func (plainReader) FairKey(context.Context, *broker.Unit) string        { return "" }
+func (plainReader) EndBackoffs(context.Context, []broker.Backoff) error { return nil }
+
 // fakeUnit is a unit that a reader holds.
 type fakeUnit struct {
 	unit *broker.Unit
@@ -29,6 +39,10 @@ type fakeUnit struct {
 
 func (r *fakeReader) Name() string { return r.name }
 func (r *fakeReader) Slots() int   { return r.slots }
+
+func (r *fakeReader) ShareSlots(context.Context, int, int) (broker.SlotShare, error) {
+	return broker.SlotShare{Target: r.slots, Granted: r.slots}, nil
+}
 
 func (r *fakeReader) fenced() bool {
 	return r.closed || r.q.readers[r.name] != r || !time.Now().Before(r.until)

@@ -23,9 +23,15 @@ const (
 	heartbeatTTL       = 15 * time.Second
 )
 
+// HostRegistry stores a host's heartbeat, and its samples of the traffic history.
+type HostRegistry interface {
+	broker.Hosts
+	broker.History
+}
+
 // heartbeat publishes the host's queue monitors, which is how operators and the in-use guards know that it exists.
 type heartbeat struct {
-	hosts     broker.Hosts // nil if nothing is published
+	hosts     HostRegistry // nil if nothing is published
 	name      string
 	monitors  func() []MonitorInfo
 	amend     func(*broker.MonitorReport) // Config.Report
@@ -55,9 +61,7 @@ func (b *heartbeat) start(ctx context.Context) (stop func()) {
 	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	var loop sync.WaitGroup
 	loop.Go(func() { b.run(ctx) })
-	if history, ok := b.hosts.(broker.History); ok {
-		loop.Go(func() { recordHistory(ctx, history, b.log) })
-	}
+	loop.Go(func() { recordHistory(ctx, b.hosts, b.log) })
 	return func() {
 		cancel()
 		loop.Wait()

@@ -47,7 +47,7 @@ func (idleRunner) Close(context.Context) error             { return nil }
 
 // recordedHosts records the number of monitors in each heartbeat.
 type recordedHosts struct {
-	broker.Hosts
+	HostRegistry
 	sizes    []int
 	removals int
 	err      error

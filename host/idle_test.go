@@ -6,32 +6,7 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
-
-	"parley/broker"
 )
-
-// sweepingBroker is a fakeBroker that is a Sweeper too.
-type sweepingBroker struct{ *fakeBroker }
-
-func (b sweepingBroker) Sweep(_ context.Context, queues []string) (found []string, err error) {
-	if err := b.begin("sweep", ""); err != nil {
-		return nil, err
-	}
-	defer b.mu.Unlock()
-	for _, name := range queues {
-		q := b.queues[name]
-		switch {
-		case q == nil || q.gone:
-			err = broker.ErrUnknownEntity.With("queue %s", name)
-		case q.off:
-		case len(q.ready) > 0:
-			found = append(found, name)
-		default:
-			q.asleep = true
-		}
-	}
-	return found, err
-}
 
 func TestAnIdleQueueCostsNoCalls(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
@@ -60,34 +35,27 @@ func TestTenThousandIdleQueuesCostNextToNothing(t *testing.T) {
 	for i := range names {
 		names[i] = fmt.Sprintf("q%05d", i)
 	}
-	for _, sweeps := range []bool{true, false} {
-		t.Run(fmt.Sprintf("Sweeper=%v", sweeps), func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
-				b := newFakeBroker(names...)
-				r := start(t, b, func(c *Config) {
-					if sweeps {
-						c.Readers = sweepingBroker{b}
-					}
-					for _, q := range names {
-						c.Plugins = append(c.Plugins, PluginConfig{Name: q, Queue: q, Runner: &fakeRunner{}})
-					}
-				})
-				time.Sleep(10 * time.Second)
-				before := b.allCalls()
-				time.Sleep(minutes * time.Minute)
-				made := b.allCalls() - before
-				if perSecond := made / (minutes * 60); perSecond > 70 {
-					t.Errorf("calls a second: got %d, want at most 70", perSecond)
-				}
-				b.send(names[7777], "", 1)
-				synctest.Wait()
-				if got := len(b.done(names[7777])); got != 1 {
-					t.Errorf("done after waking: got %d, want 1", got)
-				}
-				r.halt()
-			})
+	synctest.Test(t, func(t *testing.T) {
+		b := newFakeBroker(names...)
+		r := start(t, b, func(c *Config) {
+			for _, q := range names {
+				c.Plugins = append(c.Plugins, PluginConfig{Name: q, Queue: q, Runner: &fakeRunner{}})
+			}
 		})
-	}
+		time.Sleep(10 * time.Second)
+		before := b.allCalls()
+		time.Sleep(minutes * time.Minute)
+		made := b.allCalls() - before
+		if perSecond := made / (minutes * 60); perSecond > 70 {
+			t.Errorf("calls a second: got %d, want at most 70", perSecond)
+		}
+		b.send(names[7777], "", 1)
+		synctest.Wait()
+		if got := len(b.done(names[7777])); got != 1 {
+			t.Errorf("done after waking: got %d, want 1", got)
+		}
+		r.halt()
+	})
 }
 
 func TestThePollerFindsWhatWasLost(t *testing.T) {
@@ -95,7 +63,6 @@ func TestThePollerFindsWhatWasLost(t *testing.T) {
 		b := newFakeBroker("q", "off", "new")
 		b.queues["off"].off = true
 		r := start(t, b, func(c *Config) {
-			c.Readers = sweepingBroker{b}
 			for _, q := range []string{"q", "off", "new"} {
 				c.Plugins = append(c.Plugins, PluginConfig{Name: q, Queue: q, Runner: &fakeRunner{}})
 			}

@@ -86,7 +86,7 @@ func WithoutJobCancel(ctx context.Context) (_ context.Context, stop func()) {
 func (a *attempts) runHandler(ctx context.Context, p *plugin, own *attemptSlot) Result {
 	inv := &own.inv
 	message := &inv.Unit.Messages[0]
-	if !message.IsJob() || a.jobs == nil {
+	if !message.IsJob() {
 		return p.runner.Run(ctx, inv)
 	}
 	cancelled := broker.Settlement{Unit: inv.Unit, Verdict: broker.VerdictRelease, JobCancelled: true}

@@ -59,9 +59,8 @@ func (w *backoffWatcher) recoverAll() {
 }
 
 // watch starts watching the backoff of a unit that a turn has postponed.
-func (w *backoffWatcher) watch(rd broker.Reader, f *finished, postponedAt time.Time) {
-	reader, canEnd := rd.(broker.OutageReader)
-	if !canEnd || f.recovered == nil {
+func (w *backoffWatcher) watch(reader broker.OutageReader, f *finished, postponedAt time.Time) {
+	if f.recovered == nil {
 		return
 	}
 	u := f.settlement.Unit

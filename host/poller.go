@@ -11,7 +11,7 @@ import (
 	"parley/broker"
 )
 
-// Sweeper is an optional interface of Config.Readers that makes polling idle queues cheap.
+// Sweeper makes polling idle queues cheap.
 type Sweeper interface {
 	// Sweep checks queues without opening readers. It marks those with nothing deliverable, so that the next arrival wakes
 	// their readers, and returns those that have work or whose state is unknown. It skips queues that are off. If a queue
@@ -19,14 +19,12 @@ type Sweeper interface {
 	Sweep(ctx context.Context, queues []string) ([]string, error)
 }
 
-const (
-	sweepChunk    = 1000 // queues in one call of a Sweeper
-	probesPerPoll = 100  // readers opened on idle queues in one poll, where there is no Sweeper
-)
+// sweepChunk is the number of queues in one call of a Sweeper.
+const sweepChunk = 1000
 
 // poller polls queues without a reader, because a wake-up may have been lost. It also wakes monitors at a time they ask for.
 type poller struct {
-	sweeper        Sweeper // nil if the broker is none
+	sweeper        Sweeper
 	interval       time.Duration
 	monitors       func() []*monitor
 	monitorOf      func(queue string) (*monitor, bool)
@@ -35,7 +33,6 @@ type poller struct {
 
 	requests    chan struct{}      // capacity 1: poll every queue now
 	rescheduled chan struct{}      // capacity 1: scheduled has grown
-	nextProbe   int                // where the probes of the next poll begin
 	turns       map[*monitor]int64 // how many turns the readers of each monitor had made at the last poll
 
 	mu        sync.Mutex // guards scheduled
@@ -68,7 +65,7 @@ func (p *poller) run(ctx context.Context) {
 			m.wake(true)
 		}
 	}
-	p.poll(ctx, true)
+	p.poll(ctx)
 	tick := time.NewTicker(p.interval)
 	defer tick.Stop()
 	soon := time.NewTimer(time.Hour)
@@ -81,9 +78,9 @@ func (p *poller) run(ctx context.Context) {
 		case <-soon.C:
 		case <-p.rescheduled:
 		case <-tick.C:
-			p.poll(ctx, false)
+			p.poll(ctx)
 		case <-p.requests:
-			p.poll(ctx, true)
+			p.poll(ctx)
 		}
 	}
 }
@@ -114,16 +111,8 @@ func (p *poller) wakeScheduled(ctx context.Context, now time.Time) time.Duration
 	return next
 }
 
-// poll checks the idle queues. Without a Sweeper it checks only the next few, unless all is set.
-func (p *poller) poll(ctx context.Context, all bool) {
-	idle := p.idleMonitors()
-	if p.sweeper == nil && !all && len(idle) > probesPerPoll {
-		p.nextProbe %= len(idle)
-		idle = append(idle[p.nextProbe:], idle[:p.nextProbe]...)[:probesPerPoll]
-		p.nextProbe += probesPerPoll
-	}
-	p.wakeThoseWithWork(ctx, idle)
-}
+// poll checks the idle queues.
+func (p *poller) poll(ctx context.Context) { p.wakeThoseWithWork(ctx, p.idleMonitors()) }
 
 // pollReady checks queues that became ready. The broker's notification may have been lost, and a waiting reader may close before it polls
 // again.
@@ -163,14 +152,8 @@ func (p *poller) idleMonitors() []*monitor {
 	return idle
 }
 
-// wakeThoseWithWork wakes the idle monitors whose queues have work, or all of them when there is no Sweeper to tell.
+// wakeThoseWithWork wakes the idle monitors whose queues have work.
 func (p *poller) wakeThoseWithWork(ctx context.Context, idle []*monitor) {
-	if p.sweeper == nil {
-		for _, m := range idle {
-			m.wake(true)
-		}
-		return
-	}
 	queues := make([]string, 0, min(len(idle), sweepChunk))
 	for len(idle) > 0 && ctx.Err() == nil {
 		n := min(len(idle), sweepChunk)

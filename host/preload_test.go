@@ -19,6 +19,9 @@ func (c *callOrder) Load(_ context.Context, digest string) (Runner, error) {
 	return nil, nil
 }
 
+func (*callOrder) WaitingForConnection() bool { return false }
+func (*callOrder) RefusedConnections() bool   { return false }
+
 func (c *callOrder) Begin(context.Context, *Invocation, string) (Transaction, Result) {
 	*c = append(*c, "begin")
 	return nil, Result{}

@@ -13,7 +13,7 @@ const (
 
 // roundTrip is the network's share of a call to the broker. A turn would not show it, because its script can take longer than that.
 type roundTrip struct {
-	ping  func(context.Context) error // nil if the broker has none
+	ping  func(context.Context) error
 	tasks *taskGroup
 
 	measured atomic.Int64 // a time.Duration; 0 until the first backlog
@@ -24,7 +24,7 @@ func (r *roundTrip) duration() time.Duration { return time.Duration(r.measured.L
 
 // refresh measures in the background, unless it has done so lately. Only a reader with a backlog calls it, so an idle host sends no pings.
 func (r *roundTrip) refresh(ctx context.Context) {
-	if r.ping == nil || r.isFresh.Swap(true) {
+	if r.isFresh.Swap(true) {
 		return
 	}
 	time.AfterFunc(roundTripAge, func() { r.isFresh.Store(false) })

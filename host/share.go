@@ -66,7 +66,7 @@ func (d *delivery) share() (end ending, over bool, err error) {
 	defer cancel()
 	open, draining := d.slots.usage()
 	wanted := d.pace.affordable(d.control.wantedSlots)
-	got, err := d.sharer.ShareSlots(ctx, wanted, open+draining)
+	got, err := d.rd.ShareSlots(ctx, wanted, open+draining)
 	pause := d.backlog.nextPause(got.Target < wanted)
 	d.state.shareAt = time.Now().Add(pause)
 	switch {

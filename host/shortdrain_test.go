@@ -63,21 +63,6 @@ func (r sharingReader) ShareSlots(_ context.Context, wanted, occupied int) (brok
 	return broker.SlotShare{Target: target, Granted: r.slots}, nil
 }
 
-func (b *sharingBroker) Sweep(_ context.Context, queues []string) (found []string, err error) {
-	if err := b.begin("sweep", ""); err != nil {
-		return nil, err
-	}
-	defer b.mu.Unlock()
-	for _, name := range queues {
-		if q := b.queues[name]; len(q.ready) > 0 {
-			found = append(found, name)
-		} else {
-			q.asleep = true
-		}
-	}
-	return found, nil
-}
-
 // startHosts starts n hosts, a millisecond apart, whose attempts on each queue take 5 ms.
 func (b *sharingBroker) startHosts(t *testing.T, n, limit int) (runners []*fakeRunner) {
 	for i := range n {

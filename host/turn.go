@@ -76,7 +76,7 @@ func (d *delivery) applyReply(reply *broker.TurnReply, now time.Time) {
 	}
 	if offered > 0 {
 		d.widest = widest(d.rd.Slots(), offered, reply.Units, reply.Waiting, d.pace.stretch())
-		if d.sharer != nil && d.backlog.observe(got > 0 && reply.Waiting > 0 && d.sharesEarly(), now) {
+		if d.backlog.observe(got > 0 && reply.Waiting > 0 && d.sharesEarly(), now) {
 			s.shareAt = now.Add(firstSharePause)
 		}
 	}

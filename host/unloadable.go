@@ -54,20 +54,18 @@ func (u *unloadableVersions) add(digest string, isRepaired func(context.Context)
 
 // isRepaired reports whether no job is pinned to a version any more, or whether it now loads. One that has loaded and could not run needs the former.
 func (a *attempts) isRepaired(ctx context.Context, digest string, hasLoaded bool) bool {
-	if store, ok := a.workflows.Store.(broker.Workflows); ok {
-		held, err := store.HeldVersions(ctx)
-		if err != nil { // perhaps the host has stopped
-			return false
-		}
-		if !slices.ContainsFunc(held, func(v broker.HeldVersion) bool {
-			return v.Queue == a.template.Queue && v.Digest == digest && v.Jobs > 0
-		}) {
-			return true
-		}
+	held, err := a.store.HeldVersions(ctx)
+	if err != nil { // perhaps the host has stopped
+		return false
+	}
+	if !slices.ContainsFunc(held, func(v broker.HeldVersion) bool {
+		return v.Queue == a.template.Queue && v.Digest == digest && v.Jobs > 0
+	}) {
+		return true
 	}
 	if hasLoaded {
 		return false
 	}
-	_, err := a.pinned.Load(ctx, digest)
+	_, err = a.pinned.Load(ctx, digest)
 	return err == nil
 }

@@ -8,12 +8,11 @@ import (
 	"time"
 
 	"parley/broker"
-	"parley/internal/workflow"
 )
 
 // oldVersion is the store and the pinned versions of a queue whose jobs are pinned to the version "old".
 type oldVersion struct {
-	broker.Workflows
+	Store
 	PinnedVersions
 	repairedAt time.Time
 	repair     string
@@ -42,7 +41,7 @@ func TestAnUnloadableVersionIsReportedUntilItsRepair(t *testing.T) {
 	for _, repair := range []string{"none", "upgrade", "grant"} {
 		synctest.Test(t, func(t *testing.T) {
 			old := &oldVersion{repair: repair, repairedAt: time.Now().Add(time.Minute)}
-			a := &attempts{pinned: old, workflows: workflow.Engine{Store: old}, template: Invocation{Queue: "q"}}
+			a := &attempts{pinned: old, store: old, template: Invocation{Queue: "q"}}
 			code := &jobCode{attempts: a, plugin: &plugin{digest: "new"}, inv: &Invocation{}}
 			code.Run(t.Context(), "old", nil)
 			for _, step := range []struct {

@@ -7,7 +7,7 @@ type memoryWaiter interface{ WaitingForMemory() bool }
 
 // waitsFor returns the resource of this host that keeps the plugin from running more attempts, or "".
 func waitsFor(database Database, p *plugin, running, maxReaders int) string {
-	if db, ok := database.(interface{ RefusedConnections() bool }); ok && db.RefusedConnections() {
+	if database != nil && database.RefusedConnections() {
 		return bottleneck.ConnectionsRefused
 	}
 	if running == 0 {
@@ -16,7 +16,7 @@ func waitsFor(database Database, p *plugin, running, maxReaders int) string {
 	if r, ok := p.runner.(memoryWaiter); ok && r.WaitingForMemory() {
 		return bottleneck.Memory
 	}
-	if db, ok := database.(interface{ WaitingForConnection() bool }); ok && db.WaitingForConnection() {
+	if database != nil && database.WaitingForConnection() {
 		return bottleneck.Connections
 	}
 	bounded, ok := p.runner.(Bounded)

@@ -20,6 +20,7 @@ func (f fitsOnly) MaxAttempts() int { return f.attempts }
 type busyPool struct{ Database }
 
 func (busyPool) WaitingForConnection() bool { return true }
+func (busyPool) RefusedConnections() bool   { return false }
 
 type fullServer struct{ Database }
 

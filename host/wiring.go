@@ -7,7 +7,6 @@ import (
 
 	"parley/broker"
 	"parley/internal/workflow"
-	"parley/internal/workflow/journal"
 )
 
 // This file gives each part what it needs. Parts call each other only through the functions and interfaces that they get here.
@@ -20,14 +19,11 @@ func newHost(cfg Config) *Host {
 		cfg: cfg, monitors: make(map[string]*monitor, len(cfg.Plugins)), limitedLog: newRateLimitedLog(cfg.Log), outcomes: newOutcomeLog(cfg.Log),
 		opening: make(chan struct{}, openingAtOnce), spares: make(spares, maxSpareRequests),
 	}
-	if pinger, ok := cfg.Readers.(interface{ Ping(context.Context) error }); ok {
-		h.roundTrip = roundTrip{ping: pinger.Ping, tasks: &h.tasks}
-	}
+	h.roundTrip = roundTrip{ping: cfg.Readers.Ping, tasks: &h.tasks}
 	h.poller = poller{
-		interval: cfg.PollInterval, monitors: h.allMonitors, monitorOf: h.monitorOf, onUnknownQueue: h.restorer.request, log: h.limitedLog,
+		sweeper: cfg.Readers, interval: cfg.PollInterval, monitors: h.allMonitors, monitorOf: h.monitorOf, onUnknownQueue: h.restorer.request, log: h.limitedLog,
 		requests: newSignal(), rescheduled: newSignal(), scheduled: map[*monitor]wakeUp{},
 	}
-	h.poller.sweeper, _ = cfg.Readers.(Sweeper)
 	h.maintenance = maintenance{
 		broker: cfg.Maintainer, clock: &h.clock, report: h.maintained, onUnknownQueue: h.restorer.request, log: h.limitedLog, rescheduled: newSignal(),
 	}
@@ -80,18 +76,15 @@ func (h *Host) newMonitor(p *PluginConfig, before *monitor) *monitor {
 }
 
 func (h *Host) wireAttempts(m *monitor, p *PluginConfig, recorder Recorder) {
-	journals, _ := h.cfg.Readers.(journal.Store)
 	m.attempts = attempts{
 		name: p.Name, plugin: &m.plugin, observer: h.cfg.Observer, recorder: recorder, database: p.Database, pinned: p.Pinned,
-		breaker: &m.breaker, streak: &m.streak, running: &m.count.running, gate: p.Gate,
+		breaker: &m.breaker, streak: &m.streak, running: &m.count.running, gate: p.Gate, store: h.cfg.Readers,
 
 		template:       Invocation{Queue: p.Queue, Now: h.cfg.Now, Effects: h.cfg.Readers, Namespace: h.cfg.Namespace, Recorder: recorder, TracePaths: p.TracePaths},
-		workflows:      workflow.Engine{Store: journals, Warn: h.cfg.Log.Warn},
+		workflows:      workflow.Engine{Store: h.cfg.Readers, Warn: h.cfg.Log.Warn},
+		jobs:           &runningJobs{broker: h.cfg.Readers, queue: p.Queue, tasks: &h.tasks, log: m.log},
 		outages:        outagePolicy{maxPostponement: p.MaxPostponement, maxUnanswered: p.MaxUnanswered, failWhenUnavailable: p.FailWhenUnavailable, log: m.log},
 		onInstanceLost: func() { m.instances.requestSpare(h.spares) },
-	}
-	if jobs, ok := h.cfg.Readers.(broker.Jobs); ok {
-		m.attempts.jobs = &runningJobs{broker: jobs, queue: p.Queue, tasks: &h.tasks, log: m.log}
 	}
 }
 

@@ -28,9 +28,6 @@ type jobCode struct {
 
 // runJob makes the attempt at a job, which may turn out to be a workflow.
 func (a *attempts) runJob(ctx context.Context, p *plugin, inv *Invocation) Result {
-	if a.workflows.Store == nil {
-		return p.runner.Run(ctx, inv)
-	}
 	code := &jobCode{attempts: a, plugin: p, inv: inv}
 	settlement, report, err := a.workflows.Deliver(ctx, workflow.Delivery{
 		Namespace: inv.Namespace, Queue: inv.Queue, Unit: inv.Unit, Code: code, Now: inv.Now, Trial: p.trial,

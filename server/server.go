@@ -128,7 +128,7 @@ func (s *Server) load(ctx context.Context) (err error) {
 		ManualSources: s.opt.ManualModules,
 	})
 	if s.mayConnect {
-		s.plugins.Connect = func(ctx context.Context) (broker.Deployments, error) {
+		s.plugins.Connect = func(ctx context.Context) (deploy.Store, error) {
 			err := s.connect(ctx)
 			return s.broker, err
 		}

@@ -8,6 +8,7 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker"
+	"parley/internal/workflow"
 )
 
 // The names used on the embedded broker, because a case's own names need not be valid for a broker.
@@ -91,11 +92,28 @@ func (b *jobBroker) job(ctx context.Context) (broker.Job, error) {
 	return b.broker.Job(ctx, workflowQueue, workflowID, b.uid)
 }
 
-// ReadJournal implements journal.Store.
-func (b *jobBroker) ReadJournal(ctx context.Context, _, _ string, first int, mail bool) (broker.JournalPart, error) {
-	part, err := b.broker.ReadJournal(ctx, workflowQueue, b.uid, first, mail)
+// caseStore is the workflow.Store of a case. It ignores the case's own names.
+type caseStore struct {
+	workflow.Store // nil in the first attempt, which reads only the clock
+	uid            string
+	world          *world
+}
+
+// QueueClock implements workflow.Store.
+func (s caseStore) QueueClock(context.Context, string) (time.Time, error) { return s.world.now, nil }
+
+// ReadJournal implements workflow.Store.
+func (s caseStore) ReadJournal(ctx context.Context, _, _ string, first int, mail bool) (broker.JournalPart, error) {
+	part, err := s.Store.ReadJournal(ctx, workflowQueue, s.uid, first, mail)
 	unwrapReplies(part.Mail)
 	return part, err
+}
+
+func (j *workflowJob) store() workflow.Store {
+	if j.broker == nil {
+		return caseStore{world: j.world}
+	}
+	return caseStore{j.broker.broker, j.broker.uid, j.world}
 }
 
 func fetch(ctx context.Context, reader broker.Reader) (*broker.Unit, error) {

@@ -218,7 +218,7 @@ func (j *workflowJob) deliver(ctx context.Context, unit *broker.Unit) error {
 func (j *workflowJob) attempt(ctx context.Context, m broker.Message) (s broker.Settlement, isWorkflow bool, err error) {
 	w := j.world
 	w.unit = &broker.Unit{Group: w.unit.Group, Messages: []broker.Message{m}, State: w.states[w.unit.Group]}
-	engine := workflow.Engine{Store: j.broker, Test: &workflow.Test{Mock: j.mockStep, Slept: func(d time.Duration) { j.advance(w.now.Add(d)) }}}
+	engine := workflow.Engine{Store: j.store(), Test: &workflow.Test{Mock: j.mockStep, Slept: func(d time.Duration) { j.advance(w.now.Add(d)) }}}
 	s, report, err := engine.Deliver(ctx, workflow.Delivery{
 		Queue: w.queue, Unit: w.unit, Code: j, Now: func() time.Time { return w.now },
 		Check: func(ctx context.Context, e *broker.Effect) error { return w.CheckEffect(ctx, w.unit, e) },
@@ -283,7 +283,7 @@ func (j *workflowJob) commit(ctx context.Context, s broker.Settlement) error {
 	s.Effects = own
 	_, err := settle(ctx, j.broker.workflow, s)
 	if err == nil {
-		j.journal, err = journal.Read(ctx, j.broker, workflowQueue, j.message.MessageID, j.broker.uid)
+		j.journal, err = journal.Read(ctx, j.store(), workflowQueue, j.message.MessageID, j.broker.uid)
 	}
 	if err == nil && len(requests) > 0 {
 		if err = j.mockChildren(requests, j.timeline()); err == nil {

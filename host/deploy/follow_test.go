@@ -18,11 +18,9 @@ import (
 	"parley/internal/testkit/redistest"
 )
 
-type deploymentStore = broker.Deployments
-
 // withholding is a store that does not hand out one module for a while.
 type withholding struct {
-	deploymentStore
+	Store
 	digest string
 	over   atomic.Bool
 }
@@ -31,7 +29,7 @@ func (w *withholding) Module(ctx context.Context, digest string) ([]byte, error)
 	if digest == w.digest && !w.over.Load() {
 		return nil, broker.ErrUnreachable.With("no answer")
 	}
-	return w.deploymentStore.Module(ctx, digest)
+	return w.Store.Module(ctx, digest)
 }
 
 // handlerModule returns the smallest module that commits, with a custom section that makes it a version of its own.
@@ -42,7 +40,7 @@ func handlerModule(version string) []byte {
 }
 
 // manage runs a Manager with the modules "a" and "b" and the native handler "n", each on a queue of its name.
-func manage(t *testing.T, b *redisbroker.Broker, store broker.Deployments, provided ...func(*guest.Options)) *Manager {
+func manage(t *testing.T, b *redisbroker.Broker, store Store, provided ...func(*guest.Options)) *Manager {
 	t.Helper()
 	dir := t.TempDir()
 	if err := os.WriteFile(filepath.Join(dir, "m.wasm"), handlerModule("source"), 0o600); err != nil {
@@ -110,7 +108,7 @@ func rejection(mgr *Manager, queue string) string {
 
 func TestAnUnavailableModuleBlocksNoOtherPlugin(t *testing.T) {
 	b := embedded(t)
-	store := &withholding{deploymentStore: b, digest: Digest(handlerModule("a"))}
+	store := &withholding{Store: b, digest: Digest(handlerModule("a"))}
 	deploy(t, b, "a")
 	mgr := manage(t, b, store)
 	deploy(t, b, "b")

@@ -14,6 +14,7 @@ import (
 	"parley/host/guest"
 	"parley/host/registry"
 	"parley/internal/diskcache"
+	"parley/internal/workflow"
 )
 
 // Options configures a Manager. File, Log, Redact and Provide are required.
@@ -29,20 +30,26 @@ type Options struct {
 	// Databases has the transactions of the plugins and other runners that have a database, by name. Set it before NewHost.
 	Databases map[string]host.Database
 	// Connect returns the broker before Start does. Load asks it whether a source that cannot run has been replaced, and TryStart what is deployed.
-	Connect func(context.Context) (broker.Deployments, error)
+	Connect func(context.Context) (Store, error)
 	// ManualSources makes Load skip the plugins that have a source; see Check.
 	ManualSources bool
+}
+
+// Store is what a Manager needs of *redisbroker.Broker.
+type Store interface {
+	broker.Deployments
+	broker.Workflows
+	workflow.PoisonTracer
 }
 
 // Manager runs the deployed version of each plugin of one host. Call Load, Start, NewHost, Run and Close in that order.
 type Manager struct {
 	Options
-	cache     *moduleCache
-	loaded    *loadedVersions
-	verifier  *verifier
-	store     broker.Deployments // set by Start
-	workflows broker.Workflows   // store, if it has them
-	host      *host.Host         // set by NewHost
+	cache    *moduleCache
+	loaded   *loadedVersions
+	verifier *verifier
+	store    Store      // set by Start
+	host     *host.Host // set by NewHost
 
 	changes         *changeSet
 	steps           chan func()   // for follow to run

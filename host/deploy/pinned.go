@@ -54,7 +54,7 @@ func (p *pinnedVersions) Withdrawn(digest string) bool {
 func (p *pinnedVersions) Hold(ctx context.Context, digest string) error {
 	p.holding.Lock()
 	defer p.holding.Unlock()
-	if p.mgr.workflows == nil || time.Since(p.held[digest].renewed) < holdEvery {
+	if time.Since(p.held[digest].renewed) < holdEvery {
 		return nil
 	}
 	version, err := p.describe(ctx, digest)
@@ -76,7 +76,7 @@ func (p *pinnedVersions) describe(ctx context.Context, digest string) (broker.De
 	if digest == p.plugin.source.Digest {
 		return p.plugin.source, nil
 	}
-	held, err := p.mgr.workflows.HeldVersions(ctx)
+	held, err := p.mgr.store.HeldVersions(ctx)
 	if i := slices.IndexFunc(held, func(v broker.HeldVersion) bool { return v.Digest == digest }); i >= 0 {
 		return held[i].DeployedVersion, nil
 	}
@@ -85,13 +85,13 @@ func (p *pinnedVersions) describe(ctx context.Context, digest string) (broker.De
 
 func (p *pinnedVersions) storeHold(ctx context.Context, version broker.DeployedVersion) error {
 	hold := broker.HeldVersion{DeployedVersion: version, Plugin: p.plugin.name, Queue: p.plugin.queue}
-	if err := p.mgr.workflows.HoldVersion(ctx, hold); !errors.Is(err, broker.ErrUnknownModule) {
+	if err := p.mgr.store.HoldVersion(ctx, hold); !errors.Is(err, broker.ErrUnknownModule) {
 		return err
 	}
 	if err := p.mgr.storeModule(ctx, version.Digest); err != nil {
 		return err
 	}
-	return p.mgr.workflows.HoldVersion(ctx, hold)
+	return p.mgr.store.HoldVersion(ctx, hold)
 }
 
 // restoreHolds repeats this host's recent holds, which Redis may have lost while it kept or regains their workflows.
@@ -164,17 +164,14 @@ func (mgr *Manager) runningVersions() map[*pinnedVersions]string {
 // tendHolds follows a start, a reload or a switch of versions. It renews the holds of the running versions, releases those that no workflow needs,
 // and warns of workflows on other versions. After a failure, collectModules calls it again.
 func (mgr *Manager) tendHolds(ctx context.Context) {
-	if mgr.workflows == nil {
-		return
-	}
-	held, _ := mgr.workflows.HeldVersions(ctx)
+	held, _ := mgr.store.HeldVersions(ctx)
 	if len(held) == 0 {
 		return
 	}
 	for pinned, digest := range mgr.runningVersions() {
 		pinned.tend(ctx, held, digest)
 	}
-	_ = mgr.workflows.ReleaseVersions(ctx)
+	_ = mgr.store.ReleaseVersions(ctx)
 }
 
 // tendHoldsAfterSwitch reads only the holds of v if that is a template's plugin, of which there can be thousands.
@@ -211,7 +208,7 @@ func (p *pinnedVersions) Load(ctx context.Context, digest string) (host.Runner, 
 
 // compile checks the version's signature and grants as for a deploy, against the current config file.
 func (p *pinnedVersions) compile(ctx context.Context, digest string) (*guest.Plugin, error) {
-	held, err := p.mgr.workflows.HeldVersions(ctx)
+	held, err := p.mgr.store.HeldVersions(ctx)
 	if err != nil {
 		return nil, err
 	}

@@ -16,9 +16,8 @@ const startupWait = 2 * time.Second
 
 // Start compiles the deployed version of each plugin, or else the config file's. It waits two seconds at most; slower plugins go on compiling until
 // ctx ends, and Run activates them.
-func (mgr *Manager) Start(ctx context.Context, store broker.Deployments) error {
+func (mgr *Manager) Start(ctx context.Context, store Store) error {
 	mgr.store = store
-	mgr.workflows, _ = store.(broker.Workflows)
 	began := time.Now()
 	return mgr.startAll(ctx, mgr.plugins, func(*pluginState) bool { return time.Since(began) < startupWait })
 }

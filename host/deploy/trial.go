@@ -26,7 +26,7 @@ var _ rollout.Hider = (*guest.Plugin)(nil)
 // trial is a canary or a shadow beside the stable version.
 type trial struct {
 	plugin  string
-	store   broker.Deployments
+	store   Store
 	log     *slog.Logger
 	number  int64
 	share   float64

@@ -12,6 +12,7 @@ import (
 
 	"parley/broker"
 	"parley/host"
+	"parley/internal/fence"
 )
 
 // Defaults of Options.
@@ -30,6 +31,12 @@ type Broker interface {
 	Queue(ctx context.Context, name string) (broker.QueueInfo, error)
 	// ReportDatabase publishes the state of the receipts and the outbox.
 	ReportDatabase(ctx context.Context, r broker.DatabaseReport) error
+	// NamespaceIdentity distinguishes the namespace from one of the same name on another server.
+	NamespaceIdentity(ctx context.Context) (string, error)
+	// RecoveryOf returns nil unless queues wait behind the recovery fence for a sweep of d.
+	RecoveryOf(ctx context.Context, d *fence.Database) (broker.Recovery, error)
+	// ReportLostReceipts emits the event receipts_lost.
+	ReportLostReceipts(ctx context.Context, database, queue string, appliedAt time.Time) error
 }
 
 // Options describes one database.

@@ -31,11 +31,6 @@ var errOtherRedis = func() *broker.Error {
 var errTakingOver = errors.New("the Redis server has restarted or was replaced since the database was last used; " +
 	"work resumes within " + ownerLease.String() + ", unless hosts still run on the earlier server")
 
-// identified is a Broker that can distinguish its namespace from one of the same name on another server.
-type identified interface {
-	NamespaceIdentity(ctx context.Context) (string, error)
-}
-
 // ownership is what a host knows about its right to use the database.
 type ownership struct {
 	trustedUntil atomic.Pointer[time.Time]
@@ -85,16 +80,12 @@ func (d *Database) attach(ctx context.Context) (silentSince time.Time, err error
 
 // identity falls back on the accepted one, so that an outage of Redis does not hand the database to another.
 func (d *Database) identity(ctx context.Context, accepted *string) (string, error) {
-	b, ok := d.broker.(identified)
-	if !ok {
-		return d.opt.Namespace, nil
-	}
 	if accepted == nil {
-		return b.NamespaceIdentity(ctx)
+		return d.broker.NamespaceIdentity(ctx)
 	}
 	ctx, cancel := context.WithTimeout(ctx, ownerRenewal)
 	defer cancel()
-	identity, _ := b.NamespaceIdentity(ctx)
+	identity, _ := d.broker.NamespaceIdentity(ctx)
 	return cmp.Or(identity, *accepted), nil
 }
 

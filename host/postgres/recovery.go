@@ -7,26 +7,16 @@ import (
 	"time"
 
 	"parley/broker"
-	"parley/internal/fence"
 )
 
 // fenceCheckInterval is how soon a host notices that Redis has changed. The scripts notice it at once.
 const fenceCheckInterval = 500 * time.Millisecond
 
-// fencer is a Broker with a recovery fence.
-type fencer interface {
-	RecoveryOf(ctx context.Context, d *fence.Database) (broker.Recovery, error)
-}
-
 // owedRecovery returns nil unless queues wait for a sweep of this database.
 func (d *Database) owedRecovery(ctx context.Context) (broker.Recovery, error) {
-	b, ok := d.broker.(fencer)
-	if !ok {
-		return nil, nil
-	}
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
-	return b.RecoveryOf(ctx, d.fenceRole())
+	return d.broker.RecoveryOf(ctx, d.fenceRole())
 }
 
 // watchFence needs no connection to the database, so new queues are registered during its outages too.
@@ -74,21 +64,15 @@ func (rs *recoverySweep) apply(ctx context.Context, receipts []broker.QueueRecei
 	return applied, err
 }
 
-// commitAdmitter is a Recovery that can end in two steps.
-type commitAdmitter interface {
-	AdmitCommits(ctx context.Context) error
-}
-
 // applyLatecomers applies the receipts that running attempts and the outbox have left to the sweep since it listed them. Otherwise a job could
 // start after the commit of its cancel.
 func (s *sweeper) applyLatecomers(ctx context.Context) error {
-	recovery, ok := s.recovery.Recovery.(commitAdmitter)
-	if !ok || s.recovery.isHeld {
+	if s.recovery.isHeld {
 		return nil
 	}
 	step, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
-	if err := recovery.AdmitCommits(step); err != nil {
+	if err := s.recovery.AdmitCommits(step); err != nil {
 		return s.recovery.holdOn(err)
 	}
 	// Concurrent transactions commit out of the order of their ordinals, so this starts a page earlier.

@@ -10,11 +10,6 @@ import (
 // forgottenBefore is the pseudo receipt number for which the broker returns the time up to which it has forgotten receipts.
 const forgottenBefore = 0
 
-// lossReporter is a Broker that can emit the event receipts_lost.
-type lossReporter interface {
-	ReportLostReceipts(ctx context.Context, database, queue string, appliedAt time.Time) error
-}
-
 // witness is the last applied of a queue's deleted receipts. Redis loses only its latest writes, so if it knows this one, it has the
 // effects of all of them.
 type witness struct {
@@ -71,16 +66,12 @@ func (s *sweeper) checkWitnesses(ctx context.Context) (rewound int64, err error)
 }
 
 func (s *sweeper) checkWitness(ctx context.Context, source string, w *witness) (lost bool, err error) {
-	reporter, ok := s.broker.(lossReporter)
-	if !ok {
-		return false, nil
-	}
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	if missing, err := s.isMissing(ctx, source, w); !missing {
 		return false, err
 	}
-	if err := reporter.ReportLostReceipts(ctx, s.opt.Name, w.Queue, w.AppliedAt); err != nil {
+	if err := s.broker.ReportLostReceipts(ctx, s.opt.Name, w.Queue, w.AppliedAt); err != nil {
 		return true, err
 	}
 	s.opt.Log.Error("Redis has lost more than the horizon: effects of committed transactions are gone", "queue", w.Queue, "until", w.AppliedAt)

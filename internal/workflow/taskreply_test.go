@@ -12,7 +12,12 @@ import (
 )
 
 // storedJob keeps what the rounds of one job commit.
-type storedJob struct{ broker.JournalPart }
+type storedJob struct {
+	Store // nil: the job has no relatives
+	broker.JournalPart
+}
+
+func (s *storedJob) QueueClock(context.Context, string) (time.Time, error) { return s.Now, nil }
 
 func (s *storedJob) ReadJournal(_ context.Context, _, _ string, first int, _ bool) (broker.JournalPart, error) {
 	return broker.JournalPart{JournalHead: s.JournalHead, LastReason: s.LastReason, Read: s.Read[min(first, len(s.Read)):]}, nil

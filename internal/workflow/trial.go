@@ -162,10 +162,7 @@ func (d *delivery) restingStanding(ctx context.Context, j *journal.Journal, budg
 }
 
 func (d *delivery) childStanding(ctx context.Context, queue, id string, budget *int) Standing {
-	store, hasJobs := d.engine.Store.(JobStore)
-	if !hasJobs {
-		return Undecided
-	}
+	store := d.engine.Store
 	child, err := store.Job(ctx, queue, id, "")
 	switch {
 	case err != nil:

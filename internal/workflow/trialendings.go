@@ -49,12 +49,11 @@ func FarFailure(u *broker.Unit) (handle, text string) {
 // that one has served it, unless it began before the trial. s is of a first attempt, and is not yet settled.
 func (e *Engine) CountFarFailure(ctx context.Context, t *Trial, digest string, s *broker.Settlement) {
 	handle, _ := FarFailure(s.Unit)
-	store, hasDialogs := e.Store.(broker.Dialogs)
 	hasFailedItself := s.Verdict != broker.VerdictCommit || broker.Buries(s) || broker.DialogError(s) != nil
-	if handle == "" || !hasDialogs || hasFailedItself {
+	if handle == "" || hasFailedItself {
 		return
 	}
-	endpoint, err := store.Endpoint(ctx, handle)
+	endpoint, err := e.Store.Endpoint(ctx, handle)
 	hasServed := !endpoint.Initiator || endpoint.NextReceive > 0 // either version may have begun it
 	if err == nil && hasServed && !endpoint.CreatedAt.Before(t.Began) {
 		t.Move(digest, Undecided, Failed)

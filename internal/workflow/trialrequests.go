@@ -53,11 +53,7 @@ func unansweredDialogs(j *journal.Journal) (dialogs []*journal.Dialog) {
 }
 
 func (d *delivery) requestStanding(ctx context.Context, dialog *journal.Dialog) Standing {
-	store, hasDialogs := d.engine.Store.(dialogStore)
-	if !hasDialogs {
-		return Undecided
-	}
-	sides, err := store.InspectWorkflowDialog(ctx, d.Queue, dialog.ID)
+	sides, err := d.engine.Store.InspectWorkflowDialog(ctx, d.Queue, dialog.ID)
 	if err != nil {
 		return Undecided
 	}
@@ -93,21 +89,19 @@ func (d *delivery) requestStanding(ctx context.Context, dialog *journal.Dialog) 
 	return Retrying
 }
 
-// poisonTracer finds the job whose request has turned a service's queue OFF.
-type poisonTracer interface {
+// PoisonTracer finds the job whose request has turned a service's queue OFF.
+type PoisonTracer interface {
 	JobStore
 	broker.DialogInspector
+	broker.Peeker
+	// ServiceStatus returns the queue of a service, and its status.
 	ServiceStatus(ctx context.Context, service string) (queue string, status broker.QueueStatus, last int64, err error)
+	// Queue is as in broker.QueueAdmin.
 	Queue(ctx context.Context, name string) (broker.QueueInfo, error)
-	Peek(ctx context.Context, path string, from int64, limit int) ([]broker.Message, error)
 }
 
 // poisonSender returns the job whose request keeps the queue of a service OFF. It is zero if there is none, or the store cannot tell.
-func poisonSender(ctx context.Context, from any, service string) broker.Job {
-	store, canTrace := from.(poisonTracer)
-	if !canTrace {
-		return broker.Job{}
-	}
+func poisonSender(ctx context.Context, store PoisonTracer, service string) broker.Job {
 	queue, status, _, err := store.ServiceStatus(ctx, service)
 	if err != nil || status.CanReceive() {
 		return broker.Job{}
@@ -129,7 +123,7 @@ func poisonSender(ctx context.Context, from any, service string) broker.Job {
 }
 
 // ForgetRepairedService clears counts.StoppedService unless a request of the canary still keeps that service's queue OFF.
-func ForgetRepairedService(ctx context.Context, store any, counts *broker.Trial, canary string) {
+func ForgetRepairedService(ctx context.Context, store PoisonTracer, counts *broker.Trial, canary string) {
 	if counts.StoppedService != "" && poisonSender(ctx, store, counts.StoppedService).Version != canary {
 		counts.StoppedService = ""
 	}

@@ -107,9 +107,9 @@ func (d *delivery) mayMoveTo(ctx context.Context, digest string) (bool, error) {
 // wouldBeStartedBy is Target.WouldStart for the delivery's job and the deployed version.
 func (d *delivery) wouldBeStartedBy(ctx context.Context, current string) (bool, error) {
 	m := &d.Unit.Messages[0]
-	store, hasJobs := d.engine.Store.(JobStore)
+	store := d.engine.Store
 	code, canReplay := d.Code.(Replayer)
-	if !hasJobs || !canReplay {
+	if !canReplay {
 		return parentVersionOf(m) == "", nil
 	}
 	job, err := store.Job(ctx, d.Queue, m.MessageID, d.job) // a delivery does not tell of a parent that has ended
@@ -122,12 +122,8 @@ func (d *delivery) wouldBeStartedBy(ctx context.Context, current string) (bool, 
 
 // wouldAnyFollow reports whether the child of one of these commands has yet to run, and has no version of its own.
 func (d *delivery) wouldAnyFollow(ctx context.Context, commands []int) (bool, error) {
-	store, hasJobs := d.engine.Store.(JobStore)
-	if !hasJobs {
-		return true, nil
-	}
 	for _, n := range slices.Backward(commands) { // the last is the likeliest to be waiting
-		child, err := store.Job(ctx, d.Queue, d.journal.ChildID(n), "")
+		child, err := d.engine.Store.Job(ctx, d.Queue, d.journal.ChildID(n), "")
 		switch {
 		case errors.Is(err, broker.ErrUnknownJob):
 			if !d.wasEvicted(n) {

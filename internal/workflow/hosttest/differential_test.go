@@ -83,6 +83,8 @@ func TestDifferential(t *testing.T) {
 
 // simulatedJob is the broker of one job, on a virtual clock.
 type simulatedJob struct {
+	workflow.Store // nil: the job has one version and no trial
+
 	plugin *guest.Plugin
 	now    time.Time
 	unit   *broker.Unit
@@ -187,6 +189,8 @@ func (j *simulatedJob) arrived() []broker.JobMail {
 func (j *simulatedJob) head() broker.JournalHead {
 	return broker.JournalHead{Now: j.now, Pages: len(j.pages), Position: j.last.Position, Digest: j.last.Digest, HasMail: len(j.arrived()) > 0}
 }
+
+func (j *simulatedJob) QueueClock(context.Context, string) (time.Time, error) { return j.now, nil }
 
 func (j *simulatedJob) ReadJournal(_ context.Context, _, _ string, first int, _ bool) (broker.JournalPart, error) {
 	return broker.JournalPart{JournalHead: j.head(), Read: j.pages[first:], Mail: j.arrived(), LastReason: j.failure.FailReason, LastText: j.failure.FailText}, nil

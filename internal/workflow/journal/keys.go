@@ -14,11 +14,11 @@ import (
 // of all outcomes so far: the key then changes with that order, instead of passing to the other branch's work. A lost signal may be followed by
 // another, so a key also hashes the signals that the function has read.
 
-// NamedKeysMark is among the signal keys of the start entry of a job that has such keys. Release 0.5 ignores it and hashes the number.
+// NamedKeysMark is among the signal keys of the start entry of a job that has such keys. A job without it hashes the number.
 const NamedKeysMark = "\x00named-keys"
 
 // DialogKeysMark accompanies NamedKeysMark if the job's keys treat a dialog like a child: its replies are results and not signals, and its
-// sends are numbered within it. Release 0.8 ignores it.
+// sends are numbered within it.
 const DialogKeysMark = "\x00dialog-keys"
 
 func isKeysMark(key string) bool { return key == NamedKeysMark || key == DialogKeysMark }

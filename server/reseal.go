@@ -71,6 +71,8 @@ func (s *Server) keyStatuses(ctx context.Context, set templates.Set) (map[*templ
 		var status keyStatus
 		if len(t.Keys) > 1 {
 			status = s.rotate(ctx, t, hostsettings.TemplatesFor(hosts, t.Entry().Name), deployments)
+		} else if len(t.Keys) == 1 {
+			status = s.reseal(ctx, t, deployments)
 		}
 		if lost := t.Keys.Unreadable(t.Entry().Name, deployments); lost != "" {
 			status = keyStatus{slog.LevelError, "the template's keys cannot open " + lost, templates.Remedy}
@@ -88,25 +90,28 @@ func (s *Server) rotate(ctx context.Context, t *templates.Template, hosts []host
 	if slices.ContainsFunc(previous, func(key []byte) bool { return isAmong(current, key) }) {
 		return keyStatus{slog.LevelWarn, "secret_key and previous_secret_key are the same key, so nothing is rotated", "keep that key, and check where each is read from"}
 	}
-	// A host of release 0.9 has only one spelling of its key, so the secrets get a spelling that every host has.
-	common := []hostsettings.Template{{Keys: current}}
 	var others []string
 	for _, h := range hosts {
-		common = append(common, h)
 		if len(h.Keys) == 0 || !isAmong(current, h.Keys[0]) {
 			others = append(others, h.Host)
 		}
 	}
-	key := hostsettings.CommonKey(common)
-	if key == nil || len(others) > 0 {
+	if len(others) > 0 {
 		slices.Sort(others)
-		return keyStatus{slog.LevelWarn, "the key rotation waits until all hosts have the same secret_key", "it differs on " + cmp.Or(english.FirstFew(others), "hosts of an older release")}
+		return keyStatus{slog.LevelWarn, "the key rotation waits until all hosts have the same secret_key", "it differs on " + english.FirstFew(others)}
 	}
+	done := keyStatus{slog.LevelInfo, "no secret needs previous_secret_key any more", "keep that key for as long as you keep backups from before now"}
+	return cmp.Or(s.reseal(ctx, t, deployments), done)
+}
+
+// reseal encrypts with the canonical spelling of secret_key what any other key of the template has encrypted. It reports only a failure.
+func (s *Server) reseal(ctx context.Context, t *templates.Template, deployments []broker.Deployment) keyStatus {
+	keys := t.Keys.Public()
 	pattern := broker.PluginTemplate{Name: t.Entry().Name}
 	var failed error
 	for _, was := range deployments {
 		if was.Own != nil && pattern.Matches(was.Plugin) {
-			failed = cmp.Or(failed, s.resealPlugin(ctx, t, previous, key, was))
+			failed = cmp.Or(failed, s.resealPlugin(ctx, t, keys[1:], keys[0], was))
 		}
 	}
 	switch {
@@ -115,7 +120,7 @@ func (s *Server) rotate(ctx context.Context, t *templates.Template, hosts []host
 	case failed != nil:
 		return keyStatus{slog.LevelWarn, "failed to encrypt secrets with the new secret_key; retrying", failed.Error()}
 	}
-	return keyStatus{slog.LevelInfo, "no secret needs previous_secret_key any more", "keep that key for as long as you keep backups from before now"}
+	return keyStatus{}
 }
 
 func isAmong(keys [][]byte, key []byte) bool {

@@ -3,6 +3,8 @@ package server
 import (
 	"testing"
 
+	"parley/broker"
+	"parley/internal/templates"
 	"parley/internal/testkit/redistest"
 )
 
@@ -56,4 +58,32 @@ func TestAWrongKeyInARotationIsReportedInPlaceOfTheAllClear(t *testing.T) {
 	host.awaitLogged(allClear)
 	host.must(host.reloadWith(withKeys("secret_key: 'env:FIRST'"))) // the wrong one of the two was removed
 	host.awaitLogged(unreadable)
+}
+
+func TestASecretOfAnotherSpellingIsSealedAgain(t *testing.T) {
+	t.Parallel()
+	x := newTemplateRig(t, withKeys("secret_key: 'env:FIRST_LINE'"))
+	x.setSecret("t-a", "hunter2")
+	keys := (*x.templates.Load())[0].Keys
+	deployment := func() broker.Deployment {
+		d, err := x.broker.Deployment(t.Context(), "t-a")
+		x.must(err)
+		return d
+	}
+	was, to := deployment(), deployment()
+	for name := range to.Own.Secrets {
+		sealed, err := templates.Seal(keys.Public()[1], "t-a", name, "hunter2") // with the newline
+		x.must(err)
+		to.Own.Secrets[name] = sealed
+	}
+	_, err := x.broker.ChangeDeployment(t.Context(), was, to)
+	x.must(err)
+
+	x.addHost("b", withKeys("secret_key: 'env:FIRST_LINE'"))
+	for name := range to.Own.Secrets {
+		redistest.Eventually(t, "the canonical spelling", func() bool { return templates.IsSealedTo(keys.Public()[:1], deployment().Own.Secrets[name]) })
+		if value, err := keys.Open("t-a", name, deployment().Own.Secrets[name]); value != "hunter2" {
+			t.Errorf("got %q, %v", value, err)
+		}
+	}
 }

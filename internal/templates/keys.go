@@ -24,8 +24,7 @@ var kem, kdf, aead = hpke.DHKEM(ecdh.X25519()), hpke.HKDFSHA256(), hpke.AES256GC
 // two keys from one text.
 var lineEndings = []string{"", "\n", "\r\n", "\r", "\n\n"}
 
-// Key is what is derived from each spelling of one text. The spelling that was given is first, and encrypts, so that release 0.9 can still
-// open new secrets with the same config file.
+// Key is what is derived from each spelling of one text. The first is the canonical one, without a BOM or a line ending. The others only open.
 type Key []hpke.PrivateKey
 
 // Keyring has a template's keys, the current one first. The zero value has none.
@@ -36,11 +35,13 @@ func (k Keyring) With(text string) (Keyring, error) {
 	if len(text) < minKeyLength {
 		return nil, fmt.Errorf("has fewer than %d characters; make one with: openssl rand -hex 32", minKeyLength)
 	}
-	spellings, bare := []string{text}, strings.TrimRight(strings.TrimPrefix(text, "\ufeff"), "\r\n")
+	bare := strings.TrimRight(strings.TrimPrefix(text, "\ufeff"), "\r\n")
+	var spellings []string
 	for _, ending := range lineEndings {
-		if bare+ending != text {
-			spellings = append(spellings, bare+ending)
-		}
+		spellings = append(spellings, bare+ending)
+	}
+	if !slices.Contains(spellings, text) {
+		spellings = append(spellings, text)
 	}
 	key := make(Key, len(spellings))
 	for i, spelling := range spellings {
@@ -52,7 +53,7 @@ func (k Keyring) With(text string) (Keyring, error) {
 	return append(k, key), nil
 }
 
-// Public returns the public keys of all spellings.
+// Public returns the public keys of all spellings. The first is the one to seal to.
 func (k Keyring) Public() (keys [][]byte) {
 	for _, key := range slices.Concat(k...) {
 		keys = append(keys, key.PublicKey().Bytes())

@@ -17,8 +17,8 @@ func TestEachSpellingOfAKeyOpensWhatAnotherHasSealed(t *testing.T) {
 		}
 		sealed, _ := Seal(derived.PublicKey().Bytes(), "t-a", "TOKEN", "hunter2")
 		keys, _ := Keyring{}.With(openedWith)
-		if sealedUnder == openedWith && !IsSealedTo(keys.Public()[:1], sealed) {
-			t.Errorf("new secrets would not be sealed under %q, which release 0.9 needs", openedWith)
+		if sealedUnder != key && IsSealedTo(keys.Public()[:1], sealed) {
+			t.Errorf("with %q, new secrets would be sealed under the spelling %q", openedWith, sealedUnder)
 		}
 		value, _ := keys.Open("t-a", "TOKEN", sealed)
 		return value == "hunter2"

@@ -23,7 +23,7 @@ type Admin struct {
 
 	requests *stranded.RequestFinder
 
-	histories *histories // by database; a pointer keeps Admin comparable
+	histories histories
 }
 
 // New returns an Admin that uses c's connections.

@@ -64,7 +64,7 @@ func (a *Admin) archiveIn(queue, database string) (dialogarchive.Store, error) {
 	switch {
 	case database == "":
 		return nil, nil
-	case a.histories == nil || a.histories.dialogs[database] == nil:
+	case a.histories.dialogs[database] == nil:
 		return nil, broker.ErrInvalid.With("queue %q keeps its archive in database %s, and %v", queue, database, errNoDatabase)
 	}
 	return a.histories.dialogs[database], nil

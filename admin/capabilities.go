@@ -45,11 +45,7 @@ func (a *Admin) checkCapabilities(ctx context.Context, req *api.DeployRequest, d
 func (hosts pluginHosts) capabilityChange(m *manifest.Manifest) capabilityChange {
 	var added, dropped []string
 	for _, h := range hosts {
-		unlisted := splitLines(h.Unlisted)
-		if len(unlisted) == 0 { // a host of an earlier build does not report it
-			unlisted = capabilityNames(guest.Freedoms())
-		}
-		more, less := m.Difference(splitLines(h.Capabilities), unlisted)
+		more, less := m.Difference(splitLines(h.Capabilities), splitLines(h.Unlisted))
 		added, dropped = append(added, more...), append(dropped, less...)
 	}
 	return capabilityChange{sortedSet(added), sortedSet(dropped), "which the version that runs may not do"}

@@ -1,7 +1,6 @@
 package admin_test
 
 import (
-	"encoding/json"
 	"testing"
 
 	"parley/api"
@@ -44,13 +43,11 @@ func TestEveryUseCaseSelectsTheSameDeadLetters(t *testing.T) {
 		if int64(len(page.Messages)) != c.want || purge.Messages != c.want || job.Letters != c.want {
 			t.Errorf("%+v: listed %d, would purge %d and resubmit %d; want %d", c.filter, len(page.Messages), purge.Messages, job.Letters, c.want)
 		}
-		if json.Valid([]byte(job.Stored.Choice)) {
-			t.Errorf("release 0.2 would resume the job %s without its filter", job.Stored.Choice)
-		}
 	}
 
 	job, err := a.PlanResubmit(ctx, path, api.DeadLetterFilter{Text: "gear", InBodies: true})
 	check(err)
+	job.Stored.Choice = "v2 " + job.Stored.Choice // as releases up to 0.10 have stored it
 	_, err = a.RunResubmit(ctx, &job, api.ResubmitOptions{})
 	check(err)
 	if left, err := a.DeadLetters(ctx, api.DeadLettersRequest{Path: path}); err != nil || len(left.Messages) != 1 || *left.Messages[0].Body != "shaft" {

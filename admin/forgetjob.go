@@ -93,7 +93,7 @@ func (a *Admin) historiesWithRows(ctx context.Context, q *broker.QueueSettings) 
 	if err != nil {
 		return nil, nil, err
 	}
-	for name, store := range a.historyStores() {
+	for name, store := range a.histories.jobs {
 		if store != current {
 			keeps, err := store.Keeps(ctx)
 			isDown := err != nil && !errors.Is(err, broker.ErrDatabaseSchema) // without the schema it has no rows

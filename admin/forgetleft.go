@@ -21,7 +21,7 @@ func (a *Admin) copiesInDatabases(ctx context.Context, ref api.JobRef) (left []s
 	if err != nil {
 		return []string{"a database may still have the job: " + err.Error()}
 	}
-	if database != "" && a.historyStores()[database] == nil {
+	if database != "" && a.histories.jobs[database] == nil {
 		left = append(left, fmt.Sprintf("the queue's earlier history in database %s may still have the job, and %v", database, errNoDatabase))
 	}
 	if hasReceipts {

@@ -28,15 +28,8 @@ func (a *Admin) WithHistory(databases ...*postgres.Database) *Admin {
 		name, store := db.JobHistory()
 		stores.jobs[name], stores.dialogs[name] = store, db.DialogArchive()
 	}
-	with.histories = &stores
+	with.histories = stores
 	return with
-}
-
-func (a *Admin) historyStores() map[string]jobhistory.Store {
-	if a.histories == nil {
-		return nil
-	}
-	return a.histories.jobs
 }
 
 // errNoDatabase is the cause when a queue has a history that this process cannot read.
@@ -45,7 +38,7 @@ var errNoDatabase = errors.New("this process has no URL for it: give it a config
 // historyOf returns nil if the queue has no history.
 func (a *Admin) historyOf(q *broker.QueueSettings) (jobhistory.Store, error) {
 	database := q.Jobs.History.Database
-	if store := a.historyStores()[database]; store != nil || database == "" {
+	if store := a.histories.jobs[database]; store != nil || database == "" {
 		return store, nil
 	}
 	return nil, broker.ErrInvalid.With("queue %q keeps its history in database %s, and %v", q.Name, database, errNoDatabase)
@@ -72,7 +65,7 @@ func (a *Admin) archivedJob(ctx context.Context, ref api.JobRef, after string, m
 
 // copyWithInput returns the history's copy of a finished job whose large input Redis has dropped, or nil if there is none.
 func (a *Admin) copyWithInput(ctx context.Context, queue string, job *broker.Job) (*redisbroker.ArchivedJob, error) {
-	if hasInput(job) || !job.Status.Done() || job.DeadLettered || len(a.historyStores()) == 0 {
+	if hasInput(job) || !job.Status.Done() || job.DeadLettered || len(a.histories.jobs) == 0 {
 		return nil, nil
 	}
 	if q, err := a.broker.QueueSettings(ctx, queue); err != nil || q.Jobs.DropInput {

@@ -65,11 +65,11 @@ func (a *Admin) hostsEnvironment(ctx context.Context) (config.Environment, error
 func (a *Admin) unknownHistories(defs *broker.Definitions) (warnings []string) {
 	for i := range defs.Queues {
 		q := &defs.Queues[i]
-		if database := q.Jobs.History.Database; database != "" && a.historyStores()[database] == nil {
+		if database := q.Jobs.History.Database; database != "" && a.histories.jobs[database] == nil {
 			warnings = append(warnings, fmt.Sprintf("queue %q keeps its history in database %s, which this host lacks; "+
 				"no job is copied there until a host has it under databases in its own config file", q.Name, database))
 		}
-		if database := q.ArchiveDatabase; database != "" && a.historyStores()[database] == nil {
+		if database := q.ArchiveDatabase; database != "" && a.histories.jobs[database] == nil {
 			warnings = append(warnings, fmt.Sprintf("queue %q keeps its archive in database %s, which this host lacks; "+
 				"it stays in Redis until a host has it under databases in its own config file", q.Name, database))
 		}

@@ -50,9 +50,6 @@ func (a *Admin) PlanResubmit(ctx context.Context, path string, f api.DeadLetterF
 		return api.ResubmitJob{}, broker.ErrInvalid.With("the filter cannot be stored: %v", err)
 	}
 	job.Letters, job.Choice = 0, string(choice)
-	if f.Extended() {
-		job.Choice = extendedFilterMark + job.Choice
-	}
 	err = a.broker.WalkDead(ctx, path, broker.DeadLetterWalk{Last: job.Last, Wanted: wanted}, func(m *broker.Message) bool {
 		if m.Dead == nil || m.Dead.Reason != broker.ReasonEdited {
 			job.Letters++
@@ -117,7 +114,7 @@ func newResubmitJob(job broker.ResubmitJob) api.ResubmitJob {
 	}
 }
 
-// extendedFilterMark makes a stored filter invalid JSON, so that release 0.2 refuses to resume its job instead of ignoring some fields.
+// extendedFilterMark precedes some filters that releases up to 0.10 have stored.
 const extendedFilterMark = "v2 "
 
 // storedFilter decodes a job's filter. It rejects unknown fields, because ignoring one would resubmit too much.

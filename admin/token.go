@@ -41,7 +41,6 @@ func (a *Admin) CreateToken(ctx context.Context, req api.CreateTokenRequest) (ap
 }
 
 // RotateToken gives a token a new secret, also after it has expired. The token keeps its role, its scope and its jobs.
-// It returns broker.ErrFormat while a host or Go client of release 0.8 or earlier is connected.
 func (a *Admin) RotateToken(ctx context.Context, req api.RotateTokenRequest) (api.CreatedToken, error) {
 	if err := mayGrantAccess(ctx); err != nil {
 		return api.CreatedToken{}, err

@@ -33,7 +33,7 @@ type Matcher struct {
 	dead   *DeadLetterFilter
 	ofJobs bool
 
-	usedDeadLetterFields *[]string // set with ofJobs; a pointer keeps Matcher comparable
+	usedDeadLetterFields []string // set with ofJobs
 }
 
 // Compile validates c and prepares it for matching.
@@ -91,9 +91,6 @@ func (s *Matcher) Func() func(*broker.Message) bool {
 }
 
 // DeadLetterFilter selects dead letters. The zero value selects all.
-//
-// A resubmit job stores its filter as JSON, and release 0.2 ignores fields that it does not know. Add a new field to Extended, which selects
-// a stored form that the release rejects.
 type DeadLetterFilter struct {
 	Condition
 	Group string    `json:"group,omitempty"` // the id of a DeadLetterGroup
@@ -116,14 +113,10 @@ type DeadLetterFilter struct {
 // NoValue stands for an empty field in a DeadLetterFilter, where "" means any value.
 const NoValue = "-"
 
-// Extended reports whether f uses a field that release 0.2 does not know.
-func (f DeadLetterFilter) Extended() bool {
-	return cmp.Or(f.Reason, f.Type, f.SHA256, f.Error, f.Text, f.Version) != ""
-}
-
 // IsZero reports whether f selects every dead letter.
 func (f DeadLetterFilter) IsZero() bool {
-	return f.Where == "" && len(f.Params) == 0 && f.Group == "" && f.Since.IsZero() && f.Until.IsZero() && !f.Extended()
+	return f.Where == "" && len(f.Params) == 0 && f.Group == "" && f.Since.IsZero() && f.Until.IsZero() &&
+		cmp.Or(f.Reason, f.Type, f.SHA256, f.Error, f.Text, f.Version) == ""
 }
 
 var groupID = regexp.MustCompile(`^[0-9a-f]{10}$`)

@@ -104,7 +104,7 @@ func (f JobFilter) Compile() (*Matcher, error) {
 		}
 	}
 	matcher.ofJobs = true
-	matcher.usedDeadLetterFields = new(slices.DeleteFunc(slices.Clone(deadLetterFields), func(name string) bool { return !matcher.where.Uses(name) }))
+	matcher.usedDeadLetterFields = slices.DeleteFunc(slices.Clone(deadLetterFields), func(name string) bool { return !matcher.where.Uses(name) })
 	return matcher, nil
 }
 
@@ -113,7 +113,7 @@ func (s *Matcher) evaluateJob(start *broker.Message) (filter.Verdict, error) {
 	const remedy = "a job search does not read a job's dead letter, so it has no %s; select the status failed, or search the dead letters"
 	seen := filter.Of(start)
 	seen.CompareStrictly()
-	for _, name := range *s.usedDeadLetterFields {
+	for _, name := range s.usedDeadLetterFields {
 		if seen.Get(name).Kind() == filter.KindMissing {
 			return filter.Unknown, fmt.Errorf(remedy, name)
 		}

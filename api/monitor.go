@@ -14,7 +14,7 @@ type QueueMonitor struct {
 	PerSecond *float64 `json:"total_change_per_second"` // null in the first sample
 
 	Activation *Activation `json:"activation"`          // null if no host runs a plugin on it
-	Incidents  *[]Incident `json:"incidents,omitempty"` // the worst first, or nil; a pointer keeps QueueMonitor comparable
+	Incidents  *[]Incident `json:"incidents,omitempty"` // the worst first, or nil; the pointer is part of the wire form of --remote
 
 	Info *broker.QueueInfo `json:"-"` // nil for a dead-letter queue
 }

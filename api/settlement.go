@@ -21,7 +21,7 @@ const (
 	ActionPostpone   Action = "postpone"    // redeliver it after a delay, without counting a delivery
 )
 
-// reasonNoHandler begins the description of a postponement by a worker that lacks the message's type. Older hosts would reject it as a Reason.
+// reasonNoHandler begins the description of a postponement by a worker that lacks the message's type.
 const reasonNoHandler = "UnknownMessageType"
 
 // Settlement is an action with its options.

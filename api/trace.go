@@ -37,7 +37,7 @@ type TraceStep struct {
 	Failure *PluginFailure `json:"failure,omitempty"` // of a failed attempt whose output is still kept
 	Span    *AttemptSpan   `json:"span,omitempty"`    // of a row below an attempt
 
-	// Attributes are those that the handler set on an attempt. Behind a pointer, they leave TraceStep comparable.
+	// Attributes are those that the handler set on an attempt. The pointer is part of the wire form of --remote.
 	Attributes *map[string]string `json:"attributes,omitempty"`
 
 	Summary  string        `json:"-"` // such as "sent to orders"

@@ -21,7 +21,7 @@ type AccessToken struct {
 
 	WeakerRoles map[string][]string `json:"weaker_roles,omitempty"` // of a login: the wider scopes of other roles
 
-	// Plugins limits the role deploy. It is apart from Scopes, which older builds would show as queues.
+	// Plugins limits the role deploy.
 	Plugins []string `json:"plugins,omitempty"`
 
 	// Only a token that was rotated has these.

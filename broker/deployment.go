@@ -33,7 +33,7 @@ type Deployment struct {
 	// deployed version.
 	OtherSources []string `json:"other_sources,omitempty"`
 
-	// Unpromoted is the canary whose trial a failed pipeline has just ended. A rollback takes it for aborted. An older build drops it.
+	// Unpromoted is the canary whose trial a failed pipeline has just ended. A rollback takes it for aborted.
 	Unpromoted string `json:"unpromoted,omitempty"`
 
 	// Own is nil unless the plugin was created from a PluginTemplate.
@@ -55,7 +55,6 @@ type DeployedVersion struct {
 	Time   time.Time `json:"time"`             // when it was deployed last, by the broker's clock; zero in a change: now
 	Client string    `json:"client"`           // who deployed it; "" in a change: this client
 
-	// An older build that changes the deployment drops these five.
 	Commit    string     `json:"commit,omitempty"` // the git commit that it was built from, as its deployer reported it
 	Note      string     `json:"note,omitempty"`
 	Promotion *Promotion `json:"promotion,omitempty"` // nil unless it was promoted from a trial
@@ -63,7 +62,6 @@ type DeployedVersion struct {
 	Refused   bool       `json:"refused,omitempty"`   // every host rejected it at the time that it was replaced
 
 	// Unstarted means that no host has started it for work yet. Only from such a version does a starting host fall back to the one before.
-	// An older build drops it, which is safe.
 	Unstarted bool `json:"unstarted,omitempty"`
 
 	// Signatures are stored with the module, so that hosts can verify what they load from the broker. They are unverified here.

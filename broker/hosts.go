@@ -47,7 +47,7 @@ type MonitorReport struct {
 	Canary        Tally     `json:"canary,omitzero"`      // the canary's counts on this host
 	Current       Tally     `json:"current,omitzero"`     // the current version's counts on this host, over the same period
 	Capabilities  string    `json:"may,omitempty"`        // capabilities of the running version, one per line, in config file syntax
-	Unlisted      string    `json:"unlisted,omitempty"`   // capabilities of a version that declares none, in the same format; "": not reported
+	Unlisted      string    `json:"unlisted,omitempty"`   // capabilities of a version that declares none, in the same format
 	LastError     string    `json:"last_error,omitempty"` // "" when the last call succeeded
 	LastActivated time.Time `json:"last_activated"`       // zero: never
 	LastEmpty     time.Time `json:"last_empty"`           // zero: never
@@ -55,7 +55,7 @@ type MonitorReport struct {
 	Instances      int           `json:"instances,omitempty"`       // idle and busy
 	InstanceMemory int64         `json:"instance_memory,omitempty"` // total bytes of all instances
 	Limits         AttemptLimits `json:"limits,omitzero"`
-	Breakers       string        `json:"breakers,omitempty"` // a JSON array of OpenBreakers, so that reports stay comparable; "": none is open
+	Breakers       string        `json:"breakers,omitempty"` // a JSON array of OpenBreakers, because a host compares thousands of reports a second with !=; "": none is open
 
 	Compiling bool `json:"compiling,omitempty"` // a large version of the plugin is being compiled
 

@@ -22,8 +22,8 @@ type SendOptions struct {
 	// Trace context is never compared.
 	AnyContent bool
 	// MessageKeys has a further idempotency key for each message, so that one which was sent before, alone or in another batch, is dropped as a
-	// duplicate. It needs IdempotencyKey and AnyContent. It is a pointer to keep SendOptions comparable.
-	MessageKeys *[]string
+	// duplicate. It needs IdempotencyKey and AnyContent.
+	MessageKeys []string
 	// StoreWhileOff stores the messages in a queue that is off, where they wait. A queue that is disabled for sends still rejects them.
 	// Behind the recovery fence they wait too, and their receipts have the sequence number 0.
 	StoreWhileOff bool

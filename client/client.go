@@ -68,8 +68,8 @@ type Client struct {
 
 	telemetry Telemetry // nil: deliveries are not observed
 
-	closed     context.Context     // ends with Close
-	markClosed *context.CancelFunc // a pointer keeps Client comparable
+	closed     context.Context // ends with Close
+	markClosed context.CancelFunc
 }
 
 // Open connects to Redis and checks that the server is suitable.
@@ -94,7 +94,7 @@ func OpenEmbedded(ctx context.Context, opt Options) (*Client, error) {
 // New wraps a broker that was opened with opt. Closing the client closes the broker.
 func New(b *redisbroker.Broker, opt Options) *Client {
 	closed, cancel := context.WithCancel(context.Background())
-	return &Client{broker: b, options: opt, sender: b, dialogs: b, closed: closed, markClosed: &cancel}
+	return &Client{broker: b, options: opt, sender: b, dialogs: b, closed: closed, markClosed: cancel}
 }
 
 // Tracer adds spans and trace context to sends. *tracing.Telemetry implements it.
@@ -126,6 +126,6 @@ func (c *Client) Ping(ctx context.Context) error { return c.broker.Ping(ctx) }
 
 // Close closes the connections, and ends every loop over Messages.
 func (c *Client) Close() error {
-	(*c.markClosed)()
+	c.markClosed()
 	return c.broker.Close()
 }

@@ -11,41 +11,21 @@ type GuestSpan struct {
 	Name       string
 	Start, End time.Time
 
-	Parent  int          // the earlier GuestSpan that contains it, from 1; 0: the handler's call
-	Details *SpanDetails // may be nil. Behind a pointer, they leave GuestSpan comparable
-	Failed  bool         // its status is Error
-	Error   string       // the description of that status
-	OK      bool         // its status is Ok
+	Parent int    // the earlier GuestSpan that contains it, from 1; 0: the handler's call
+	Failed bool   // its status is Error
+	Error  string // the description of that status
+	OK     bool   // its status is Ok
 
 	ID                  [8]byte // zero unless the guest or a log line has named it
 	Kind                int     // as in OTLP: 1 internal, 2 server, 3 client, 4 producer, 5 consumer; 0: internal
 	Scope, ScopeVersion string  // of the library that made it; may be empty
 
 	TraceID [16]byte // zero unless it or an ancestor begins a trace of its own
-}
 
-// SpanDetails are the attributes and events of a GuestSpan.
-type SpanDetails struct {
 	Attributes []attribute.KeyValue
 	Events     []GuestEvent
 
 	DroppedAttributes, DroppedEvents, DroppedLinks int
-}
-
-// Attributes returns those of Details, if it has any.
-func (s *GuestSpan) Attributes() []attribute.KeyValue {
-	if s.Details == nil {
-		return nil
-	}
-	return s.Details.Attributes
-}
-
-// Events returns those of Details, if it has any.
-func (s *GuestSpan) Events() []GuestEvent {
-	if s.Details == nil {
-		return nil
-	}
-	return s.Details.Events
 }
 
 // GuestEvent is an event of a span, or a link to another span.

@@ -104,7 +104,7 @@ func (s *Server) webhooks(ctx context.Context, f *config.File) ([]httpapi.Webhoo
 		} else if err != nil && !hasHandler {
 			return nil, err
 		}
-		all[i] = httpapi.Webhook{Name: w.Name, Queue: w.Queue, Deduplicate: w.Deduplicate, KeepHeaders: stated(w.KeepHeaders), Status: stated(w.Status), Signing: httpapi.Signing{
+		all[i] = httpapi.Webhook{Name: w.Name, Queue: w.Queue, Deduplicate: w.Deduplicate, KeepHeaders: w.KeepHeaders, Status: stated(w.Status), Signing: httpapi.Signing{
 			Provider: w.Provider, Tolerance: time.Duration(stated(w.Tolerance)),
 			SignatureHeader: w.SignatureHeader, Algorithm: w.Algorithm, IDHeader: w.IDHeader, EventHeader: w.EventHeader,
 		}}

@@ -48,7 +48,7 @@ func (s *Server) configuredLease() time.Duration {
 	return broker.DefaultLease
 }
 
-// lease returns the lease of the host. A value outside the advised range is only a warning, because release 0.1 accepted any.
+// lease returns the lease of the host. A value outside the advised range is only a warning.
 func (s *Server) lease() time.Duration {
 	lease := s.configuredLease()
 	switch {

@@ -101,7 +101,7 @@ func (s *Server) callRoll() {
 	}
 }
 
-// notePeers runs when the hosts that had died before this one started are no longer listed. The list adds older hosts, which answer no roll call.
+// notePeers runs when the hosts that had died before this one started are no longer listed. The list adds those that missed the roll call.
 func (s *Server) notePeers(ctx context.Context) {
 	if s.opt.NoHeartbeat {
 		return

@@ -35,7 +35,7 @@ func (spanRunner) Run(_ context.Context, inv *host.Invocation) host.Result {
 	case "fails":
 		res.Settlement = broker.Settlement{Verdict: broker.VerdictDeadLetter, Reason: "Declined"}
 	}
-	res.Spans = []host.GuestSpan{{Name: "book", Start: end.Add(-res.Elapsed), End: end, Details: &host.SpanDetails{Attributes: []attribute.KeyValue{attribute.String("customer", string(m.Body))}}}}
+	res.Spans = []host.GuestSpan{{Name: "book", Start: end.Add(-res.Elapsed), End: end, Attributes: []attribute.KeyValue{attribute.String("customer", string(m.Body))}}}
 	res.Statements = []host.SQLCall{{Text: "SELECT 1", Start: end.Add(-res.Elapsed), End: end, Span: 1}}
 	return res
 }

@@ -33,8 +33,8 @@ func TestAGuestsSpansAreATree(t *testing.T) {
 		b.deliver([]broker.Message{message("m1", 0, nil)}, host.Result{
 			Attributes: []attribute.KeyValue{attribute.String("customer", "c-1"), attr.Outcome.String("forged")},
 			Spans: []host.GuestSpan{
-				{Name: "outer", ID: [8]byte{7}, OK: true, Details: &host.SpanDetails{Events: []host.GuestEvent{{Name: "retry"}, {Link: producer}}}},
-				{Name: "inner", Parent: 1, Kind: 3, Scope: "shop", Failed: true, Error: "declined", Details: &host.SpanDetails{Attributes: []attribute.KeyValue{attribute.Int("amount", 5)}}},
+				{Name: "outer", ID: [8]byte{7}, OK: true, Events: []host.GuestEvent{{Name: "retry"}, {Link: producer}}},
+				{Name: "inner", Parent: 1, Kind: 3, Scope: "shop", Failed: true, Error: "declined", Attributes: []attribute.KeyValue{attribute.Int("amount", 5)}},
 			},
 			Calls:      []host.HTTPCall{{Method: "POST", Span: 2, SpanID: [8]byte{1}}},
 			Statements: []host.SQLCall{{Database: "shop", Text: "select 1", Span: 1}},
@@ -60,10 +60,10 @@ func TestAGuestsSpansAreATree(t *testing.T) {
 func TestAGuestsRootSpanLinksAndCountsOfDrops(t *testing.T) {
 	b := setup(t, nil)
 	b.waiting.add("stock", maxWaitingBytes) // which holds only for quick commits
-	details := &host.SpanDetails{DroppedAttributes: 3, DroppedEvents: 4, Events: []host.GuestEvent{{Link: producer, Tracestate: "a=1", DroppedAttributes: 5}}}
+	events := []host.GuestEvent{{Link: producer, Tracestate: "a=1", DroppedAttributes: 5}}
 	lines := append([]host.LogLine{{Level: int(slog.LevelError), Text: "declined"}}, make([]host.LogLine, maxEvents)...)
 	b.deliver([]broker.Message{message("m1", 0, nil)}, host.Result{Logs: lines, Spans: []host.GuestSpan{
-		{Name: "root", TraceID: [16]byte{9}}, {Name: "child", TraceID: [16]byte{9}, Parent: 1, Details: details},
+		{Name: "root", TraceID: [16]byte{9}}, {Name: "child", TraceID: [16]byte{9}, Parent: 1, DroppedAttributes: 3, DroppedEvents: 4, Events: events},
 	}}, broker.RolledBack)
 	root, child := b.named("root"), b.named("child")
 	if root.Parent.IsValid() || !root.Links[0].SpanContext.Equal(b.named("guest stock").SpanContext) || !child.Parent.Equal(root.SpanContext) {
@@ -189,7 +189,7 @@ func BenchmarkAMillionAttributeValues(b *testing.B) {
 			customer := attribute.String("customer", fmt.Sprint("c-", i))
 			at := t.Attempt(&host.Attempt{Queue: "orders", Plugin: "stock", Number: 1, Start: epoch, Unit: &broker.Unit{Messages: []broker.Message{message("m1", 0, nil)}}})
 			at.Ran(&host.Result{
-				Attributes: []attribute.KeyValue{customer}, Spans: []host.GuestSpan{{Name: "charge", Details: &host.SpanDetails{Attributes: []attribute.KeyValue{customer}}}},
+				Attributes: []attribute.KeyValue{customer}, Spans: []host.GuestSpan{{Name: "charge", Attributes: []attribute.KeyValue{customer}}},
 				Telemetry: &host.GuestTelemetry{Metrics: []host.GuestSeries{measured("counter", "orders", 1, customer)}},
 			})
 			at.Settled(host.Settled{Consequence: broker.Committed})

@@ -23,7 +23,7 @@ func (at *attempt) addReported(s *span) {
 	}
 	dropped := at.result.OmittedStatements
 	if reported := at.result.Telemetry; reported != nil {
-		s.addDetails(reported.Attempt.Details)
+		s.addDetails(&reported.Attempt)
 		dropped += reported.Dropped
 	}
 	if dropped > 0 {
@@ -48,21 +48,18 @@ func (s *span) ownSpan(own *host.GuestSpan) *span {
 		live = s.t.startLiveIn(library, parent, own.Name, kind, own.Start)
 		context = live.SpanContext()
 	}
-	child := s.child(live, own.Name, kind, context.SpanID(), own.Start, own.End, slices.Clone(own.Attributes())...) // spanLimits edit them
+	child := s.child(live, own.Name, kind, context.SpanID(), own.Start, own.End, slices.Clone(own.Attributes)...) // spanLimits edit them
 	if isRoot {
 		child.startTrace(context)
 	}
 	child.library, child.guestTrace = library, own.TraceID
-	child.addDetails(own.Details)
+	child.addDetails(own)
 	child.takeStatus(own)
 	return child
 }
 
-// addDetails adds all but the attributes. details may be nil.
-func (s *span) addDetails(details *host.SpanDetails) {
-	if details == nil {
-		return
-	}
+// addDetails adds all but the attributes.
+func (s *span) addDetails(details *host.GuestSpan) {
 	s.dropped.attributes += details.DroppedAttributes
 	s.dropped.events += details.DroppedEvents
 	s.dropped.links += details.DroppedLinks
@@ -132,8 +129,8 @@ func (t *Telemetry) holdGuestSpans(at *attempt, r rank) int {
 		at.waitingBytes = size
 		return size
 	}
-	dropped := len(at.result.Spans) + len(reported.Attempt.Events())
-	at.result.Spans, reported.Attempt.Details, reported.Dropped = nil, nil, reported.Dropped+dropped
+	dropped := len(at.result.Spans) + len(reported.Attempt.Events)
+	at.result.Spans, reported.Attempt.Events, reported.Dropped = nil, nil, reported.Dropped+dropped
 	t.dropOfPlugin(at.plugin, dropped, "its spans exceed the limit of those that wait for the collector")
 	return 0
 }
@@ -145,8 +142,8 @@ func (t *Telemetry) releaseGuestSpans(of ended) {
 }
 
 func guestSpanBytes(s *host.GuestSpan) int {
-	size := itemOverhead + len(s.Name) + len(s.Error) + attributeBytes(s.Attributes())
-	for _, e := range s.Events() {
+	size := itemOverhead + len(s.Name) + len(s.Error) + attributeBytes(s.Attributes)
+	for _, e := range s.Events {
 		size += itemOverhead + len(e.Name) + attributeBytes(e.Attributes)
 	}
 	return size

@@ -30,7 +30,7 @@ func spanLines(spans []host.GuestSpan) Logs {
 		if paths[i] = s.Name; s.Parent > 0 {
 			paths[i] = paths[s.Parent-1] + " > " + s.Name
 		}
-		words := append([]string{paths[i]}, attributeLines(s.Attributes())...)
+		words := append([]string{paths[i]}, attributeLines(s.Attributes)...)
 		if s.Failed {
 			words = append(words, strings.TrimSpace("error: "+s.Error))
 		}

@@ -32,7 +32,7 @@ type Webhook struct {
 	Queue          string    `yaml:"queue"`
 	Deduplicate    string    `yaml:"deduplicate"`
 	Tolerance      *Duration `yaml:"tolerance"`
-	KeepHeaders    *[]string `yaml:"keep_headers"` // a pointer keeps Webhook comparable
+	KeepHeaders    []string  `yaml:"keep_headers"`
 	Status         *int      `yaml:"status"`
 
 	Events *[]string      `yaml:"events" ifblank:"every event is accepted"`
@@ -107,7 +107,7 @@ func (c *checker) webhooks() {
 		if w.Status != nil {
 			c.oneOf(strconv.Itoa(*w.Status), []string{"200", "201", "202", "204"}, "webhooks", i, "status")
 		}
-		c.keepHeaders(i, orZero(w.KeepHeaders))
+		c.keepHeaders(i, w.KeepHeaders)
 		c.webhookEvents(i, w)
 		c.webhookType(i, w)
 		if w.Signal != nil {

@@ -69,7 +69,7 @@ func (f *File) lintFairnessKey(key string) string {
 	const consequence = "; messages without the property share one key"
 	kept := false
 	for _, w := range f.Webhooks {
-		for _, header := range orZero(w.KeepHeaders) {
+		for _, header := range w.KeepHeaders {
 			if header != key && strings.EqualFold(header, key) {
 				return fmt.Sprintf("webhook %s keeps the header as %q, which is not the fairness key %q: spell both alike%s", w.Name, header, key, consequence)
 			}

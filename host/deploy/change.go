@@ -13,7 +13,7 @@ import (
 // Change holds plugins of a reloaded config file that are loaded, but get no messages yet. Call Commit or Discard.
 type Change struct {
 	mgr     *Manager
-	plugins *[]*pluginState // a pointer, so that a Change stays comparable
+	plugins []*pluginState
 }
 
 // Prepare loads the wanted plugins of f as a starting host would, beside the running ones. provide is as in Options. It waits for each to compile,
@@ -31,7 +31,7 @@ func (mgr *Manager) Prepare(ctx context.Context, f *config.File, wanted func(i i
 		return nil, err
 	}
 	plugins, err := mgr.loadSources(ctx, f, wanted, provide, sources)
-	c := &Change{mgr, &plugins}
+	c := &Change{mgr, plugins}
 	if err == nil {
 		err = c.start(ctx)
 	}
@@ -47,10 +47,10 @@ func (c *Change) start(ctx context.Context) error {
 	starting, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	defer context.AfterFunc(ctx, cancel)()
 	running := c.mgr.running()
-	for _, v := range *c.plugins {
+	for _, v := range c.plugins {
 		v.replaces = running[v.name]
 	}
-	err := c.mgr.startAll(starting, *c.plugins, func(v *pluginState) bool {
+	err := c.mgr.startAll(starting, c.plugins, func(v *pluginState) bool {
 		compiledAt := v.life.Load().CompiledAt
 		return v.replaces != "" || compiledAt.IsZero() || time.Since(compiledAt) < startupWait
 	})
@@ -59,8 +59,8 @@ func (c *Change) start(ctx context.Context) error {
 
 // Discard frees the prepared plugins.
 func (c *Change) Discard() {
-	c.mgr.freeAll(context.Background(), *c.plugins)
-	*c.plugins = nil
+	c.mgr.freeAll(context.Background(), c.plugins)
+	c.plugins = nil
 }
 
 // Commit removes the plugins of some queues, and activates the prepared ones and others, each with its entry of databases. It calls freed when the
@@ -76,7 +76,7 @@ func (c *Change) swap(ctx context.Context, removeQueues []string, others []host.
 	mgr := c.mgr
 	mgr.mu.Lock()
 	defer mgr.mu.Unlock()
-	drained, err := mgr.host.ReplacePlugins(removeQueues, hostConfigs(*c.plugins, others, databases))
+	drained, err := mgr.host.ReplacePlugins(removeQueues, hostConfigs(c.plugins, others, databases))
 	if err != nil {
 		return err
 	}
@@ -88,11 +88,11 @@ func (c *Change) swap(ctx context.Context, removeQueues []string, others []host.
 			removed = append(removed, v)
 		}
 	}
-	for _, v := range *c.plugins {
+	for _, v := range c.plugins {
 		mgr.track(v)
 	}
-	mgr.noteHosted(*c.plugins, others)
-	*c.plugins = nil
+	mgr.noteHosted(c.plugins, others)
+	c.plugins = nil
 	mgr.changes.add("") // to pick up shadows, rejections, and deployments made since Prepare
 	mgr.closing.Go(func() {
 		mgr.tendHolds(ctx)

@@ -71,7 +71,7 @@ func codeOf(key codeKey, rewrite func() (*meteredCode, error)) (*sharedCode, err
 	c.module, c.size, c.input, c.outline, c.entry = metered.Module, metered.Size, metered.wasm, metered.outline, metered.entry
 	c.module.PassiveData = nil
 	if c.outline != nil {
-		// Release 0.8 names its entries by the hash itself, and would take these for damaged.
+		// Entries that are named by the hash itself are from release 0.8, and have another layout.
 		name := sha256.Sum256(metered.Hash[:])
 		c.folder.Store(new(filepath.Join(key.cacheDir, hex.EncodeToString(name[:]))))
 	}

@@ -97,8 +97,7 @@ func retryAfter(in *instance, _ api.Memory, stack []uint64) int64 {
 	return 0
 }
 
-// discardInstance is a special argument of fail that discards the instance. A separate function would keep modules from
-// loading on older hosts.
+// discardInstance is a special argument of fail that discards the instance.
 const discardInstance = "\x00discard"
 
 // unfinishedWork is what modules of 0.8 pass in its place, before a failure that leaves work behind.

@@ -129,7 +129,7 @@ func spanAttribute(in *instance, mem api.Memory, stack []uint64) int64 {
 	if s == nil {
 		return 0
 	}
-	set := in.spanAttributes(&detailsOf(s).Attributes, &detailsOf(s).DroppedAttributes)
+	set := in.spanAttributes(&s.Attributes, &s.DroppedAttributes)
 	if number == 0 {
 		set.bytes, set.byteLimit, set.ofAttempt = &in.telemetry.attemptBytes, maxAttemptBytes, true
 	}
@@ -339,21 +339,20 @@ func spanLink(in *instance, mem api.Memory, stack []uint64) int64 {
 const exceptionEvent = "exception"
 
 func (in *instance) addEvent(s *host.GuestSpan, e host.GuestEvent, attributes []byte) {
-	details := detailsOf(s)
-	if len(details.Events) >= maxSpanEvents {
+	if len(s.Events) >= maxSpanEvents {
 		in.drop("a span has more than %d events and links", maxSpanEvents)
 		if e.Name != exceptionEvent {
-			countDropped(details, &e)
+			countDropped(s, &e)
 			return
 		}
-		oldest := max(slices.IndexFunc(details.Events, func(other host.GuestEvent) bool { return other.Name != exceptionEvent }), 0)
-		countDropped(details, &details.Events[oldest])
-		in.telemetry.spanBytes -= eventBytes(&details.Events[oldest])
-		details.Events = slices.Delete(details.Events, oldest, oldest+1)
+		oldest := max(slices.IndexFunc(s.Events, func(other host.GuestEvent) bool { return other.Name != exceptionEvent }), 0)
+		countDropped(s, &s.Events[oldest])
+		in.telemetry.spanBytes -= eventBytes(&s.Events[oldest])
+		s.Events = slices.Delete(s.Events, oldest, oldest+1)
 	}
 	if !in.makeRoom(eventBytes(&e)) {
 		in.drop("an event or link exceeds the attempt's limit of %d KiB", maxSpanBytes>>10)
-		countDropped(details, &e)
+		countDropped(s, &e)
 		return
 	}
 	in.telemetry.spanBytes += eventBytes(&e)
@@ -362,12 +361,5 @@ func (in *instance) addEvent(s *host.GuestSpan, e host.GuestEvent, attributes []
 		set.option = tracestateOption
 	}
 	in.setAttributes(&set, attributes)
-	details.Events = append(details.Events, e)
-}
-
-func detailsOf(s *host.GuestSpan) *host.SpanDetails {
-	if s.Details == nil {
-		s.Details = new(host.SpanDetails)
-	}
-	return s.Details
+	s.Events = append(s.Events, e)
 }

@@ -10,7 +10,7 @@ import (
 	"parley/sdk/abi"
 )
 
-// A streamed request uses forms of http_start, because new imports would keep every module that makes calls from loading on older hosts.
+// A streamed request uses forms of http_start, and needs no import of its own.
 
 // maxPseudoValue keeps sums of sizes from overflowing.
 const maxPseudoValue = 1 << 60

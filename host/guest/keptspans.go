@@ -118,7 +118,7 @@ func (in *instance) makeRoom(bytes int) bool {
 		var least *host.GuestSpan
 		for _, number := range t.held {
 			s := t.span(number)
-			canBeStripped := !s.End.IsZero() && len(s.Attributes())+len(s.Events()) > 0
+			canBeStripped := !s.End.IsZero() && len(s.Attributes)+len(s.Events) > 0
 			if canBeStripped && (least == nil || mattersLess(s, least)) {
 				least = s
 			}
@@ -127,16 +127,15 @@ func (in *instance) makeRoom(bytes int) bool {
 			return false
 		}
 		t.spanBytes -= detailBytes(least)
-		details := least.Details
-		for range len(details.Attributes) + len(details.Events) {
+		for range len(least.Attributes) + len(least.Events) {
 			t.trimmed++
 			in.drop("the attributes and events of an attempt exceed %d KiB; those of its quickest spans are dropped", maxSpanBytes>>10)
 		}
-		for i := range details.Events {
-			countDropped(details, &details.Events[i])
+		for i := range least.Events {
+			countDropped(least, &least.Events[i])
 		}
-		details.DroppedAttributes += len(details.Attributes)
-		details.Attributes, details.Events = nil, nil
+		least.DroppedAttributes += len(least.Attributes)
+		least.Attributes, least.Events = nil, nil
 	}
 	return true
 }
@@ -148,7 +147,7 @@ func mattersLess(a, b *host.GuestSpan) bool {
 	return durationOf(a) < durationOf(b)
 }
 
-func countDropped(of *host.SpanDetails, e *host.GuestEvent) {
+func countDropped(of *host.GuestSpan, e *host.GuestEvent) {
 	if e.Link == "" {
 		of.DroppedEvents++
 	} else {
@@ -158,10 +157,10 @@ func countDropped(of *host.SpanDetails, e *host.GuestEvent) {
 
 // detailBytes is a span's share of maxSpanBytes.
 func detailBytes(s *host.GuestSpan) (size int) {
-	for _, a := range s.Attributes() {
+	for _, a := range s.Attributes {
 		size += attributeBytes(a)
 	}
-	for _, e := range s.Events() {
+	for _, e := range s.Events {
 		size += eventBytes(&e)
 	}
 	return size

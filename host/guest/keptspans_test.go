@@ -44,8 +44,8 @@ func TestTheFailedAndTheSlowSpanOutlastQuickOnes(t *testing.T) {
 	flood()
 	res := p.collect()
 	slow, failed := res.Spans[res.Logs[0].Span-1], res.Spans[res.Logs[1].Span-1]
-	wantEqual(t, []string{slow.Name, failed.Name, res.Spans[failed.Parent-1].Name, failed.Events()[maxSpanEvents-1].Name}, []string{"slow", "failed", "parent", "exception"})
-	wantEqual(t, []int{len(res.Spans), len(slow.Attributes()), len(failed.Attributes()), failed.Details.DroppedEvents}, []int{maxSpans, 1, 1, 1})
+	wantEqual(t, []string{slow.Name, failed.Name, res.Spans[failed.Parent-1].Name, failed.Events[maxSpanEvents-1].Name}, []string{"slow", "failed", "parent", "exception"})
+	wantEqual(t, []int{len(res.Spans), len(slow.Attributes), len(failed.Attributes), failed.DroppedEvents}, []int{maxSpans, 1, 1, 1})
 }
 
 func TestASpanBeyondThoseHeldGivesItsCallsToItsParent(t *testing.T) {

@@ -134,14 +134,13 @@ func (in *instance) collectTelemetry(res *host.Result) {
 	in.trimSpans()
 	var positions []int32
 	res.Spans, positions = t.keptSpans()
-	res.Attributes = t.own.Attributes()
-	if len(t.own.Events()) > 0 || t.own.Failed || t.own.OK || len(t.metrics) > 0 || t.dropped+t.droppedLines > 0 {
+	res.Attributes = t.own.Attributes
+	if len(t.own.Events) > 0 || t.own.Failed || t.own.OK || len(t.metrics) > 0 || t.dropped+t.droppedLines > 0 {
 		res.Telemetry = &host.GuestTelemetry{
 			Attempt: t.own, Metrics: t.metrics, Digest: in.plugin.Digest(), SpanPositions: positions,
 			Dropped: t.dropped, Trimmed: t.trimmed, DroppedLines: t.droppedLines,
 		}
-		details := *detailsOf(&t.own)
-		details.Attributes, res.Telemetry.Attempt.Details = nil, &details
+		res.Telemetry.Attempt.Attributes = nil
 	}
 }
 

@@ -125,7 +125,7 @@ func TestASpansContextNamesItInLogsAndAsAParent(t *testing.T) {
 	}
 	spans := p.collect().Spans
 	wantEqual(t, parents(spans), []string{"first<0", "next<1", "next<0", "next<0"})
-	if !strings.Contains(log.String(), fmt.Sprintf("span_id=%x", spans[0].ID)) || len(spans[2].Events()) != 0 || spans[3].Events()[0].Link != foreign {
+	if !strings.Contains(log.String(), fmt.Sprintf("span_id=%x", spans[0].ID)) || len(spans[2].Events) != 0 || spans[3].Events[0].Link != foreign {
 		t.Errorf("%s\n%+v", &log, spans)
 	}
 }
@@ -166,7 +166,7 @@ func TestAttributesAreTypedAndHaveNoSecrets(t *testing.T) {
 		attribute.IntSlice("ints", []int{1, 2}), attribute.String("pin", "***"), attribute.String("***", "\uFFFD"),
 		attribute.String("cut", strings.Repeat("x", maxAttributeText-9)+"***…"), attribute.String("ratio", "NaN"),
 	})
-	if all := fmt.Sprintf("%+v %+v %+v", res.Spans, res.Spans[0].Details, res.Telemetry); strings.Contains(all, "sk_live") || strings.Count(all, "***") != 7 || res.Telemetry.Dropped != 4 {
+	if all := fmt.Sprintf("%+v %+v", res.Spans, res.Telemetry); strings.Contains(all, "sk_live") || strings.Count(all, "***") != 7 || res.Telemetry.Dropped != 4 {
 		t.Error(all)
 	}
 }
@@ -193,10 +193,10 @@ func TestTelemetryBeyondItsLimitsIsCountedAndFailsNothing(t *testing.T) {
 		p.with("metric_record", abi.MetricCounter, "orders", "1", string(abi.AppendProperty(nil, "id", fmt.Sprint(i))), "")
 	}
 	res := p.collect()
-	bare := len(slices.DeleteFunc(slices.Clone(res.Spans), func(s host.GuestSpan) bool { return len(s.Attributes()) > 0 }))
-	wantEqual(t, []int{len(res.Spans), len(res.Spans[0].Attributes()), len(res.Spans[0].Events()), len(res.Attributes), len(res.Telemetry.Metrics), res.Telemetry.Dropped},
+	bare := len(slices.DeleteFunc(slices.Clone(res.Spans), func(s host.GuestSpan) bool { return len(s.Attributes) > 0 }))
+	wantEqual(t, []int{len(res.Spans), len(res.Spans[0].Attributes), len(res.Spans[0].Events), len(res.Attributes), len(res.Telemetry.Metrics), res.Telemetry.Dropped},
 		[]int{maxSpans, maxSpanAttributes, maxSpanEvents, 1, maxSeries + 1, 3*extra + bare})
-	wantEqual(t, []int{res.Spans[0].Details.DroppedAttributes, res.Spans[0].Details.DroppedEvents}, []int{extra, extra})
+	wantEqual(t, []int{res.Spans[0].DroppedAttributes, res.Spans[0].DroppedEvents}, []int{extra, extra})
 	if bare < maxSpans-maxSpanBytes/maxAttributeText || strings.Count(log.String(), "telemetry is dropped") != 4 {
 		t.Errorf("%d spans lack their attribute, and the log has not one line for each limit:\n%s", bare, &log)
 	}

@@ -270,7 +270,7 @@ func (in *Inbox) claim(ctx context.Context, tx *transaction) (handled map[string
 }
 
 // turnOf orders the deliveries of m for parley.claim, which runs a message with a fate again if its turn is later than the fate's. So a retried
-// message runs once for each delivery count. Those turns are negative, because a host of 0.9 passes 0 and cannot repeat a retry. A message that
+// message runs once for each delivery count. Those turns are negative, because fates that release 0.9 has stored have the turn 0. A message that
 // has been a dead letter needs the turns of dead letters, and so always runs after a retry.
 func turnOf(m *broker.Message) int64 {
 	if at := forwardedAt(m); at != 0 || m.ResubmitCount > 0 {

@@ -190,7 +190,7 @@ func (tx *transaction) End(ctx context.Context, res *host.Result) {
 	}
 }
 
-// withVersion adds the version that ran a job to the fields that its receipt restores. Older hosts ignore that field.
+// withVersion adds the version that ran a job to the fields that its receipt restores.
 func withVersion(unit *broker.Unit, ran *broker.Ran) *broker.Unit {
 	if m := &unit.Messages[0]; ran == nil || ran.Digest == "" || !m.IsJob() || m.Journal != nil {
 		return unit

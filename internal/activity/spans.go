@@ -158,7 +158,7 @@ func (b *traceBuilder) describe(s *timedSpan) (span api.AttemptSpan) {
 		}
 	default:
 		own := &b.res.Spans[s.index]
-		if span.Name, span.Attributes = own.Name, b.attributes(own.Attributes()); own.Failed {
+		if span.Name, span.Attributes = own.Name, b.attributes(own.Attributes); own.Failed {
 			span.Error = cmp.Or(own.Error, "failed")
 		}
 	}

@@ -182,7 +182,7 @@ func Pending(file Report, hosts []Report) (lines []string) {
 	unserved := slices.DeleteFunc(slices.Clone(served), func(section string) bool { return slices.Contains(running, section) })
 	switch {
 	case len(silent) > 0 && len(served) > 0:
-		lines = append(lines, "the settings of "+hostList(silent)+" are unknown, as with an older release; changes to plugins and webhooks need a reload there")
+		lines = append(lines, "the settings of "+hostList(silent)+" are unknown; changes to plugins and webhooks need a reload there")
 	case len(hosts) > 0 && len(own) == 0 && len(unserved) > 0:
 		lines = append(lines, "not applied until a host runs this file: "+strings.Join(unserved, "; "))
 	}

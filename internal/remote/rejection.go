@@ -23,16 +23,6 @@ type disconnected struct{ error }
 
 func (d disconnected) Unwrap() error { return d.error }
 
-type unsupported struct{ error }
-
-func (u unsupported) Unwrap() error { return u.error }
-
-// IsUnsupported reports whether a call failed because the host is older than its use case.
-func IsUnsupported(err error) bool {
-	_, is := errors.AsType[unsupported](err)
-	return is
-}
-
 func (c *connection) unreachable(err error) error {
 	remedy := "check the URL, and that the host has host.api.listen"
 	_, isPlain := errors.AsType[tls.RecordHeaderError](err)
@@ -82,8 +72,8 @@ func (c *connection) rejection(o *Operation, r *http.Response) error {
 func (c *connection) rejectionByHost(status int, code, detail string) error {
 	switch {
 	case code == "RouteNotFound":
-		return unsupported{broker.ErrUnreachable.With("%s does not serve this command: its host is older than this command line (0.6 serves none), or the URL has a wrong path; "+
-			"upgrade the host, or use --redis", c.URL)}
+		return broker.ErrUnreachable.With("%s does not serve this command: its host is older than this command line, or the URL has a wrong path; "+
+			"upgrade the host, or use --redis", c.URL)
 	case status == http.StatusUnauthorized:
 		return broker.ErrUnauthenticated.With("%s", detail)
 	case status == http.StatusForbidden:

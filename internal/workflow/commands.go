@@ -164,7 +164,7 @@ func (c *Call) record(e journal.Entry, o *options) error {
 	default:
 		e.Number = e.At + max(e.Number, 0)
 	}
-	if j.Add(e); o.isSet() { // as a signal, since a host of release 0.4 takes a new kind of entry for damage
+	if j.Add(e); o.isSet() { // stored journals have the options as a signal
 		data, _ := json.Marshal(o.childOptions) // strings and numbers
 		j.Add(journal.Entry{Kind: journal.KindSignal, At: e.At, Data: data})
 	}

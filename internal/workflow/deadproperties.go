@@ -10,7 +10,7 @@ import (
 )
 
 // propertiesMember carries a step's dead-letter properties in the cause that the journal has, because the job parks only after its other
-// running steps have ended. Older hosts ignore it.
+// running steps have ended.
 const propertiesMember = "dead_letter_properties"
 
 func causeWithProperties(cause, properties string) string {

@@ -85,8 +85,8 @@ func (d *delivery) checkDialogStep(ctx context.Context, n int) (queue string, er
 	return queue, err
 }
 
-// dialogOutcome returns the outcome of the dialog's step n. It checks the step again, since the definitions may have changed, or an
-// older host may have recorded it. A rejection now fails the dialog, because no deploy can change a recorded step.
+// dialogOutcome returns the outcome of the dialog's step n. It checks the step again, since the definitions may have changed.
+// A rejection now fails the dialog, because no deploy can change a recorded step.
 func (d *delivery) dialogOutcome(ctx context.Context, n int) (outcome *journal.Entry, queue string, err error) {
 	j := d.journal
 	outcome = &journal.Entry{Kind: journal.KindResolved, Command: n, At: d.now(), Number: 1}

@@ -11,7 +11,7 @@ import (
 )
 
 // A withdrawn version may have recorded calls that the stable one does not make. If those never completed, an operator can have them dropped.
-// That request is mail, so the host still writes the journal, and a database gets its receipt. An older host ignores it.
+// That request is mail, so the host still writes the journal, and a database gets its receipt.
 
 // mailDrop is the kind of that mail, as job/job_drop.lua writes it.
 const mailDrop = "drop"

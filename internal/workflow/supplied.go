@@ -66,7 +66,7 @@ func effectName(kind broker.EffectKind, queue string) string {
 
 var workerEffectKinds = map[string]broker.EffectKind{"send": broker.EffectSendTo, "signal": broker.EffectSignal, "cancel": broker.EffectCancelJob}
 
-// discardedIn names the effects that a worker has listed in the cause of an invalid result. They are there because older hosts reject a new field.
+// discardedIn names the effects that a worker has listed in the cause of an invalid result.
 func discardedIn(cause string) (names []string, isReported bool) {
 	var member struct{ Discarded []TaskEffect }
 	if json.Unmarshal([]byte(cause), &member) != nil || member.Discarded == nil {

@@ -127,7 +127,7 @@ histogram size By [1 10] [0.5]
 	audit := run(t, p, "audit", api.URL)
 	root, counted := audit.Spans[0], audit.Telemetry.Metrics[0]
 	wantEqual(t, root.Name, fmt.Sprintf("00-%x-%x-00", root.TraceID, audit.Calls[0].SpanID)) // as the server saw it
-	wantEqual(t, []any{root.Events()[0].Tracestate, counted.Scope, counted.ScopeVersion, counted.OnCommit, audit.Telemetry.Dropped}, []any{"vendor=7", "shop", "1.2", true, 0})
+	wantEqual(t, []any{root.Events[0].Tracestate, counted.Scope, counted.ScopeVersion, counted.OnCommit, audit.Telemetry.Dropped}, []any{"vendor=7", "shop", "1.2", true, 0})
 
 	flood := run(t, p, "flood", "")
 	wantEqual(t, fmt.Sprint(flood.Settlement.FailText, len(flood.Spans), flood.Telemetry.Dropped), "128 59872")

@@ -156,7 +156,7 @@ func (h *Handler) sendCloudEvents(ctx context.Context, c *call, in *cloudEventsI
 	}
 	opt := api.SendOptions{IdempotencyKey: string(key), AnyContent: true}
 	if len(messages) > 1 {
-		opt.MessageKeys = &eventKeys
+		opt.MessageKeys = eventKeys
 	}
 	return h.storeWithKey(ctx, c, opt, messages...)
 }

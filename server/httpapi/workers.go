@@ -31,7 +31,7 @@ type worker struct {
 	process      string // empty unless it polls as a worker and has sent its name, since many processes may share an address
 }
 
-// worker identifies the caller. Older clients send no header, so they are known only by how they poll.
+// worker identifies the caller. One that uses no client library sends no header, and is known only by how it polls.
 func (c *call) worker(pollsLikeWorker bool) worker {
 	w := worker{call: c, running: -1}
 	if said, _ := url.ParseQuery(c.r.Header.Get(workerHeader)); said.Get("name") != "" {
@@ -76,7 +76,7 @@ func (w *worker) waits(ctx context.Context, wait time.Duration) {
 func (w worker) polled(ctx context.Context, items int, err error) {
 	hasHungUp := ctx.Err() != nil
 	switch {
-	case hasHungUp && w.running < 0: // an older client does not say that it leaves
+	case hasHungUp && w.running < 0: // a worker without the header does not say that it leaves
 		w.note(ctx, workernote.Note{HasLeft: true})
 	case hasHungUp: // the count that the poll began with is older than those of the settlements since
 		w.note(context.WithoutCancel(ctx), workernote.Note{IsPoll: true, IsRunningStale: true})

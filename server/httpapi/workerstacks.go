@@ -15,7 +15,7 @@ import (
 
 const maxStack = 8 << 10
 
-// workerError is the part of a cause that the broker drops. The stack travels there, because older hosts reject an unknown field of a request.
+// workerError is the part of a cause that the broker drops. The stack travels there.
 type workerError struct{ Message, Stack string }
 
 // stackTraces are the errors that a request reports, by lock token.

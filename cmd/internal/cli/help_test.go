@@ -115,9 +115,6 @@ func TestDocsPrintsTheManual(t *testing.T) {
 			t.Errorf("parley docs %s printed another page", name)
 		}
 	}
-	if s.table("docs", "upgrading-early") != s.table("docs", "upgrading") {
-		t.Error("upgrading-early, a page of release 0.5, should print the page that has its text")
-	}
 	if list := s.table("docs"); !slices.Contains(strings.Fields(list), "reference/filters") {
 		t.Errorf("parley docs printed:\n%s", list)
 	}

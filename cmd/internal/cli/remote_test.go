@@ -127,7 +127,7 @@ func TestARemoteThatCannotServeIsExplained(t *testing.T) {
 	at("/parley").with("PARLEY_REMOTE_CA", "").fails(5, "queue list", "unknown authority", "--remote-ca")
 	at("/moved").fails(5, "queue list", "redirects to "+elsewhere.URL)
 	at("/down").fails(5, "queue list", "a proxy answered 502 Bad Gateway, as text/html")
-	at("/old").fails(5, "queue list", "older than this command line", "0.6")
+	at("/old").fails(5, "queue list", "older than this command line", "wrong path")
 	at("").fails(5, "queue list", "200 OK, as text/html", "path prefix")
 	if strayRequests.Load() > 0 {
 		t.Error("the redirect was followed")

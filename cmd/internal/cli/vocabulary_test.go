@@ -179,7 +179,7 @@ func TestOneNameForOneThing(t *testing.T) {
 	all = append(all, definedFields()...)
 	var ofAPI []field
 	for _, name := range files {
-		if strings.HasSuffix(name, "_test.go") || name == "term/deprecated.go" {
+		if strings.HasSuffix(name, "_test.go") {
 			continue
 		}
 		file, err := parser.ParseFile(token.NewFileSet(), name, nil, parser.SkipObjectResolution)

@@ -51,10 +51,10 @@ func TestTypeScriptAITelemetry(t *testing.T) {
 	want(t, res)
 	for _, s := range res.Spans {
 		shape := spanShape{Name: s.Name, Parent: s.Parent, Kind: max(s.Kind, 1), Failed: s.Failed}
-		for _, a := range s.Attributes() {
+		for _, a := range s.Attributes {
 			shape.Keys = append(shape.Keys, string(a.Key))
 		}
-		for _, e := range s.Events() {
+		for _, e := range s.Events {
 			shape.Events = append(shape.Events, e.Name)
 		}
 		inPlugin = append(inPlugin, shape)

@@ -110,7 +110,7 @@ histogram size By [1 10] [0.5]
 	wantTelemetry(t, attempt("order"), order)
 	audit := attempt("audit")
 	root, counted := audit.Spans[0], audit.Telemetry.Metrics[0]
-	got := []any{root.TraceID != [16]byte{}, root.Events()[0].Tracestate, counted.Scope, counted.ScopeVersion, counted.OnCommit, audit.Telemetry.Dropped}
+	got := []any{root.TraceID != [16]byte{}, root.Events[0].Tracestate, counted.Scope, counted.ScopeVersion, counted.OnCommit, audit.Telemetry.Dropped}
 	if diff := cmp.Diff([]any{true, "vendor=7", "shop", "1.2", true, 0}, got); diff != "" {
 		t.Errorf("- wanted, + got\n%s", diff)
 	}

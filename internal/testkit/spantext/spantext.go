@@ -18,7 +18,7 @@ func Of(res *host.Result) string {
 	if res.Telemetry != nil {
 		attempt = res.Telemetry.Attempt
 	}
-	attempt.Name, attempt.Details = "attempt", &host.SpanDetails{Attributes: res.Attributes, Events: attempt.Events()}
+	attempt.Name, attempt.Attributes = "attempt", res.Attributes
 	writeSpan(&b, res, &attempt, 0, "")
 	if res.Telemetry == nil {
 		return b.String()
@@ -39,7 +39,7 @@ func Of(res *host.Result) string {
 var kinds = map[int]string{2: " (server)", 3: " (client)", 4: " (producer)", 5: " (consumer)"}
 
 func writeSpan(b *strings.Builder, res *host.Result, s *host.GuestSpan, number int, indent string) {
-	b.WriteString(indent + s.Name + kinds[s.Kind] + attributes(s.Attributes()))
+	b.WriteString(indent + s.Name + kinds[s.Kind] + attributes(s.Attributes))
 	if s.Failed {
 		b.WriteString(" error: " + s.Error)
 	}
@@ -50,7 +50,7 @@ func writeSpan(b *strings.Builder, res *host.Result, s *host.GuestSpan, number i
 			b.WriteString(indent + text + "\n")
 		}
 	}
-	for _, e := range s.Events() {
+	for _, e := range s.Events {
 		writeIn(number, "event: "+e.Name+e.Link)
 	}
 	for _, l := range res.Logs {

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"parley/broker"
 	"parley/sdk/abi"
 )
 
@@ -132,6 +133,13 @@ func TestTwinsDoNotPassEachOtherTheKeysOfADialog(t *testing.T) {
 		if first[call] == second[call] {
 			t.Errorf("%s has one key in either branch", call)
 		}
+	}
+}
+
+func TestAJobWithoutMarksHasKeysByNumber(t *testing.T) {
+	got := startBranches("", "", []string{"step charge", "step ship"}).finish(0, 0)
+	if want := broker.IdempotencyKey("seed", "2", "ship"); got["step ship"] != want {
+		t.Errorf("got %v, want %s for the second step", got, want)
 	}
 }
 

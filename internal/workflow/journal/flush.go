@@ -11,7 +11,7 @@ import (
 )
 
 // A flush is a wait on a dialog that takes no reply. SDKs make one before a dialog ends without an error, so that a send which the service
-// fails still fails the workflow. It is stored as a wait that has already timed out, which is all that an older host makes of it.
+// fails still fails the workflow. It is stored as a wait that has already timed out.
 
 // IsFlush reports whether e is the command of a flush.
 func (e *Entry) IsFlush() bool {

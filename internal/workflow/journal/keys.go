@@ -76,7 +76,7 @@ func (j *Journal) identify(n int) {
 	}
 	put(&k.names, name, calls)
 
-	// After a downgrade, a child with another id would run twice. So children go by their numbers until branches, signals or replies can change those.
+	// Stored jobs depend on this, since a child with another id would run twice: children go by their numbers until branches, signals or replies can change those.
 	if e.Kind != KindChild || k.wasParallel || k.signals != 0 || k.hasDialogKeys && len(j.dialogs) > 0 {
 		id.occurrence, id.signals = calls.count, k.signals
 	}

@@ -8,8 +8,7 @@ import (
 	"parley/broker"
 )
 
-// typeKeyPrefix marks the job's message type, which chooses its function, among the signal keys of a start entry. An older host
-// takes it for the key of a signal that never comes.
+// typeKeyPrefix marks the job's message type, which chooses its function, among the signal keys of a start entry.
 const typeKeyPrefix = "\x00type:"
 
 // WithMessageType returns the name of a start entry.

@@ -14,7 +14,7 @@ type Position struct {
 	RepeatAt  int64  // when the requests to open children are next repeated
 	Behind    bool   // the function has not been fed all outcomes
 
-	// KeptVersion is the short digest of a withdrawn version from which the job could not move. Hosts of release 0.7 then keep its children there.
+	// KeptVersion is the short digest of a withdrawn version from which the job could not move.
 	KeptVersion string
 	// TrialMark says how a canary's trial has counted the job, or is "".
 	TrialMark string
@@ -23,13 +23,10 @@ type Position struct {
 }
 
 // StoredPosition is all that broker.JournalCommit.Position holds before its Trace. The text has the five numbers of Position, and then parts that
-// begin with a capital letter. A dot follows each. Older hosts drop the parts that they do not know.
+// begin with a capital letter. A dot follows each.
 type StoredPosition struct {
 	Position
 
-	// claimsBehind stores the position as behind although it is not. That makes a host of release 0.4 run the function, which
-	// postpones the job, before it would start a child without its options.
-	claimsBehind bool
 	// AttemptLimit is the next step's own limit, or 0. It is here because a crash is reported without the journal.
 	AttemptLimit int64
 	// stepsCountAlone exempts the running delivery from the queue's limits.
@@ -41,7 +38,7 @@ type StoredPosition struct {
 
 // The letters of the parts, in their stored order. job/flow.lua reads E, F, I, K, L, S, R and T.
 const (
-	partClaimsBehind    = 'N'
+	partClaimsBehind    = 'N' // up to release 0.10: the stored Behind is untrue
 	partAttemptLimit    = 'L'
 	partStepsCountAlone = 'E'
 	partAside           = 'A'
@@ -64,7 +61,7 @@ const asideFormat = "%dx%dx%d"
 // Encode returns the position of a commit of j.
 func (p *Position) Encode(j *Journal) string {
 	stored := StoredPosition{
-		Position: *p, claimsBehind: !p.Behind && len(j.ChildOptions) > 0, stepsCountAlone: j.stepsCountAlone(),
+		Position: *p, stepsCountAlone: j.stepsCountAlone(),
 		retries: j.Retries, worker: j.Worker,
 	}
 	if n := j.NextStep(); n != 0 {
@@ -75,7 +72,7 @@ func (p *Position) Encode(j *Journal) string {
 
 func (p *StoredPosition) text() string {
 	var behind uint64
-	if p.Behind || p.claimsBehind {
+	if p.Behind {
 		behind = 1
 	}
 	b := make([]byte, 0, 48)
@@ -88,9 +85,6 @@ func (p *StoredPosition) text() string {
 		}
 	}
 	r, w := &p.retries, &p.worker
-	if p.claimsBehind {
-		b = append(b, partClaimsBehind, '.')
-	}
 	addIf(p.AttemptLimit != 0, partAttemptLimit, p.AttemptLimit)
 	addIf(p.stepsCountAlone, partStepsCountAlone, int64(w.DeliveryCount))
 	for slot, paused := range r.aside {
@@ -128,12 +122,12 @@ func ParsePosition(text string) (p StoredPosition) {
 		digits, text, _ = strings.Cut(text, ".")
 		n[i], _ = strconv.ParseUint(digits, 36, 64)
 	}
+	p.Stamp, p.Sent, p.HoldUntil, p.RepeatAt, p.Behind = n[0], int(n[1]), int64(n[2]), int64(n[3]), n[4] == 1
 	for part := range strings.SplitSeq(text, ".") {
 		if part != "" {
 			p.readPart(part[0], part[1:])
 		}
 	}
-	p.Stamp, p.Sent, p.HoldUntil, p.RepeatAt, p.Behind = n[0], int(n[1]), int64(n[2]), int64(n[3]), n[4] == 1 && !p.claimsBehind
 	return p
 }
 
@@ -141,7 +135,7 @@ func (p *StoredPosition) readPart(letter byte, value string) {
 	number, _ := strconv.ParseInt(value, 10, 64)
 	switch letter {
 	case partClaimsBehind:
-		p.claimsBehind = true
+		p.Behind = false
 	case partAttemptLimit:
 		p.AttemptLimit = number
 	case partStepsCountAlone:

@@ -27,7 +27,7 @@ func (j *Journal) before(at rerunPoint, kept []Entry) *Journal {
 	}
 	signals := j.earlySignals(at, next.Unread)
 	next.Add(Entry{Kind: KindRerun, At: now.UnixMilli(), Text: rand.Text(), Data: next.rerunReply()})
-	for _, signal := range signals { // the entry of the rerun has dropped them, as it does on older hosts
+	for _, signal := range signals { // the entry of the rerun has dropped them
 		if !next.signalKeys[signal.SignalKey()] {
 			next.Add(signal)
 		}

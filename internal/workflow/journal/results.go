@@ -7,7 +7,7 @@ import (
 	"parley/sdk/abi"
 )
 
-// These mark a string that would otherwise read as another JSON value. Hosts of 0.4 ignore them.
+// These mark a string that would otherwise read as another JSON value.
 const (
 	TextResult = "text" // the Name of an outcome whose result is such a string
 	textInput  = 1      // the Number of a start whose input is such a string

@@ -36,7 +36,6 @@ func (j *Journal) Timeline(job *broker.Job) []api.JobStep {
 }
 
 // heldDialogsMark is among the signal keys of a start entry if the job has held a dialog before a restart. Nothing else of that is kept.
-// An older host takes it for the key of a signal that never comes.
 const heldDialogsMark = "\x00held-dialogs"
 
 const earlierDialogs = "dialogs before the restart"

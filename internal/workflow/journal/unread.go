@@ -17,7 +17,7 @@ const (
 // returnedProperty has the key of an unread signal that the next job with the id is to get; see job/handover.lua.
 const returnedProperty = "parley.returned"
 
-// drainedPrefix marks a name of Drained among the signal keys of a start entry. An older host takes it for the key of a signal that never comes.
+// drainedPrefix marks a name of Drained among the signal keys of a start entry.
 const drainedPrefix = "\x00drained:"
 
 // maxDrained bounds a job's record and its start entry. The names that were awaited last count.

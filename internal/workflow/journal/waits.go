@@ -134,8 +134,8 @@ func (j *Journal) PendingWork() *broker.PendingWork {
 // namedWaits is how many sleeps and signals WaitsFor lists.
 const namedWaits = 3
 
-// describeWaits names the first waits. While signals are unread it names every awaited one, because older releases
-// search these words to accept a signal beyond their limits.
+// describeWaits names the first waits. While signals are unread it names every awaited one, because the broker
+// searches these words to accept a signal beyond its limits.
 func (j *Journal) describeWaits() (parts []string) {
 	unnamed, named := 0, map[string]bool{}
 	for i, n := range j.Waits {

@@ -29,8 +29,8 @@ func describeSpans(spans []host.GuestSpan) string {
 	paths, lines := []string{""}, []string{}
 	for _, s := range spans {
 		paths = append(paths, paths[s.Parent]+"/"+s.Name)
-		line := fmt.Sprint(paths[len(paths)-1], " of ", s.Scope, " kind ", max(s.Kind, 1), " failed ", s.Failed, " events ", len(s.Events()))
-		for _, a := range s.Attributes() {
+		line := fmt.Sprint(paths[len(paths)-1], " of ", s.Scope, " kind ", max(s.Kind, 1), " failed ", s.Failed, " events ", len(s.Events))
+		for _, a := range s.Attributes {
 			line += " " + string(a.Key) + "=" + a.Value.String()
 		}
 		lines = append(lines, line)
@@ -48,7 +48,7 @@ func runNatively(ctx context.Context, api string) (spans []host.GuestSpan) {
 		isParent := func(other sdktrace.ReadWriteSpan) bool { return other.SpanContext().Equal(s.Parent()) }
 		spans = append(spans, host.GuestSpan{
 			Name: s.Name(), Parent: slices.IndexFunc(started, isParent) + 1, Scope: s.InstrumentationScope().Name, Kind: int(s.SpanKind()),
-			Failed: s.Status().Code == codes.Error, Details: &host.SpanDetails{Attributes: s.Attributes(), Events: make([]host.GuestEvent, len(s.Events()))},
+			Failed: s.Status().Code == codes.Error, Attributes: s.Attributes(), Events: make([]host.GuestEvent, len(s.Events())),
 		})
 	}
 	return spans

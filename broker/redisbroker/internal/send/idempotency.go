@@ -48,7 +48,7 @@ func newIdempotency(opt *broker.SendOptions, msgs []broker.Outgoing) (*idempoten
 
 // withMessageKeys gives each message the key that a send of only that message would have.
 func withMessageKeys(opt broker.SendOptions, msgs []broker.Outgoing) (*idempotency, error) {
-	keys, isSignal := *opt.MessageKeys, opt.Signal != nil || opt.AsSignal != ""
+	keys, isSignal := opt.MessageKeys, opt.Signal != nil || opt.AsSignal != ""
 	hasAllKeys := len(keys) == len(msgs) && !slices.Contains(keys, "") && opt.IdempotencyKey != ""
 	if !hasAllKeys || len(msgs) < 2 || !opt.AnyContent || isSignal || slices.Contains(keys, opt.IdempotencyKey) {
 		return nil, broker.ErrInvalid.With("MessageKeys needs AnyContent, no signal, a key for each of several messages, and another one as the IdempotencyKey")

@@ -79,7 +79,7 @@ func (g commands) list() *cobra.Command {
 		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, _ []string) error {
 			if repeat := g.Settings.CheckRepeats(cmd); repeat != nil {
 				problem, _ := broker.Explain(repeat)
-				g.Out.Warn(problem + "; using the last") // not an error, because release 0.4 accepts it
+				g.Out.Warn(problem + "; using the last") // not an error, because the command changes nothing
 			}
 			p, addRows := g.jobRows(cmd, &s)
 			req := api.JobSearchRequest{Queue: s.queue, Filter: s.filter, Words: s.words}

@@ -2,7 +2,6 @@
 package manual
 
 import (
-	"cmp"
 	"io/fs"
 	"path"
 	"regexp"
@@ -56,8 +55,8 @@ func allPages() (pages []Page) {
 // Index returns the pages for users, the guide's first.
 func Index() []Page { return slices.DeleteFunc(allPages(), Page.IsInternal) }
 
-// Find returns the page that name stands for: its name, its path, or a link to it. Those of earlier releases count too.
-// A page of the index takes its name from an internal or moved one. A name that several of them have finds nothing.
+// Find returns the page that name stands for: its name, its path, or a link to it.
+// A page of the index takes its name from an internal one. A name that several of them have finds nothing.
 func Find(name string) (Page, bool) {
 	wanted, _, _ := strings.Cut(name, "#")
 	wanted = strings.TrimPrefix(path.Join("/", strings.TrimSuffix(wanted, ".md")), "/") // drops a leading ../
@@ -66,24 +65,20 @@ func Find(name string) (Page, bool) {
 	if strings.EqualFold(wanted, "guide") {
 		return known[0], true
 	}
-	for released := range moved {
-		known = append(known, released)
-	}
 	var named []Page
 	for _, page := range known {
 		if strings.EqualFold(string(page), wanted) {
-			return cmp.Or(moved[page], page), true
+			return page, true
 		}
 		if strings.EqualFold(page.Name(), wanted) {
 			named = append(named, page)
 		}
 	}
-	named = slices.DeleteFunc(named, func(page Page) bool { return moved[page].Name() == page.Name() }) // its new path is there too
 	if len(named) > 1 {
-		named = slices.DeleteFunc(named, func(page Page) bool { return moved[page] != "" || page.IsInternal() })
+		named = slices.DeleteFunc(named, Page.IsInternal)
 	}
 	if len(named) != 1 {
 		return "", false
 	}
-	return cmp.Or(moved[named[0]], named[0]), true
+	return named[0], true
 }

@@ -6,7 +6,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"parley/cmd/internal/cli/cmdutil"
-	"parley/internal/remote"
 )
 
 type deletedPlugin struct {
@@ -35,7 +34,7 @@ The command lists what it destroys and what remains. If it is interrupted, the p
 		},
 		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, args []string) error {
 			plan, err := c.Admin.PlanDeletePlugin(cmd.Context(), args[0])
-			if err != nil && !remote.IsUnsupported(err) { // such a host deletes only versions
+			if err != nil {
 				return err
 			}
 			deleted, what := deletedPlugin{Plugin: args[0], Status: "deleted"}, "all stored versions of plugin "+args[0]

@@ -25,15 +25,12 @@ func (g commands) list() *cobra.Command {
 			}
 			return cmdutil.Positive("max", query.Limit)
 		},
-		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, _ []string) (err error) {
-			var page api.PluginPage
+		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, _ []string) error {
 			empty := "no plugins in namespace " + c.Opt.Namespace
-			if query == (api.PluginQuery{}) { // a host of an earlier release can answer this too
-				page.Plugins, err = c.Admin.Plugins(cmd.Context())
-			} else {
-				page, err = c.Admin.SearchPlugins(cmd.Context(), query)
+			if query != (api.PluginQuery{}) {
 				empty = "no matching plugins in namespace " + c.Opt.Namespace
 			}
+			page, err := c.Admin.SearchPlugins(cmd.Context(), query)
 			if err == nil {
 				err = g.printPlugins(cmd, page.Plugins, empty)
 			}

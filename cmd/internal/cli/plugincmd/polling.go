@@ -86,9 +86,6 @@ func (r rollouts) rollBack(ctx context.Context, req api.RollbackRequest, progres
 
 func (r rollouts) state(ctx context.Context, plugin string) (*api.Plugin, error) {
 	page, err := r.SearchPlugins(ctx, api.PluginQuery{Name: plugin})
-	if remote.IsUnsupported(err) {
-		page.Plugins, err = r.Plugins(ctx)
-	}
 	if i := slices.IndexFunc(page.Plugins, func(p api.Plugin) bool { return p.Plugin == plugin }); i >= 0 {
 		return &page.Plugins[i], nil
 	}

@@ -79,9 +79,7 @@ func (g commands) print(cmd *cobra.Command, schedule api.Schedule) error {
 	for _, at := range s.Runs[min(1, len(s.Runs)):] {
 		pairs = append(pairs, "then", at)
 	}
-	if schedule.Overlap != "" { // an older host counts nothing
-		pairs = append(pairs, "overlap", schedule.Overlap, "skipped runs", s.Skipped, "missed runs", s.Missed)
-	}
+	pairs = append(pairs, "overlap", schedule.Overlap, "skipped runs", s.Skipped, "missed runs", s.Missed)
 	if schedule.Warning != "" {
 		g.Out.Warn(schedule.Warning)
 	}

@@ -16,8 +16,7 @@ func (g commands) set() *cobra.Command {
 		Use:   "set NAME --cron SPEC --queue QUEUE",
 		Short: "Create or replace a schedule without a config file",
 		Long: `Create or replace a schedule without a config file; apply leaves it alone. Omitted flags are reset to their defaults.
-The next run stays as long as the cron spec and time zone do, and a paused schedule stays paused.
-The first such schedule raises the namespace to storage format 3, which older releases cannot open.`,
+The next run stays as long as the cron spec and time zone do, and a paused schedule stays paused.`,
 		Args: cmdutil.Exactly("NAME"),
 		PreRunE: func(cmd *cobra.Command, args []string) error {
 			if s.Cron == "" || s.Queue == "" {

@@ -123,7 +123,7 @@ queues:
     retention: off                 # Keep sent and received messages until their conversation ends. Default: off.
     archive: off                   # With retention, archive those messages when the conversation ends. Default: off.
     archive_retention: 0s          # How long Redis keeps an archived conversation, at least 1s. Default: 0s (forever, or with archive_database, until its copy).
-    archive_database: ""           # One of databases. Hosts move the archive there instead of deleting it. See parley docs dialog-archive. Default: none.
+    archive_database: ""           # One of databases. Hosts move the archive there instead of deleting it. See parley docs dialogs. Default: none.
     poison_message_handling:
       status: on                   # Turn the whole queue off after repeated rollbacks. Default: on for a service queue, else off.
       rollbacks: 5                 # Consecutive rollbacks that turn the queue off. Default: 5.
@@ -180,7 +180,7 @@ queues:
       max_finished_bytes: 256MiB   # The most that their results, errors, output, journals and large inputs take. Inputs are dropped first, and such a job cannot be rerun. Default: 256MiB.
       max_wait: 1h                 # How long after its first start a debounced job may be put off. Default: 1h.
       keep_input: on               # Keep each job's input, type and properties, to show, search and rerun it. Default: on.
-      # Hosts copy finished jobs to PostgreSQL, where they can still be found and rerun. See parley docs job-history. Default: none.
+      # Hosts copy finished jobs to PostgreSQL, where they can still be found and rerun. See parley docs finding-jobs. Default: none.
       history:
         database: shop             # Required. One of databases; parley database migrate adds the tables.
         keep: 90d                  # How long a job stays there after its end, at least 1s. Default: 90d.
@@ -362,7 +362,7 @@ schedules:
     overlap: allow                 # allow, or skip to send no run while the last is unfinished, which needs a queue. Default: allow.
 
 # Overrides by environment, which --env or PARLEY_ENV selects. Each can have any other key of this file. Lists of named entries merge
-# by name, event notifications by event and queue, and mappings by key. Other values are replaced. See parley docs environments.
+# by name, event notifications by event and queue, and mappings by key. Other values are replaced. See parley docs configuration.
 environments:
   staging:
     namespace: shop-staging

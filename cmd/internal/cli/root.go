@@ -63,7 +63,7 @@ Get started:
 	d.Settings.AddAccess(f)
 	d.Settings.AddRemote(f)
 	f.StringVar(&d.Settings.Namespace, "namespace", "", "namespace to use (default \""+client.DefaultNamespace+"\")")
-	f.StringVar(&d.Settings.Environment, "env", "", "environment of the config file to use; hosts of another one reject the command (see parley docs environments)")
+	f.StringVar(&d.Settings.Environment, "env", "", "environment of the config file to use; hosts of another one reject the command (see parley docs configuration)")
 	f.StringVarP(&d.Settings.Output, "output", "o", "table", "output format: table or json")
 	f.BoolVar(&d.Settings.AllowEviction, "allow-eviction", false, "accept a Redis that may evict keys, and so lose messages")
 	f.BoolVar(&d.Settings.Wide, "wide", false, "show all columns and full values, regardless of terminal width")

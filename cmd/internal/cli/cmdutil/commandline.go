@@ -57,7 +57,7 @@ func (s *Settings) DroppedFiles() (warnings []string) {
 	files := s.given["file"]
 	for _, path := range files {
 		if last := files[len(files)-1]; path != "" && path != last {
-			warnings = append(warnings, fmt.Sprintf("%s is ignored, because only the last file (%s) is read; run the command for each, or see parley docs environments", path, last))
+			warnings = append(warnings, fmt.Sprintf("%s is ignored, because only the last file (%s) is read; run the command for each, or see parley docs configuration", path, last))
 		}
 	}
 	return slices.Compact(warnings)

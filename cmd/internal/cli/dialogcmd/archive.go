@@ -24,7 +24,7 @@ func (g commands) archive() *cobra.Command {
 		Long: `List the conversations that have ended on a queue with retention: on and archive: on, newest first, with how each ended.
 --conversation shows all messages of one, oldest first: received (status 0) and sent (3).
 
-A queue with archive_database needs -f or --remote. See parley docs dialog-archive.`,
+A queue with archive_database needs -f or --remote. See parley docs dialogs.`,
 		Args: cmdutil.Exactly("QUEUE"),
 		PreRunE: func(cmd *cobra.Command, _ []string) (err error) {
 			isGiven := cmd.Flags().Changed

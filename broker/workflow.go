@@ -77,7 +77,7 @@ type JournalCommit struct {
 	Children bool         // some children have not ended
 	Heeded   Cancellation // the level of cancellation that the workflow has acted on
 	WaitsFor string       // Pending in words, as in signal "approved"
-	Pending  *PendingWork // nil: the broker takes it from WaitsFor, as older releases do
+	Pending  *PendingWork // nil: the broker takes it from WaitsFor
 	Wake     time.Time    // when it is delivered next at the latest; zero: only for mail or a cancel
 
 	Outcome JobStatus // JobCompleted, JobFailed or JobCancelled end the job

@@ -77,7 +77,7 @@ func (d *delivery) requestChildren() (requests []broker.Effect, wake int64) {
 	j, p, now := d.journal, &d.position, d.now()
 	switch {
 	case len(j.Children) == 0:
-		*p = journal.Position{Sent: len(j.Commands), KeptVersion: p.KeptVersion}
+		*p = journal.Position{Sent: len(j.Commands)}
 		return nil, 0
 	case j.End >= j.Stored && j.End != 0:
 		p.Sent, p.HoldUntil = 0, 0

@@ -28,7 +28,7 @@ func DialogService(command abi.Command) (service string, isDialog bool) {
 func (c *Call) checkDialogOrder(e *journal.Entry) error {
 	switch {
 	case c.journal.Dialog(e.Name) != nil:
-		return c.checkSameDialog(e) // a worker with an older client does not compare them in its replay
+		return c.checkSameDialog(e) // the host cannot rely on a worker's replay to compare them
 	case len(e.Name)-len(e.Label()) > broker.MaxIDChars:
 		return c.breakRule(broker.ReasonInvalidWorkflow, "the tag in the name of %s is too long", e)
 	case e.Kind == journal.KindAwait:

@@ -74,7 +74,7 @@ func (d *delivery) dropRequestedCalls(ctx context.Context) bool {
 			return false
 		}
 		d.journal, d.digest, d.hasDroppedCalls = newLiveJournal(shorter), current, true
-		d.position.Sent, d.position.KeptVersion = min(d.position.Sent, kept), ""
+		d.position.Sent = min(d.position.Sent, kept)
 		d.mail = nil // the next delivery reads it, since signals may precede the request
 		return true
 	}

@@ -43,7 +43,7 @@ func (j *liveJournal) taskSince(stamp string, fed int) Task {
 			continue
 		}
 		if hasValue := e.Kind == journal.KindStart || e.Kind == journal.KindResolved; hasValue && !utf8.ValidString(event.Data) {
-			event.DataBase64 = []byte(event.Data) // Data stays, since earlier workers would take its absence for no value
+			event.DataBase64 = []byte(event.Data) // Data stays, since its absence means no value
 		}
 		task.Events = append(task.Events, event)
 	}

@@ -75,9 +75,6 @@ func (d *delivery) tryCurrentVersion(ctx context.Context) error {
 		}
 		j.mismatch = current
 	}
-	if withdrawn {
-		d.position.KeptVersion = broker.ShortDigest(d.digest)
-	}
 	return nil
 }
 

@@ -14,8 +14,6 @@ type Position struct {
 	RepeatAt  int64  // when the requests to open children are next repeated
 	Behind    bool   // the function has not been fed all outcomes
 
-	// KeptVersion is the short digest of a withdrawn version from which the job could not move.
-	KeptVersion string
 	// TrialMark says how a canary's trial has counted the job, or is "".
 	TrialMark string
 	// Flushes names the dialogs whose services this commit asks to report when they have handled all sends, or is "".
@@ -36,7 +34,7 @@ type StoredPosition struct {
 	worker  WorkerState
 }
 
-// The letters of the parts, in their stored order. job/flow.lua reads E, F, I, K, L, S, R and T.
+// The letters of the parts, in their stored order. job/flow.lua reads E, F, I, L, S, R and T. K is taken: releases up to 0.10 have stored it.
 const (
 	partClaimsBehind    = 'N' // up to release 0.10: the stored Behind is untrue
 	partAttemptLimit    = 'L'
@@ -49,7 +47,6 @@ const (
 	partRunningStep     = 'X'
 	partDeliveryCount   = 'D'
 	partMismatchSince   = 'M'
-	partKeptVersion     = 'K'
 	partTrialMark       = 'V'
 	partFlushes         = 'F'
 	partTrace           = 'T'
@@ -101,9 +98,6 @@ func (p *StoredPosition) text() string {
 	}
 	addIf(len(w.Running) > 0 && w.DeliveryCount > 0, partDeliveryCount, int64(w.DeliveryCount))
 	addIf(w.MismatchSince != 0, partMismatchSince, w.MismatchSince)
-	if p.KeptVersion != "" {
-		b = append(append(append(b, partKeptVersion), p.KeptVersion...), '.')
-	}
 	if p.TrialMark != "" {
 		b = append(append(append(b, partTrialMark), p.TrialMark...), '.')
 	}
@@ -162,8 +156,6 @@ func (p *StoredPosition) readPart(letter byte, value string) {
 		p.worker.MismatchSince = number
 	case partTrialMark:
 		p.TrialMark = value
-	case partKeptVersion:
-		p.KeptVersion = value
 	}
 }
 

@@ -154,9 +154,33 @@ def test_containers_keep_their_class(sent: object) -> None:
         assert repr(through_journal(sent, annotation)) == repr((sent, []))
 
 
-def test_earlier_releases_read_a_container_as_they_did() -> None:
-    members = json.loads(results.encode(Counter("aab"), Any, None), object_pairs_hook=list)
-    assert [members[0], *members[2:]] == [("$python", [None]), ("$python", None), ("value", [("a", 2), ("b", 1)])]
+def test_a_result_has_one_shape() -> None:
+    assert (
+        results.encode(Counter("aab"), Any, None) == '{"$python":[["container","Counter",null,null]],"$python":null,"value":{"a":2,"b":1}}'
+    )
+
+
+@pytest.mark.parametrize(
+    ("stored", "value"),
+    [
+        ('{"$python":["tuple","decimal:Decimal",null],"value":["1",2]}', (Decimal(1), 2)),
+        ('{"$python":[["list","decimal:Decimal",null]],"$python":["list","decimal:Decimal",null],"value":["1",2]}', [Decimal(1), 2]),
+        ('{"$python":[null],"$python":[["container","deque",null,3]],"$python":null,"value":[1]}', deque([1], 3)),
+        (
+            '{"$python":[null],"$python":[["container","ChainMap",null,null],[{"a":1},{"a":2}]],"$python":null,"value":{"a":1}}',
+            ChainMap({"a": 1}, {"a": 2}),
+        ),
+    ],
+)
+def test_results_of_old_journals_are_read(stored: str, value: object) -> None:
+    assert repr(results.decode(stored, Any)) == repr(value)
+
+
+def test_an_error_of_an_old_journal_keeps_a_counter() -> None:
+    details = {"counts": {"a": 2}, "_python": {"values": {"counts": [None, {"a": 2}, ["container", "Counter", None, None], {"a": 2}]}}}
+    cause = json.dumps({"name": "KeyError", "message": "", "details": details})
+    failure: Any = recorded_failure("step", {"type": "rejected", "reason": "StepFailed", "cause": cause})
+    assert repr(failure.counts) == repr(Counter("aa"))
 
 
 def test_an_input_and_an_error_keep_a_counter() -> None:

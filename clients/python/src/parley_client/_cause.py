@@ -1,9 +1,9 @@
 """An exception as data, for the workflow whose step or child has raised it.
 
-The details are for every runtime. Their member _python, which earlier releases ignore, has what only Python can use:
+The details are for every runtime. Their member _python has what only Python can use:
 
     classes   the full names of its class and of the bases
-    values    by attribute, its shape, and its JSON unless the details have that; then both again, if it has an extended shape
+    values    by attribute, its shape, and its JSON unless the details have that; old journals may have both twice
     lost      the names of attributes that were not kept
     errors    of a pydantic ValidationError: its title, and the type, place and message of each error
     group     of an ExceptionGroup: its own cause, with members. The cause around it is that of its first member
@@ -34,6 +34,7 @@ _MAX_MEMBER_MESSAGE = 200
 _NOT_DETAILS = ("config", "options", "request", "headers", "obj", "object")
 _OF_A_GROUP = ("_message", "_exceptions")  # in its backport
 _CREDENTIALS = re.compile(r'"(?:authorization|cookie|headers)":|\["(?:authorization|cookie)",', re.IGNORECASE)
+_ONLY_FOR_PYTHON = re.compile(r'\["record",|\["container","ChainMap",')  # shapes whose JSON means nothing without them
 
 
 def full_name(kind: type) -> str:
@@ -134,18 +135,16 @@ def _details_of(error: BaseException, room: int) -> dict[str, Any]:
             text = to_json(plain)
             plain = json.loads(text)
             Comparison(allows_conversions=True).check(value, shapes.join(plain, shape), name)
-            extended_plain, extended_shape = shapes.split(value, None, extended=True)
-            extended = [extended_shape, extended_plain] if extended_shape != shape else []
-            size = _size([name, name, plain, shape, *extended, *(extended and [plain])])
+            size = _size([name, name, plain, shape])
             if size > (min(room, _MAX_FIELD) if name in fields else room) or _CREDENTIALS.search(text):
                 continue
             room -= size
-            if name in fields or '["record",' in to_json(shape):
-                python["values"][name] = [shape, plain, *extended]
+            if name in fields or _ONLY_FOR_PYTHON.search(to_json(shape)):
+                python["values"][name] = [shape, plain]
             else:
                 details[name] = plain
-                if shape or extended:
-                    python["values"][name] = [shape, plain, *extended] if extended else [shape]
+                if shape:
+                    python["values"][name] = [shape]
             python["lost"].remove(name)
     return details
 

@@ -1,11 +1,10 @@
 """How a step's result is stored. Before it commits, it is decoded and compared with the original.
 
-    JSON                                                      read by the step's annotation, if it has one
-    {"$python":names,"value":JSON}                            without an annotation; a record is built by its constructor
-    {"$python":[shape, own JSON?],"$python":names,"value":JSON}   see shapes.py
-    {"$python":[shape, own JSON?],"$python":[extended shape, own JSON?],"$python":names,"value":JSON}
+    JSON                                                        read by the step's annotation, if it has one
+    {"$python":names,"value":JSON}                              without an annotation; a record is built by its constructor
+    {"$python":[shape, own JSON?],"$python":null,"value":JSON}  see shapes.py
 
-Of the repeated member, release 0.5 reads the last, and 0.6 the first. So their workers can share a job with this one.
+The member is repeated to tell a shape from names. Old journals repeat it more often, and the last but one is the exact shape.
 """
 
 import json
@@ -32,7 +31,7 @@ def _is_vague(kind: Any) -> bool:
 
 
 def _names_in(value: object) -> Any:
-    """The part of the shapes that earlier releases know."""
+    """The classes that an annotation would have named."""
     members: list[Any]
     if value is None or type(value) in (str, int, float, bool):
         return None
@@ -83,33 +82,29 @@ def _with_deques(default: JsonDefault) -> JsonDefault:
     return lambda part: list(part) if type(part) is deque and not is_converted_by(default, part) else convert(part, default)
 
 
-def _forms(value: object, default: JsonDefault, data: str, inferred: str, rest: str) -> Iterator[_Form]:
+def _forms(value: object, default: JsonDefault, data: str, inferred: str) -> Iterator[_Form]:
     """Yields the ways to store the value, best first. It ends with an error if the value has no shape."""
 
-    def stored(*members: list[Any]) -> str:
-        return _PREFIX + "".join(to_json(member) + _REPEATED for member in members) + rest
+    def stored(*described: Any) -> str:
+        return f'{_PREFIX}{to_json(described)}{_REPEATED}null,"value":{data}}}'
 
     def by_constructors() -> Iterator[_Form]:
         """They can rebuild what no shape describes, such as a private attribute."""
         yield _Form(inferred, runs_constructors=True)
-        if built := shapes.built(value, names := _names_in(value)):
-            yield _Form(stored([names], [built]), runs_constructors=True)
+        if built := shapes.built(value, _names_in(value)):
+            yield _Form(stored(built), runs_constructors=True)
 
     try:
-        plain, shape = shapes.split(value, _with_deques(default))
+        plain, shape = shapes.split(value, default)
     except Exception:
         yield from by_constructors()
         raise
     has_records = '["record",' in to_json(shape)
     if not has_records:
         yield _Form(inferred)
-    yield _Form(stored([shape]))
+    yield _Form(stored(shape))
     if to_json(plain) != data:
-        yield _Form(stored([shape, plain]))
-    extended_plain, extended_shape = shapes.split(value, default, extended=True)
-    if extended_shape != shape:
-        both = (shape, plain), (extended_shape, extended_plain)
-        yield _Form(stored(*([each] if to_json(own) == data else [each, own] for each, own in both)))
+        yield _Form(stored(shape, plain))
     if has_records:
         yield from by_constructors()
 
@@ -119,8 +114,7 @@ def encode(value: object, declared: Any, default: JsonDefault, warn: Callable[[s
     if not data:
         return data
     names = _names_in(value) if _is_vague(declared) else None
-    rest = f'{to_json(names) if names else "null"},"value":{data}}}'
-    inferred = _PREFIX + rest if names or data.startswith(_PREFIX) else data
+    inferred = f'{_PREFIX}{to_json(names)},"value":{data}}}' if names or data.startswith(_PREFIX) else data
     if not names and not _fits(value, declared):
         try:
             with values.rejecting_ties():
@@ -128,7 +122,7 @@ def encode(value: object, declared: Any, default: JsonDefault, warn: Callable[[s
         except Exception as error:
             raise TypeError(f"the result does not fit {declared}: {error}") from None
         return inferred
-    form, conversions = _choose(_forms(value, default, data, inferred, rest), value, declared, default)
+    form, conversions = _choose(_forms(value, default, data, inferred), value, declared, default)
     for warning in filter(None, conversions):
         warn(warning)
     return form.text

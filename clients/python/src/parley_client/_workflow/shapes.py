@@ -8,9 +8,6 @@ A shape is None for plain JSON, the name of a class, or a list that begins with 
     ["clock", class, time zone, fold]
     ["record", class, {attribute: shape}, the fields that a model has left unset]
     ["annotated"]                               a model's field that only pydantic can read, such as a URL
-
-Release 0.6 cannot read the extended shapes:
-
     ["container", class, shape of the contents, setting]      see containers.py
     ["row", class, shape of the tuple, fields]                a named tuple that a driver has defined for one query
     ["built", shape, unset fields of each model]              for a shape that has the models built by their constructors
@@ -74,30 +71,30 @@ def built(value: object, names: Any) -> Any:
     return ["built", names, unset] if any(unset) else None
 
 
-def split(value: Any, default: JsonDefault, converts: bool = True, *, extended: bool = False) -> tuple[Any, Any]:
+def split(value: Any, default: JsonDefault, converts: bool = True) -> tuple[Any, Any]:
     """Returns the JSON and the shape. With converts, a class that no shape describes takes the form that to_json gives it."""
     kind = type(value)
     if value is None or kind in (str, int, float, bool):
         return value, None
     if kind in (list, tuple):
-        items = [split(member, default, converts, extended=extended) for member in value]
+        items = [split(member, default, converts) for member in value]
         return [plain for plain, _ in items], _container(kind.__name__, [shape for _, shape in items])
     if kind is dict:
-        members = {key: split(member, default, converts, extended=extended) for key, member in value.items()}
+        members = {key: split(member, default, converts) for key, member in value.items()}
         shapes = [[None if type(key) is str else name_of(type(key)), shape] for key, (_, shape) in members.items()]
         return {key: plain for key, (plain, _) in members.items()}, _container("dict", shapes)
-    if extended and (parts := containers.take_apart(value)) and not is_converted_by(default, value):
-        plain, shape = split(parts[0], default, converts, extended=True)
+    if (parts := containers.take_apart(value)) and not is_converted_by(default, value):
+        plain, shape = split(parts[0], default, converts)
         return plain, ["container", kind.__name__, shape, parts[1]]
     if not (name := name_of(kind)):
         if not converts:
             raise TypeError(f"{kind.__name__} has no shape")
-        return split(converted(value, default), default, extended=extended)
+        return split(converted(value, default), default)
     if is_record(kind) and not isinstance(value, Enum):
-        return _split_record(value, name, default, extended)
+        return _split_record(value, name, default)
     if hasattr(kind, "_fields"):
-        plain, shape = split(tuple(value), default, converts, extended=extended)
-        return plain, ["row", name, shape, value._fields] if extended and is_made_per_query(kind) else ["named", name, shape]
+        plain, shape = split(tuple(value), default, converts)
+        return plain, ["row", name, shape, value._fields] if is_made_per_query(kind) else ["named", name, shape]
     if isinstance(value, datetime | time) and (value.fold or isinstance(value.tzinfo, ZoneInfo)):
         return value.isoformat(), ["clock", name, getattr(value.tzinfo, "key", None), value.fold]
     return convert_scalar(value), name
@@ -123,7 +120,7 @@ def _container(kind: str, members: list[Any]) -> Any:
     return [kind, *(member if indexes[index] == index else indexes[index] for index, member in enumerate(members))]
 
 
-def _split_record(record: Any, name: str, default: JsonDefault, extended: bool) -> tuple[Any, Any]:
+def _split_record(record: Any, name: str, default: JsonDefault) -> tuple[Any, Any]:
     """Private attributes and excluded fields often hold secrets, so they stay out of the journal."""
     kind, plain, shapes = record.__class__, {}, {}
     fields = kind.model_fields if is_model(kind) else kind.__dataclass_fields__
@@ -131,7 +128,7 @@ def _split_record(record: Any, name: str, default: JsonDefault, extended: bool) 
         if getattr(fields.get(attribute), "exclude", False) or (attribute.startswith("_") and attribute not in fields):
             continue
         try:
-            plain[attribute], shape = split(member, default, converts=not is_model(kind), extended=extended)
+            plain[attribute], shape = split(member, default, converts=not is_model(kind))
         except TypeError as error:
             if not is_model(kind) or attribute not in fields:
                 raise TypeError(f"{kind.__name__}.{attribute}: {error}") from None

@@ -176,7 +176,7 @@ export class Client<Queues extends object = Record<string, unknown>> {
     const { cron, timeZone = "", overlap, type = "", properties = {}, ...rest } = options;
     rejectUnknown(rest);
     const request: wire.ScheduleRequest = { cron, queue, time_zone: timeZone, type, properties, body: jsonOnly("a schedule's body", body) };
-    if (overlap !== undefined) request.overlap = overlap; // an older host rejects the field
+    if (overlap !== undefined) request.overlap = overlap;
     const schedule: wire.Schedule = await this.#transport.retrying({
       method: "PUT",
       path: `/v1/schedules/${segment(name)}`,

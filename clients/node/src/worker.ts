@@ -150,7 +150,7 @@ export class Worker {
     if (this.#hasConnected) await this.#leave();
   }
 
-  /** If this fails, as on an older host, the worker only stays listed for longer. */
+  /** If this fails, the worker only stays listed for longer. */
   async #leave(): Promise<void> {
     const path = `${queuePath(this.#queue)}/worker`;
     await this.#transport.untraced({ method: "DELETE", path, headers: workerHeaders(0), timeout: exitReleaseTimeout }).catch(() => {});

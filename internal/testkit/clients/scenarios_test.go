@@ -49,7 +49,6 @@ var scenarios = []struct {
 	{name: "outbox", run: outbox},
 	{name: "push signatures", run: pushSignatures},
 	{name: "values and errors of children", run: childOutcomes, long: true},
-	{name: "a host without causes", run: hostWithoutCauses, long: true},
 	{name: "signals to a workflow", run: workflowSignals, long: true},
 	{name: "a job kills its worker", run: crashingJobs(45), long: true},
 	{name: "two jobs kill their worker", run: crashingJobs(45, 47), long: true},

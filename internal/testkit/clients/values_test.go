@@ -3,10 +3,7 @@
 package clients
 
 import (
-	"bytes"
 	"fmt"
-	"io"
-	"net/http"
 	"os"
 	"path/filepath"
 )
@@ -26,17 +23,4 @@ export default workflow((w, input) => w.child("work", w.id.split(" ")[0], input)
 	s.do("start_job", withProperties(children+" error", 1, object{"do": "decline"}))
 	s.equal("a string", s.do("result", object{"name": children + " text"}), "12345")
 	s.equal("an error", s.do("result", object{"name": children + " error"}), []any{"CardError", "declined", 2, "below zero"})
-}
-
-// hostWithoutCauses renames the field, so that the host rejects it as 0.4 does.
-func hostWithoutCauses(s *session) {
-	s.ownHost(fmt.Sprintf("queues: [{name: %s, jobs: {}, max_delivery_count: 1}]", s.queue))
-	s.behindProxy(func(w http.ResponseWriter, r *http.Request, host http.Handler) {
-		body, _ := io.ReadAll(r.Body)
-		r.Body = io.NopCloser(bytes.NewReader(bytes.ReplaceAll(body, []byte(`"cause"`), []byte(`"other"`))))
-		host.ServeHTTP(w, r)
-	})
-	s.do("start_job", withProperties("a", 1, object{"do": "decline"}))
-	s.work(1)
-	s.fails("JobFailed", "CardError", "result", object{"name": "a"})
 }

@@ -32,9 +32,6 @@ export interface Command {
 
 export const NO_TIMEOUT = -1;
 
-/** The postponement of a job that needs a newer host. It does not grow, because the older one may get many deliveries in a row. */
-export const NEWER_HOST_DELAY = 500;
-
 export function checkKeys(options: unknown, what: string, ...known: string[]): void {
   if (Object.prototype.toString.call(options) !== "[object Object]") {
     throw new TypeError(`the options of ${what} must be an object, such as { ${known[0]}: ... }, but are ${String(options)}`);

@@ -113,7 +113,7 @@ function detailsOf(error: object, stringify: Stringify, size: number, nest?: Nes
   for (const key of unrecordedKeys(error)) {
     if (!notDetails.includes(key) && !(key in details) && !notes.some(([noted]) => noted === key)) notes.push([key, true]);
   }
-  // Older workers skip a detail that every error has already.
+  // A name that every error has already cannot be that of a detail.
   return notes.length > 0 ? Object.assign(details, { hasOwnProperty: notes.slice(0, maxNotes) }) : details;
 }
 
@@ -148,7 +148,7 @@ export function causeOf(thrown: unknown, stringify: Stringify, build: () => stri
   const recorded: Cause = {
     name: String(className || "Error"),
     message: messageOf(thrown).slice(0, Math.min(maxMessage, room)),
-    // Hosts keep no other member, and older workers skip a detail that every error has already.
+    // Hosts keep no other member, and no detail can be named constructor.
     details: { ...detailsOf(thrown, stringify, room, depth > 1 ? nest : undefined), ...(lineage && { constructor: lineage }) },
     ...((typeof code === "string" || typeof code === "number") && { code: String(code) }),
     ...(cause !== undefined && cause !== null && depth > 1 && { cause: causeOf(cause, stringify, build, depth - 1, room) }),

@@ -1,5 +1,5 @@
 // One job's function: it is fed the events of tasks, and collects the calls that the host does not have yet.
-import { errorText, Postpone } from "../errors.js";
+import { errorText } from "../errors.js";
 import { parse } from "../json.js";
 import { withCallersStores } from "../scope.js";
 import * as calls from "../shared/calls.js";
@@ -64,11 +64,6 @@ function dialogMismatch(recorded: wire.TaskEvent, made: wire.TaskCall): string |
 
 /** Node would read a time without an offset in the machine's zone, where a plugin has UTC. */
 const inUtc = (date: unknown) => (typeof date === "string" && /[T ][\d:.]+$/.test(date) ? `${date}Z` : date);
-
-/** The body of a dialog's step, which a host with dialogs runs itself. */
-function leaveToNewerHost(): never {
-  throw new Postpone(calls.NEWER_HOST_DELAY, "a dialog needs a newer version of Parley than this host has");
-}
 
 export class Run {
   /** Of the last task that it was fed. */
@@ -275,11 +270,7 @@ export class Run {
   #dialogRuntime(): DialogRuntime {
     return {
       valid: (check) => this.#valid(check),
-      call: (kind, name, command) => {
-        const call = this.#issue(kind, name, command);
-        if (kind === "step") this.bodies.set(call, { name, run: leaveToNewerHost, isUndo: false });
-        return this.#outcomeOf(kind, name, call);
-      },
+      call: (kind, name, command) => this.#outcomeOf(kind, name, this.#issue(kind, name, command)),
       stringify: encodeValue,
       parse,
       encode: (text) => new TextEncoder().encode(text),

@@ -135,7 +135,7 @@ def set_schedule(
 ) -> Call:
     request: _wire.ScheduleRequest = {"cron": cron, "queue": queue, "time_zone": time_zone, "type": type, "body": to_json(body, default)}
     request["properties"] = json.loads(to_json(properties or {}, default))
-    if overlap is not None:  # an older host rejects the field
+    if overlap is not None:
         request["overlap"] = overlap
     return Call("PUT", "/v1/schedules/" + segment(name), to_json(request))
 

@@ -194,7 +194,7 @@ class Worker(abc.ABC):
                 )
                 release_at_exit(self.transport.settings, self.path + "/settle", [lock for lock in self.locks.held if not lock.settlement])
             if self._has_connected:
-                with contextlib.suppress(ParleyError):  # then, as on an older host, the worker only stays listed for longer
+                with contextlib.suppress(ParleyError):  # then the worker only stays listed for longer
                     await self.transport.once(Call("DELETE", self.path + "/worker", headers=self.headers()), _LEAVE_TIMEOUT)
         finally:
             while pending := [task for task in tasks if task.cancel()]:

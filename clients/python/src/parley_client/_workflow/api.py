@@ -220,10 +220,10 @@ class Workflow:
                 "properties": properties | {key: json.dumps(value) for key, value in typed.items()},
                 "property_types": {key: _PROPERTY_TYPES[type(value)] for key, value in typed.items()},
             }
-            if version is not None:  # earlier hosts reject the member
+            if version is not None:
                 call["options"]["version"] = version
         call["data"] = self._run.encode(input, is_input=True)
-        call["cause"] = self._program.fingerprint(input, self.id)  # data is taken, and earlier hosts reject a new member
+        call["cause"] = self._program.fingerprint(input, self.id)  # data is taken
         return self._run.issue(call, returns)
 
     def dialog(self, name: str, service: str, *, contract: str | None = None, lifetime: Duration = 0) -> Dialog:

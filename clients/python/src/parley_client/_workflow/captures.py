@@ -113,7 +113,7 @@ class Program:
 
 
 def change(recorded: str, now: str) -> str | None:
-    """What differs under the same code. An earlier worker records no fingerprint, and an earlier host returns none."""
+    """What differs under the same code. An old journal has no fingerprint."""
     before, after = recorded.split(), now.split()
     if before == after or before[:1] != after[:1]:
         return None

@@ -2,7 +2,6 @@
 
 import asyncio
 import base64
-import contextvars
 import json
 from collections.abc import Callable
 from contextlib import AbstractContextManager
@@ -11,11 +10,9 @@ from typing import Any, overload
 from urllib.parse import unquote
 
 from .. import _wire
-from .._exceptions import Postpone
 from .._time import Duration
 from .interest import Outcome
 from .run import Run, timeout_of
-from .step import Body
 
 _Checking = Callable[[_wire.TaskCall], AbstractContextManager[_wire.TaskCall]]
 
@@ -44,11 +41,6 @@ class Reply:
 
     def json(self) -> Any:
         return json.loads(self.body)
-
-
-def _leave_to_newer_host() -> None:
-    """The delay does not grow, because the older host may get many deliveries in a row."""
-    raise Postpone(0.5, "a dialog needs a newer version of Parley than this host has")
 
 
 class Dialog:
@@ -117,8 +109,7 @@ class Dialog:
     def _step(self, own: dict[str, object], read: Callable[[bytes], object]) -> Outcome[None]:
         with self._checking({"kind": "step", "name": self._name}):
             data = json.dumps(self._settings | own, ensure_ascii=False).encode().decode()  # which rejects unpaired surrogates
-        body = Body(self._name, f'dialog "{self._name}"', _leave_to_newer_host, False, False, Any, {}, contextvars.copy_context())
-        return self._run.issue({"kind": "step", "name": self._calls, "data": data}, body=body, read=read)
+        return self._run.issue({"kind": "step", "name": self._calls, "data": data}, read=read)
 
     def _read(self, outcome: bytes) -> Reply | None:
         if not outcome:

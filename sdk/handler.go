@@ -64,7 +64,7 @@ func run(u *Unit, h Handler) int32 {
 		return abi.Commit
 	}
 	if hasWorkLeft() {
-		u.host.fail("\x00discard") // first, because an older host takes it for the error's text
+		u.host.fail("\x00discard")
 	}
 	var dead *deadLetter
 	if errors.As(err, &dead) {
@@ -77,7 +77,7 @@ func run(u *Unit, h Handler) int32 {
 	}
 	var postponed *postponement
 	if errors.As(err, &postponed) {
-		postponed.ask(u.host)
+		u.host.postpone(postponed.milliseconds)
 	}
 	if retry == nil && postponed == nil && failedOnEndedDialog(u, err) {
 		u.host.deadLetter("ConversationEnded", err.Error())

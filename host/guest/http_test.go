@@ -235,20 +235,6 @@ func TestNetHTTPInAPlugin(t *testing.T) {
 	}
 }
 
-func TestOnlyPluginsThatCallOutImportTheNewFunctions(t *testing.T) {
-	tier.Slow(t)
-	t.Parallel()
-	info, err := Inspect(goGuest(t, "testdata/noop"), Limits{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, i := range info.Imports {
-		if strings.HasPrefix(i.Name, "http_") || strings.HasPrefix(i.Name, "job_") || i.Name == "postpone" || i.Name == "message_key" {
-			t.Errorf("a plugin that does not use %s imports it, and so cannot run on hosts of 0.2", i.Name)
-		}
-	}
-}
-
 func TestHTTPGrantsDoNotMatchByPrefix(t *testing.T) {
 	granted := ToHTTP + "https://*.example.com"
 	for asked, want := range map[Capability]bool{

@@ -33,11 +33,11 @@ const (
 	MetricObservable    uint32 = 5 // is not supported: the host logs its name
 )
 
-// These do the work of span_set through functions that every host has, so that a module which only nests spans still loads on older ones.
+// These do the work of span_set through span_start and span_end.
 const (
-	// ActivateSpan is added to the argument of span_end, for SpanActive. An older host returns ErrIndex.
+	// ActivateSpan is added to the argument of span_end, for SpanActive.
 	ActivateSpan = 1 << 30
-	// FailSpanPrefix begins the argument of span_start, for SpanError of the active span. An older host would open a span.
+	// FailSpanPrefix begins the argument of span_start, for SpanError of the active span.
 	FailSpanPrefix = "\x00error:"
 )
 

@@ -602,8 +602,7 @@ static inline void parley_log(int32_t level, parley_bytes text) {
 	parley_v1_log(level, text.at, text.len);
 }
 
-// A value of the plugin's configuration. It may be called inside `_initialize`. The key `:memory` gives `limits.memory` in bytes,
-// except on a host of 0.7 or older.
+// A value of the plugin's configuration. It may be called inside `_initialize`. The key `:memory` gives `limits.memory` in bytes.
 static inline parley_bytes parley_config(parley_bytes key) {
 	PARLEY_READ(parley_v1_config(key.at, key.len, buf, buf_len));
 }

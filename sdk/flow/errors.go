@@ -33,7 +33,7 @@ func (e *Error) Unwrap() error {
 // encodeFailure gives the host the cause of the error that ends the function, and returns its message.
 func (w *Workflow) encodeFailure(err error) []byte {
 	if h := w.currentHost(); h != nil {
-		_, _ = h.Do(abi.Command{Kind: abi.DoCause, Data: []byte(cause.Encode(err))}) // an older host keeps only the message
+		_, _ = h.Do(abi.Command{Kind: abi.DoCause, Data: []byte(cause.Encode(err))}) // without it, the failure still has its message
 	}
 	return []byte(err.Error())
 }

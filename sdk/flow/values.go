@@ -16,7 +16,7 @@ import (
 
 // requestTypes asks for typed outcomes for the function that start begins, and gives its input the same form.
 func requestTypes(h Host, start *abi.Instruction) {
-	_, _ = h.Do(abi.Command{Kind: abi.DoTypedOutcomes}) // an older host has none
+	_, _ = h.Do(abi.Command{Kind: abi.DoTypedOutcomes}) // it has no argument that could be wrong
 	if isText := start.Command == 1; isText {
 		quoted, _ := json.Marshal(string(start.Data)) // a string always encodes
 		start.Data = append([]byte(abi.TextPrefix), quoted...)

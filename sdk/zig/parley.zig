@@ -638,7 +638,7 @@ pub fn log(level: i32, text: []const u8) void {
 }
 
 /// A value of the plugin's configuration. It may be called inside `_initialize`. The key `:memory` gives `limits.memory` in
-/// bytes, except on a host of 0.7 or older.
+/// bytes.
 pub fn config(key: []const u8) Error!?[]const u8 {
     const n = check(host.config(at(key), key.len, &scratch, scratch.len)) catch |err| return absent(err);
     if (n <= scratch.len) return try allocator.dupe(u8, scratch[0..n]);

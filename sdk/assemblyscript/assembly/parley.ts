@@ -907,8 +907,7 @@ export function log(level: i32, text: string): void {
 }
 
 /**
- * A value of the plugin's configuration. It may be called inside `_initialize`. The key `:memory` gives `limits.memory` in bytes,
- * except on a host of 0.7 or older.
+ * A value of the plugin's configuration. It may be called inside `_initialize`. The key `:memory` gives `limits.memory` in bytes.
  */
 export function config(key: string): string | null {
   const key_ = bytes(key);

@@ -688,7 +688,7 @@ pub fn log(level: i32, text: &str) {
 }
 
 /// A value of the plugin's configuration. It may be called inside `_initialize`. The key `:memory` gives `limits.memory` in
-/// bytes, except on a host of 0.7 or older.
+/// bytes.
 pub fn config(key: &str) -> Option<String> {
     value(|buf, buf_len| unsafe { host::config(key.as_ptr(), key.len(), buf, buf_len) }).ok().map(text)
 }

@@ -348,7 +348,7 @@ func TestAnOptionalImportThatAppearsChangesATypeScriptModule(t *testing.T) {
 func TestAWorkspacesPackageGetsTheBuildOfAnInstalledOne(t *testing.T) {
 	t.Parallel()
 	p := newProject(t, map[string]string{
-		"p/package.json": `{"parley": {"compatibility": "0.9", "builds": {}}}`, "node_modules/@team/.keep": "",
+		"p/package.json": `{"parley": {"builds": {}}}`, "node_modules/@team/.keep": "",
 		"p/handler.ts":      `import { kind } from "@team/twin"; export default () => "own-1" + kind`,
 		"twin/package.json": `{"exports": {"browser": "./web.js", "node": "./node.js"}}`,
 		"twin/node.js":      `export const kind = "node"`, "twin/web.js": `export const kind = "web"`,

@@ -98,16 +98,6 @@ func (p Project) files(kind projectKind) (own map[string][]byte, variables []str
 	return own, variables, err
 }
 
-// addPluginPackages gives each TypeScript plugin a package.json, for a folder that keeps its own and so lacks the key "compatibility".
-func addPluginPackages(own map[string][]byte) {
-	const settings = "{\n  \"private\": true,\n  \"type\": \"module\",\n  \"parley\": { \"compatibility\": \"0.9\" }\n}\n"
-	for _, file := range slices.Collect(maps.Keys(own)) {
-		if folder, isHandler := strings.CutSuffix(file, "/handler.ts"); isHandler {
-			own[folder+"/package.json"] = []byte(settings)
-		}
-	}
-}
-
 // Write is NewProject for p.
 func (p Project) Write(dir string) ([]string, error) {
 	lang := p.Language
@@ -123,9 +113,6 @@ func (p Project) Write(dir string) ([]string, error) {
 		if exists(dir, anyWillDo) {
 			delete(own, anyWillDo)
 		}
-	}
-	if exists(dir, "package.json") {
-		addPluginPackages(own)
 	}
 	addWorkspace(dir, own)
 	if err := checkUnused(dir, own); err != nil { // before the slow build of a client

@@ -43,8 +43,8 @@ func TestTypeScriptModuleHasOnlyWhatItUses(t *testing.T) {
 		"Intl": "supportedLocalesOf", "dates": "Wednesday", "zones": "Asia/Kolkata", "zoneNames": "Eastern Standard Time", "currencies": "Swiss franc",
 	}
 	for _, c := range []struct{ script, has string }{
-		{`import * as zlib from "zlib"; export default () => [zlib, typeof DOMParser, process.env.NODE_ENV, typeof MessageChannel === "function" && new MessageChannel()]`, ""},
-		{`export default () => [Buffer.from(process.env.A), new DOMParser()]`, "Buffer DOMParser process"},
+		{`import * as zlib from "zlib"; export default () => [zlib, typeof DOMParser, process.env.NODE_ENV]`, ""},
+		{`export default () => [Buffer.from(process.env.A), new DOMParser()]`, "Buffer process"},
 		{`export { gunzipSync as default } from "node:zlib"`, "Buffer zlib streams"},
 		{`import util from "node:util"; export default () => util.format(1)`, "process"},
 		{`export { parseArgs as default } from "node:util"`, "process parseArgs"},
@@ -222,9 +222,8 @@ func TestTypeScriptSuppliesWhatCodeForNodeAssumes(t *testing.T) {
 		"handler.js": `import assumes from "assumes"; import asks from "asks"; import located from "located";
 			import reader from "reader"; import data from "data"; import { parseArgs } from "node:util";
 			const timer = setInterval(() => {}, 1e5).unref();
-			function refresh() { try { timer.refresh() } catch (error) { return error.name } }
 			const { size } = parseArgs({ options: { size: { type: "string" } } }).values;
-			export default (_, unit) => { unit.send("own", [assumes, asks, located, reader, data, typeof timer, typeof timer.ref, refresh(), size].join(" ")) }`,
+			export default (_, unit) => { unit.send("own", [assumes, asks, located, reader, data, typeof timer, typeof timer.ref, timer.refresh() === timer, size].join(" ")) }`,
 		"node_modules/assumes/index.js":    `module.exports = global.Math === Math && require("constants").hasOwnProperty("O_RDWR")`,
 		"node_modules/asks/index.js":       `module.exports = typeof global === "undefined" ? "browser" : global.process.title`,
 		"node_modules/located/index.js":    `if (import.meta.url == null) { throw new Error("no URL") } export default import.meta.url`,
@@ -237,7 +236,7 @@ func TestTypeScriptSuppliesWhatCodeForNodeAssumes(t *testing.T) {
 		t.Fatal(err)
 	}
 	p := load(t, wasm, guest.Options{Args: []string{"--size", "A4"}})
-	wantSent(t, run(t, p, plain("", "")), "true parley file:///node_modules/located/index.js function minified number undefined NotSupportedError A4")
+	wantSent(t, run(t, p, plain("", "")), "true parley file:///node_modules/located/index.js function minified object function true A4")
 }
 
 func TestTypeScriptRejectsAnUnknownLocale(t *testing.T) {

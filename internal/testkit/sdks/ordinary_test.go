@@ -87,7 +87,7 @@ func ordinaryMock() http.Handler {
 	return mux
 }
 
-// TestTypeScriptOrdinaryClients has one plugin for each kind of project, because each takes seconds to build.
+// TestTypeScriptOrdinaryClients has one plugin for all cases, because it takes seconds to build.
 func TestTypeScriptOrdinaryClients(t *testing.T) {
 	t.Parallel()
 	dir, api := withPackages(t, "testdata/vendors/objects"), httptest.NewServer(ordinaryMock())
@@ -103,34 +103,26 @@ func TestTypeScriptOrdinaryClients(t *testing.T) {
 	}
 	const handler = `import { retries, uses } from "./ordinary.js";
 		export default async (message, unit) => unit.send("own", JSON.stringify(await { ...uses, ...retries }[message.type](message.text())));`
-	for name, project := range map[string]struct{ manifest, unrelated string }{
-		"without the key": {`{"type": "module"}`, ""},
-		"with the key":    {newProject, searchedTexts},
-	} {
-		t.Run(name, func(t *testing.T) {
-			putFile(t, dir, "package.json", []byte(project.manifest))
-			putFile(t, dir, "handler.ts", []byte(handler+project.unrelated))
-			wasm, err := pluginbuild.Compile(t.Context(), dir)
-			if err != nil {
-				t.Fatal(err)
+	putFile(t, dir, "handler.ts", []byte(handler+searchedTexts))
+	wasm, err := pluginbuild.Compile(t.Context(), dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	p := loadBuiltCaller(t, wasm, api.URL, guest.Options{Limits: guest.Limits{Memory: 64 << 20}})
+	for verb, want := range onNode {
+		t.Run(verb, func(t *testing.T) {
+			t.Log(want)
+			if strings.HasSuffix(verb, "Large") {
+				p.CloseIdle(0) // what fits must not depend on the order of the cases
 			}
-			p := loadBuiltCaller(t, wasm, api.URL, guest.Options{Limits: guest.Limits{Memory: 64 << 20}})
-			for verb, want := range onNode {
-				t.Run(verb, func(t *testing.T) {
-					t.Log(want)
-					if strings.HasSuffix(verb, "Large") {
-						p.CloseIdle(0) // what fits must not depend on the order of the cases
-					}
-					wantSent(t, run(t, p, plain(verb, api.URL)), want)
-				})
-			}
-			impatient := loadBuiltCaller(t, wasm, api.URL, guest.Options{Limits: guest.Limits{HTTP: outbound.Limits{Time: 3 * time.Second}}})
-			for verb, want := range map[string]string{
-				"postReset": "ECONNRESET 1", "postUnanswered": "ETIMEDOUT 1", "postRequestTimeout": "TimeoutError 1", "postRejected": "503 3", "putReset": "ECONNRESET 3",
-				"postWithMaxAttempts": "ECONNRESET 3", "postWithStrategy": "ECONNRESET 2",
-			} {
-				t.Run(verb, func(t *testing.T) { wantSent(t, run(t, impatient, plain(verb, api.URL)), `"`+want+`"`) })
-			}
+			wantSent(t, run(t, p, plain(verb, api.URL)), want)
 		})
+	}
+	impatient := loadBuiltCaller(t, wasm, api.URL, guest.Options{Limits: guest.Limits{HTTP: outbound.Limits{Time: 3 * time.Second}}})
+	for verb, want := range map[string]string{
+		"postReset": "ECONNRESET 1", "postUnanswered": "ETIMEDOUT 1", "postRequestTimeout": "TimeoutError 1", "postRejected": "503 3", "putReset": "ECONNRESET 3",
+		"postWithMaxAttempts": "ECONNRESET 3", "postWithStrategy": "ECONNRESET 2",
+	} {
+		t.Run(verb, func(t *testing.T) { wantSent(t, run(t, impatient, plain(verb, api.URL)), `"`+want+`"`) })
 	}
 }

@@ -164,18 +164,15 @@ func TestTypeScriptPinnedClients(t *testing.T) {
 	}
 }
 
-// TestTypeScriptBrowserAPIs: programs that use what only a package's build for browsers has give the results that they gave with 0.7.
+// TestTypeScriptBrowserAPIs: a program that chooses a package's build for browsers can use what only that build has.
 func TestTypeScriptBrowserAPIs(t *testing.T) {
 	dir := withPackages(t, "testdata/vendors/browsers")
-	for name, want := range map[string]string{"jimp": "ff0000ff", "mammoth": "<p>Walking on imported air</p>", "pdfkit": "true", "pdfmake": "%PDF-", "pino": "info"} {
+	for name, want := range map[string]string{"jimp": "ff0000ff", "mammoth": "<p>Walking on imported air</p>", "pdfkit": "true", "pdfmake": "%PDF-"} {
 		t.Run(name, func(t *testing.T) {
+			putFile(t, dir, "package.json", fmt.Appendf(nil, `{"type": "module", "parley": {"builds": {%q: "browser"}}}`, name))
 			putFile(t, dir, "handler.js", fmt.Appendf(nil, `import run from "./cases/%s.js"; export default async (_, unit) => unit.send("own", String(await run()));`, name))
 			p, _ := loadCaller(t, dir, nil, guest.Options{})
-			r := run(t, p, plain("", ""))
-			wantSent(t, r, want)
-			if name == "pino" {
-				wantLogged(t, r, `"card":"[Redacted]"`)
-			}
+			wantSent(t, run(t, p, plain("", "")), want)
 		})
 	}
 }

@@ -3,8 +3,6 @@
 package sdks
 
 import (
-	"bytes"
-	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"regexp"
@@ -31,8 +29,8 @@ func wantTelemetry(t *testing.T, res host.Result, want string) {
 	}
 }
 
-// TestSpans: spans nest and can fail in every language. Go and TypeScript have attributes only through OpenTelemetry, and without it
-// import nothing that a host of 0.6 lacks. Their two inner spans run in parallel.
+// TestSpans: spans nest and can fail in every language. Go and TypeScript have attributes only through OpenTelemetry.
+// Their two inner spans run in parallel.
 func TestSpans(t *testing.T) {
 	each(t, func(t *testing.T, l *language, wasm []byte) {
 		if l.command {
@@ -41,11 +39,6 @@ func TestSpans(t *testing.T) {
 		want := "attempt customer=c-1\n  outer\n    a amount=5 error: declined\n      log: in a\n    b\n"
 		if description, isParallel := map[string]string{"go": "panic: declined", "typescript": "Error: declined"}[l.name]; isParallel {
 			want = "attempt\n  outer\n    a error: " + description + "\n      log: in a\n    b\n"
-			for _, name := range []string{"span_attribute", "span_set", "span_get", "span_event", "span_link", "metric_record"} {
-				if bytes.Contains(wasm, fmt.Appendf(nil, "parley_v1%c%s", len(name), name)) {
-					t.Errorf("it imports %s", name)
-				}
-			}
 		}
 		p := load(t, wasm, guest.Options{})
 		for range 2 {

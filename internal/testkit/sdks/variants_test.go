@@ -34,11 +34,6 @@ func TestTypeScriptChoosesTheBuildForNodeWhereItRuns(t *testing.T) {
 		{"cipher", field, `require("crypto").createCipheriv();`, "", "browser"},
 		{"member", field, `import { userInfo } from "os"; userInfo();`, "", "browser"},
 		{"addon", field, `require("./fast.node");`, "", "browser"},
-		{"exported", field, "", "export const extra = 1;", "browser"},
-		{"mammoth", replaced, "", "", "browser"},
-		{"pdfkit", replaced, "", "", "browser"},
-		{"pdfmake", replaced, "", "", "browser"},
-		{"jimp", replaced, "", "", "browser"},
 		{"client", field, `import "dialer"; import "node:https"; process.versions.node.length;`, "", "node"},
 		{"threaded", field, `export const start = () => new (require("worker_threads").Worker)(__dirname + "/worker.js");`, "", "node"},
 		{"pinned", field, "", "", "browser"},
@@ -52,8 +47,7 @@ func TestTypeScriptChoosesTheBuildForNodeWhereItRuns(t *testing.T) {
 		values = append(values, c.name)
 		want = append(want, c.name+","+c.want)
 	}
-	files["handler.js"] = strings.Join(imports, "") + `import { extra } from "exported";
-		export const forBrowsers = () => [{ arrayBuffer: extra }, pdfkit.registerStdFonts, pdfmake.vfs, globalThis.Jimp];
+	files["handler.js"] = strings.Join(imports, "") + `
 		export default (_, unit) => unit.send("own", Object.entries({` + strings.Join(values, ",") + `}).join(" "));`
 	wasm, err := compileScript(t, files)
 	if err != nil {
@@ -67,23 +61,20 @@ func TestTypeScriptChoosesTheBuildForNodeWhereItRuns(t *testing.T) {
 	}
 }
 
-// TestTypeScriptSharesTheStreamsThatThePluginImports: both programs give this result with 0.7.
-func TestTypeScriptSharesTheStreamsThatThePluginImports(t *testing.T) {
+func TestTypeScriptBrowserBuildsShareNodesStreams(t *testing.T) {
 	t.Parallel()
-	for _, streams := range []string{"node:stream", "stream-browserify"} {
-		wasm, err := compileScript(t, map[string]string{
-			"node_modules/stream-browserify/index.js": `exports.Readable = class {};`,
-			"node_modules/rows/package.json":          `{"browser": {"stream": "stream-browserify", "./index.js": "./browser.js"}}`,
-			"node_modules/rows/index.js":              `require("net");`,
-			"node_modules/rows/browser.js":            `module.exports = (input) => input instanceof require("stream").Readable;`,
-			"handler.js": `import accepts from "rows"; import { Readable } from "` + streams + `";
-				export default (_, unit) => unit.send("own", String(accepts(new Readable())));`,
-		})
-		if err != nil {
-			t.Fatal(err)
-		}
-		wantSent(t, run(t, load(t, wasm, guest.Options{}), plain("", "")), "true")
+	wasm, err := compileScript(t, map[string]string{
+		"node_modules/stream-browserify/index.js": `exports.Readable = class {};`,
+		"node_modules/rows/package.json":          `{"browser": {"stream": "stream-browserify", "./index.js": "./browser.js"}}`,
+		"node_modules/rows/index.js":              `require("net");`,
+		"node_modules/rows/browser.js":            `module.exports = (input) => input instanceof require("stream").Readable;`,
+		"handler.js": `import accepts from "rows"; import { Readable } from "node:stream";
+			export default (_, unit) => unit.send("own", String(accepts(new Readable())));`,
+	})
+	if err != nil {
+		t.Fatal(err)
 	}
+	wantSent(t, run(t, load(t, wasm, guest.Options{}), plain("", "")), "true")
 }
 
 func TestTypeScriptFailsOnlyTheFeatureThatLacksSomething(t *testing.T) {

@@ -75,7 +75,7 @@ export function variantFor({ path, importer }) {
 
 /**
  * readable-stream flushes a new stream's buffer one tick after it begins to take writes directly, so a write in between would overtake the others.
- * Opening does not wait for promise jobs as a tick would, because programs of 0.7 may read a file without waiting for its stream to finish.
+ * Opening does not wait for promise jobs as a tick would, because a program may read a file without waiting for its stream to finish.
  * @param {string} source
  */
 const withTimelyWrites = (source) =>

@@ -4,11 +4,8 @@ import { locate, ROOT } from "./modules.mjs";
 
 const NAMESPACE = "parley-opentelemetry";
 
-/** The imports that hosts of 0.6 and older lack. Only web/opentelemetry calls them. */
-export const TELEMETRY_FUNCTIONS = ["span_attribute", "span_set", "span_get", "span_event", "span_link", "metric_record"];
-
 /** @param {string} bundle */
-export const usesOpenTelemetry = (bundle) => bundle.includes("parley/web/opentelemetry/connect.ts");
+const usesOpenTelemetry = (bundle) => bundle.includes("parley/web/opentelemetry/connect.ts");
 
 /**
  * A mere property named span does not count, because packages and node:http have those.

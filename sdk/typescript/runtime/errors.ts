@@ -2,9 +2,7 @@
 import { milliseconds } from "../../../clients/node/src/shared/arguments";
 
 export const ERR_INDEX = -2;
-export const ERR_FIELD = -3;
 export const ERR_NOT_FOUND = -4;
-export const ERR_INVALID = -5;
 export const ERR_NOT_AVAILABLE = -6;
 export const ERR_CONVERSATION_STATE = -9;
 export const ERR_TOO_LARGE = -14;

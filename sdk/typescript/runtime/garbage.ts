@@ -8,7 +8,7 @@ const PAGE_BYTES = 65536;
 /** The size of the heap after the last collection between attempts. */
 let liveBytes = 0;
 
-/** Spares the first attempt a collection of the whole heap, unless what the start has left could matter. An older host does not tell its limit. */
+/** Spares the first attempt a collection of the whole heap, unless what the start has left could matter. */
 export function assumeHeapIsLive(): void {
   const used = host.memoryPages() * PAGE_BYTES;
   if (used < Number(host.config(":memory")) / 4) liveBytes = used;

@@ -1,4 +1,4 @@
-// Opens and ends spans, and tells the host which one a call or a log line belongs to. It uses only functions that every host has.
+// Opens and ends spans, and tells the host which one a call or a log line belongs to.
 import { currentAttempt } from "./attempt";
 import { currentScope, type SpanHandle, within } from "./context";
 import { host } from "./host";

@@ -4,7 +4,7 @@ import { hostFor } from "./attempt";
 import { parseBytes } from "./bytea";
 import { BYTES_MARKER, decode, ListReader, NULL_LENGTH, viewOf } from "./bytes";
 import { bound } from "./context";
-import { checked, ERR_INVALID, ERR_NO_ANSWER, ERR_SQL, required, SqlError } from "./errors";
+import { checked, ERR_NO_ANSWER, ERR_SQL, required, SqlError } from "./errors";
 import { stringify } from "./json";
 import { setTimeout } from "./loop";
 import { activate, activeSpan } from "./spans";
@@ -89,7 +89,7 @@ export function runStatement<Row>(attempt: number, text: string, values: readonl
       running = { attempt, rows };
       return rows;
     }
-    if (count !== ERR_INVALID) return readRows(attempt, count, options); // hosts up to release 0.7 do not support a wait
+    return readRows(attempt, count, options);
   }
   return readRows(attempt, host.sql_run(text, host.packList(params)), options);
 }

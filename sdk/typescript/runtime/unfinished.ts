@@ -53,13 +53,11 @@ export function noteDeadPromise(): void {
 /** It need not be the failed attempt's own: a limiter or a batcher sets one timer for the tasks of all attempts. */
 const hasTimerThatMayResume = (): boolean => leftovers.some((timer) => !timer.isUnheard?.());
 
-/** Has the host replace the instance if what is left would harm later attempts. It must precede the attempt's own call of fail. */
+/** Has the host replace the instance if what is left would harm later attempts. */
 export function discardIfUnfit(hasFailed: boolean): void {
   const isUnfit = hasDeadPromise || (leftovers.length > 0 && ((hasFailed && hasTimerThatMayResume()) || leftoversCostTooMuch()));
   if (!isUnfit) return;
   host.fail(DISCARD_INSTANCE);
-  // An older host takes that for the error's text, and keeps the instance.
-  host.fail("");
   hasDeadPromise = false;
   dropLeftovers();
 }

@@ -23,7 +23,6 @@ export class Upload {
     private flush?: Flush,
   ) {}
 
-  /** A host of 0.7 or older cannot ask the server, and waits for the body. */
   private async sendNow(call: number, isOpen: () => boolean, { onContinue }: Flush): Promise<void> {
     const headers = host.packList([":call", `${call}`, ":flush", onContinue ? "1" : "0"]);
     while (isOpen() && host.http_start("", "", headers, undefined) === 0) await nextWait();
@@ -48,11 +47,6 @@ export class Upload {
       }
     }
     return 0;
-  }
-
-  async readAll(): Promise<Bytes> {
-    this.flush?.onContinue?.();
-    return concat([...this.head, await this.rest.readAll()]);
   }
 
   cancel(reason: unknown): void {

@@ -12,7 +12,6 @@ const DO_CAUSE = 21;
 const DO_INVALID_VALUE = 22;
 const TEXT_INPUT = 1;
 
-/** An older host rejects these commands, and the workflow goes on without them. */
 const tellHost = (kind: number, data?: string) => host.workflow_do(kind, undefined, undefined, data, 0);
 
 /** Asks for typed outcomes for the function that starts, and returns its input in the same form. */

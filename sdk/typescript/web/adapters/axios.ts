@@ -33,11 +33,8 @@ function acceptDomExceptions(AxiosError: Untyped): void {
   };
 }
 
-/**
- * `usesFetch` is set if the plugin chose the build for browsers, and `wantsArrayBuffer` if its code cannot do with the Buffer that Node gives
- * for the response type arraybuffer.
- */
-export function adapt(axios: Untyped, { usesFetch, wantsArrayBuffer }: Record<string, boolean>): void {
+/** `usesFetch` is set if the plugin chose the build for browsers, in which the response type arraybuffer is no Buffer. */
+export function adapt(axios: Untyped, { usesFetch }: Record<string, boolean>): void {
   const { defaults, Axios, AxiosError } = axios;
   if (Axios) aroundInterceptors(Axios);
   if (AxiosError) acceptDomExceptions(AxiosError);
@@ -68,8 +65,7 @@ export function adapt(axios: Untyped, { usesFetch, wantsArrayBuffer }: Record<st
       if (responseType !== "stream" && responseType !== "arraybuffer") return response;
       const body = response?.data;
       if (isWebStream(body)) response.data = toNodeStream(body);
-      else if (body instanceof ArrayBuffer && !wantsArrayBuffer) response.data = toBuffer(new Uint8Array(body));
-      else if (body instanceof Uint8Array && wantsArrayBuffer) response.data = new Uint8Array(body).buffer;
+      else if (body instanceof ArrayBuffer && !usesFetch) response.data = toBuffer(new Uint8Array(body));
       if (isWithoutBody(config.method, response?.status)) markAsEmpty(response?.data);
       if (response) closeCallWithDownload(response);
       adaptDownload(response?.data);

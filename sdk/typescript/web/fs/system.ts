@@ -34,7 +34,6 @@ export function pathCall(syscall: string, name: WasiFunction, ...args: (Argument
   });
   const errno = wasi(name, ROOT, ...encoded);
   if (errno === 0) return;
-  if (codeOf(errno) === "EBADF") throw unsupported("On this host, using files", "upgrade Parley");
   throw systemError(codeOf(errno), syscall, ...paths);
 }
 

@@ -21,8 +21,7 @@ export const loadavg = () => [0, 0, 0];
 
 const PAGE_BYTES = 65536;
 
-/** A host of 0.7 or older returns an error code, and 0 is what Node gives if it cannot find out. */
-export const totalmem = () => Math.max(Number(bridge.host.config(":memory")), 0);
+export const totalmem = () => Number(bridge.host.config(":memory"));
 export const freemem = () => Math.max(totalmem() - PAGE_BYTES * bridge.host.memoryPages(), 0);
 
 export default withAbsent("os", {

@@ -12,9 +12,9 @@ import (
 	"parley/host/pluginbuild"
 )
 
-const newProject = `{"type": "module", "parley": {"compatibility": "0.9"}}`
+const moduleProject = `{"type": "module"}`
 
-// searchedTexts is code that never runs, with each text that the build searches for.
+// searchedTexts is code that never runs, with texts that a build might take for a sign of what the plugin needs.
 const searchedTexts = `
 globalThis.unrelated = (x, zlib, timer) => [
 	{ transport: "truck", browser: "firefox", arrayBuffer: 1, redact: 1, currency: "unit", timeZone: 1, timeStyle: 1 },
@@ -24,21 +24,19 @@ globalThis.unrelated = (x, zlib, timer) => [
 	setTimeout(x).unref(), timer.ref(), timer.refresh(), timer.hasRef(),
 ];`
 
-// packagesWithTwoBuilds are stand-ins for those that a search can choose a build of. Each exports the name of its build.
+// packagesWithTwoBuilds stand in for packages whose builds have different APIs. Each exports the name of its build.
 func packagesWithTwoBuilds() map[string]string {
 	files := map[string]string{
 		"node_modules/stream-browserify/index.js": `exports.Readable = class {};`,
 		"node_modules/rows/package.json":          `{"browser": {"stream": "stream-browserify", "./index.js": "./browser.js"}}`,
 		"node_modules/rows/index.js":              `require("net");`,
 		"node_modules/rows/browser.js":            `module.exports = require("stream").Readable;`,
-		"node_modules/pino/lib/transport.js":      `module.exports = () => "thread";`,
 	}
 	for _, name := range []string{"jimp", "mammoth", "pdfkit", "pdfmake", "pino"} {
 		files["node_modules/"+name+"/package.json"] = `{"main": "node.js", "browser": "browser.js"}`
 		files["node_modules/"+name+"/node.js"] = `export default "node";`
 		files["node_modules/"+name+"/browser.js"] = `export default "browser"; export const extra = 1;`
 	}
-	files["node_modules/pino/node.js"] += `export { default as transport } from "./lib/transport.js";`
 	return files
 }
 
@@ -60,7 +58,7 @@ func resultAndWarning(t *testing.T, folder string, files ...map[string]string) (
 	return string(s.Effects[0].Message.Body), report.Warning
 }
 
-func TestTypeScriptTextDecidesNoResultInANewProject(t *testing.T) {
+func TestTypeScriptTextDecidesNoResult(t *testing.T) {
 	t.Parallel()
 	const imports = `import crypto from "node:crypto"; import fs from "node:fs"; import zlib from "node:zlib";`
 	const functions = `
@@ -85,7 +83,7 @@ func TestTypeScriptTextDecidesNoResultInANewProject(t *testing.T) {
 		"unrelated text": {"worker/handler.js": handler + functions + searchedTexts},
 		"moved":          {"worker/handler.js": `import { major, packedHash, stop } from "./parley-tools.js";` + handler, "worker/parley-tools.js": functions},
 	} {
-		if got, warning := resultAndWarning(t, "worker", files, map[string]string{"package.json": newProject}); got != want {
+		if got, warning := resultAndWarning(t, "worker", files, map[string]string{"package.json": moduleProject}); got != want {
 			t.Errorf("%s: got %q, want %q; %s", name, got, want, warning)
 		}
 	}
@@ -112,7 +110,7 @@ func TestTypeScriptAsyncFunctionsStayAsync(t *testing.T) {
 			renamed.constructor.name, renamed[Symbol.toStringTag], String(Store.rows()), declared instanceof class extends AsyncFunction {},
 		]);`
 	const handler = `import { described } from "./describe.js"; import { workflow } from "parley"; export default (_, unit) => unit.send("own", described);`
-	project := map[string]string{"package.json": newProject, "describe.js": describe}
+	project := map[string]string{"package.json": moduleProject, "describe.js": describe}
 	want := string(runNode(t, writeScript(t, project), "-e", `import("./describe.js").then(({ described }) => process.stdout.write(described))`))
 	for _, unrelated := range []string{"", `globalThis.a = (x) => x.span();`, `globalThis.a = () => workflow(() => Promise.race([]));`} {
 		if got, warning := resultAndWarning(t, "", project, map[string]string{"handler.js": handler + unrelated}); got != want {
@@ -126,25 +124,22 @@ func TestTypeScriptBuildSaysWhatChoseABuild(t *testing.T) {
 	sending := func(imports, values string) string {
 		return imports + `export default (_, unit) => unit.send("own", [` + values + `].join(" "));`
 	}
-	usesPino := sending(`import * as pino from "pino"; import "./other.js";`, `pino.default, typeof pino.transport?.()`)
 	usesExtra := sending(`import pdfkit, { extra } from "pdfkit";`, "pdfkit, extra")
+	const choosesBrowser = `{"parley": {"builds": {"pdfkit": "browser"}}}`
 	for _, c := range []struct {
 		files    map[string]string
 		want     string
 		warnings []string
 	}{
-		{map[string]string{"handler.js": sending(`import pdfmake from "pdfmake"; import rows from "rows";`+"\n\n", "pdfmake, pdfmake.vfs, typeof rows")}, "browser  function", []string{
-			`handler.js:3 has "vfs", so pdfmake gets its browser build`, `"compatibility": "0.9"`, `"builds": {"pdfmake": "browser"}`,
-			`rows gets its browser build, because node_modules/rows/index.js imports net`,
+		{map[string]string{"worker/handler.js": sending(`import rows from "rows";`, "typeof rows")}, "function", []string{
+			`rows gets its browser build, because ../node_modules/rows/index.js imports net`,
 		}},
-		{map[string]string{"handler.js": usesPino, "other.js": `globalThis.order = { transport: "truck" };`}, "node object", []string{`other.js:1 has "transport:", so pino ignores`}},
-		{map[string]string{"handler.js": usesPino, "other.js": `import log from "./log.json"; globalThis.order = { browser: "firefox", log };`, "log.json": `{"redact": ["card"]}`}, "node string", nil},
-		{map[string]string{"handler.js": usesExtra}, "browser 1", []string{`pdfkit gets its browser build, because handler.js:1 imports "extra"`}},
-		{map[string]string{"handler.js": usesExtra, "package.json": newProject}, "", []string{`handler.js:1 imports "extra", which only the browser build of pdfkit has: add "builds"`}},
-		{map[string]string{"handler.js": usesExtra, "package.json": `{"parley": {"compatibility": "0.9", "builds": {"pdfkit": "browser"}}}`}, "browser 1", nil},
-		{map[string]string{"handler.js": usesExtra, "package.json": `{"parley": {"compatibility": "7.0"}}`}, "", []string{`knows only "0.9"`}},
+		{map[string]string{"worker/handler.js": usesExtra}, "", []string{`handler.js:1 imports "extra", which only the browser build of pdfkit has: add "builds"`}},
+		{map[string]string{"worker/handler.js": usesExtra, "package.json": choosesBrowser}, "browser 1", nil},
+		{map[string]string{"worker/handler.js": usesExtra, "worker/package.json": choosesBrowser, "package.json": moduleProject}, "browser 1", nil},
+		{map[string]string{"worker/handler.js": usesExtra, "package.json": `{"parley": {"compatibility": "0.9", "builds": {"pdfkit": "browser"}}}`}, "browser 1", nil},
 	} {
-		got, warning := resultAndWarning(t, "", c.files)
+		got, warning := resultAndWarning(t, "worker", c.files)
 		if got != c.want || (warning == "") != (c.warnings == nil) {
 			t.Errorf("%v: got %q, want %q; %s", c.files, got, c.want, warning)
 		}
@@ -184,9 +179,9 @@ func TestTypeScriptAdvisesAnotherTransport(t *testing.T) {
 	}
 }
 
-func TestTypeScriptTimersAreObjectsInANewProject(t *testing.T) {
+func TestTypeScriptTimersAreObjects(t *testing.T) {
 	t.Parallel()
-	wasm, err := compileScript(t, map[string]string{"package.json": newProject, "handler.js": `
+	wasm, err := compileScript(t, map[string]string{"package.json": moduleProject, "handler.js": `
 		import { setTimeout as sleep } from "node:timers/promises";
 		export default async (_, unit) => {
 			const seen = [];

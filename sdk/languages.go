@@ -11,5 +11,5 @@ var OtherLanguages embed.FS
 
 // TypeScriptToolchain holds the runtime and the build scripts of TypeScript and JavaScript plugins, with the lock file of their npm packages.
 //
-//go:embed typescript/package.json typescript/package-lock.json typescript/build typescript/frozen typescript/runtime typescript/web
+//go:embed typescript/package.json typescript/package-lock.json typescript/build typescript/runtime typescript/web
 var TypeScriptToolchain embed.FS

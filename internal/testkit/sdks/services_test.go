@@ -104,7 +104,7 @@ func TestTypeScriptServices(t *testing.T) {
 	}
 	t.Run("web bodies", func(t *testing.T) {
 		putFile(t, dir, "handler.js", []byte(`export { default } from "./web.js";`))
-		wantSent(t, run(t, loadCallerOf(t, dir, api.URL, guest.Options{}), plain("", api.URL)), "form,stream,first,logged")
+		wantSent(t, run(t, loadCallerOf(t, dir, api.URL, guest.Options{}), plain("", api.URL)), "form,stream,first")
 	})
 	t.Run("alias and a package's File", func(t *testing.T) {
 		putFile(t, dir, "handler.js", []byte(`import olderFetch from "older-fetch"; import { File } from "node-fetch";
@@ -122,7 +122,7 @@ func TestTypeScriptServices(t *testing.T) {
 	})
 }
 
-// TestTypeScriptWebBodies: programs that were written for the clients' builds for browsers work with their builds for Node.
+// TestTypeScriptWebBodies: the clients' builds for Node take Blobs, forms and web streams.
 func TestTypeScriptWebBodies(t *testing.T) {
 	dir := withPackages(t, "testdata/vendors/objects")
 	putFile(t, dir, "handler.ts", []byte(`export { default } from "./web.js";`))
@@ -141,14 +141,14 @@ func TestTypeScriptWebBodies(t *testing.T) {
 		}
 	})
 	for verb, want := range map[string]string{
-		"s3": "blob 4,stream 6,Grüße,Grüße,Grüße", "customFetch": "custom", "kinesis": "shard", "moreThanMemory": "80,80", "axios": "258,stream,blob", "forms": "a,b,b,c,d",
+		"s3": "blob 4,stream 6,Grüße,Grüße,Grüße", "kinesis": "shard", "moreThanMemory": "80,80", "axios": "258,stream,blob", "forms": "a,b,b,c,d",
 		"compressed": "first,gzip 1f8b,true,true", "repeatedForms": "a,a,b,caught", "uploadTimeouts": "ECONNABORTED,200",
 	} {
 		t.Run(verb, func(t *testing.T) { wantSent(t, run(t, p, plain(verb, api)), want) })
 	}
 }
 
-// TestTypeScriptPinnedClients: a program that chooses the clients' builds for browsers gives the results that it gave with 0.7.
+// TestTypeScriptPinnedClients: a program that chooses the clients' builds for browsers gets the errors of fetch, and can still use Node's streams.
 func TestTypeScriptPinnedClients(t *testing.T) {
 	dir := withPackages(t, "testdata/vendors/objects")
 	putFile(t, dir, "handler.ts", []byte(`export { default } from "./pinned.js";`))

@@ -2,7 +2,6 @@
 import { checkRunning, currentAttempt } from "./attempt";
 import { Blobs } from "./blobs";
 import { type Content, type Extracted, extractBody, isPending, opened, takeContent } from "./body";
-import { cacheHeaders } from "./cache";
 import { Chunks } from "./chunks";
 import { exchange, failure, type Outgoing, type Received } from "./exchange";
 import { fieldName, fieldValue, joinValues, pairsOf } from "./fields";
@@ -20,6 +19,12 @@ import { hasNoBody } from "./status";
 import { TIMEOUT } from "./timeout";
 import { unsupported } from "./unsupported";
 import { startReading, Upload } from "./upload";
+
+/** The Fetch standard's request headers for a cache mode. There is no cache here, so they are its only effect. */
+function cacheHeaders(mode: RequestCache | undefined): [name: string, value: string][] {
+  if (mode === "no-store" || mode === "reload") return [["cache-control", "no-cache"], ["pragma", "no-cache"]];
+  return mode === "no-cache" ? [["cache-control", "max-age=0"]] : [];
+}
 
 const BODY_HEADERS = ["content-type", "content-length", "content-encoding", "content-language", "content-location"];
 

@@ -1,5 +1,4 @@
 // Validates header fields as the Fetch standard does. Both fetch and the Headers class use it.
-import { standsFor } from "./standins";
 
 const NOT_IN_TOKEN = /[^\w!#$%&'*+.^`|~-]/;
 const PLAIN_VALUE = /^[!-~](?:[ -~]*[!-~])?$/;
@@ -28,8 +27,6 @@ export const joinValues = (name: string, first: string, second: string) => `${fi
 export function pairsOf(init: unknown): unknown[][] {
   if (typeof init !== "object" || init === null) throw new TypeError("headers must be an object or a list of pairs");
   if (!(Symbol.iterator in init)) return Object.entries(init);
-  // The iterator of node-fetch's class would join the cookies.
-  if (standsFor(init, "Headers")) return Object.entries<string[]>(Object(init).raw()).flatMap(([name, values]) => values.map((value) => [name, value]));
   return Array.from(init as Iterable<Iterable<unknown>>, (item) => {
     const pair = typeof item === "object" ? [...item] : [];
     if (pair.length !== 2) throw new TypeError("each header in a list must be a pair of a name and a value");

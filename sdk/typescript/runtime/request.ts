@@ -1,9 +1,7 @@
 // Request of the Fetch standard.
 import { Body, cloneContent, type Extracted, extractBody, headersWith, takeContent } from "./body";
-import { WEB_OPTIONS } from "./defaults";
 import { OBSERVER } from "./observer";
 import { checkOptions, methodOf } from "./options";
-import { acceptStandIns, standsFor } from "./standins";
 import { TIMEOUT } from "./timeout";
 
 const OPTIONS = ["method", "headers", "redirect", "signal", "cache", "credentials", "mode", "keepalive", "referrer", "referrerPolicy"] as const;
@@ -16,8 +14,7 @@ export class Request extends Body {
     const init = given ?? {};
     checkOptions(init);
     const base = input instanceof Request ? input : undefined;
-    const takesContent = base && init.body == null && !standsFor(base, "Request");
-    const { content, type }: Extracted = takesContent ? { content: takeContent(base) } : extractBody(init.body ?? base?.body);
+    const { content, type }: Extracted = base && init.body == null ? { content: takeContent(base) } : extractBody(init.body);
     super(content);
     this.#url = base?.url ?? new URL(String(input)).href;
     this.#options = {
@@ -25,9 +22,9 @@ export class Request extends Body {
       headers: headersWith(init.headers ?? base?.headers, type),
       redirect: init.redirect ?? base?.redirect ?? "follow",
       signal: (init.signal === undefined ? base?.signal : init.signal) ?? new AbortController().signal,
-      cache: init.cache ?? base?.cache ?? WEB_OPTIONS.cache,
-      credentials: init.credentials ?? base?.credentials ?? WEB_OPTIONS.credentials,
-      mode: init.mode ?? base?.mode ?? WEB_OPTIONS.mode,
+      cache: init.cache ?? base?.cache ?? "default",
+      credentials: init.credentials ?? base?.credentials ?? "same-origin",
+      mode: init.mode ?? base?.mode ?? "cors",
       keepalive: Boolean(init.keepalive ?? base?.keepalive),
       referrer: init.referrer ?? base?.referrer ?? "about:client",
       referrerPolicy: init.referrerPolicy ?? base?.referrerPolicy ?? "",
@@ -70,5 +67,3 @@ export class Request extends Body {
     return new Request(this.#url, { ...this.#options, body: cloneContent(this) });
   }
 }
-
-acceptStandIns(Request, "Request");

@@ -3,9 +3,7 @@ import { Body, type Content, type Extracted, extractBody, headersWith, shareCont
 import { toJson, unpackPairs } from "./bytes";
 import type { Bytes } from "./host";
 import { toLatin1 } from "./latin1";
-import { LENGTH } from "./pieces";
 import { isRedirect } from "./redirects";
-import { acceptStandIns, standsFor } from "./standins";
 import { hasNoBody, reasonPhrase } from "./status";
 
 /** Everything of a response but its body. */
@@ -28,13 +26,9 @@ export class Prepared {
   ) {}
 }
 
-/** Node's clients give a stream where fetch gives null. */
-const isEmptyDownload = (body: unknown) => standsFor(body, "ReadableStream") && Object(body)[LENGTH] === 0;
-
 function prepare(body: unknown, init: ResponseInit | undefined): Prepared {
   const status = Math.trunc(Number(init?.status ?? 200));
-  const standsForNull = hasNoBody(status) && isEmptyDownload(body);
-  const { content, type }: Extracted = extractBody(standsForNull ? null : body);
+  const { content, type }: Extracted = extractBody(body);
   const statusText = `${init?.statusText ?? ""}`;
   if (!(status >= 200 && status <= 599)) throw new RangeError(`the status ${status} is not from 200 to 599`);
   if (/[^\t -~\x80-\xff]/.test(statusText)) throw new TypeError("statusText has a control character, or one outside Latin-1");
@@ -104,5 +98,3 @@ export class Response extends Body {
     return new Response(new Prepared({ ...this.#head, headers: isShared ? headers : new Headers(headers) }, shareContent(this)));
   }
 }
-
-acceptStandIns(Response, "Response");

@@ -1,7 +1,6 @@
 // Blob, File and FormData. The polyfills on npm reorder the entries of a form and drop options.
 import { concat } from "../runtime/concat";
 import { CHUNK_BYTES, CHUNKS, LENGTH, PIECES, type Piece } from "../runtime/pieces";
-import { acceptStandIns } from "../runtime/standins";
 import { asIO, bridge } from "./bridge";
 
 function piecesOf(part: unknown, endings: EndingType): Piece[] {
@@ -216,5 +215,3 @@ export class FormData {
     return "FormData";
   }
 }
-
-acceptStandIns(FormData, "FormData");

@@ -1,6 +1,5 @@
 // Headers of the Fetch standard. The polyfills on npm drop or accept invalid fields instead of throwing.
 import { fieldName, fieldValue, joinValues, pairsOf } from "../runtime/fields";
-import { acceptStandIns } from "../runtime/standins";
 
 export class Headers {
   readonly #fields = new Map<string, string[]>();
@@ -78,5 +77,3 @@ export class Headers {
     return "Headers";
   }
 }
-
-acceptStandIns(Headers, "Headers");

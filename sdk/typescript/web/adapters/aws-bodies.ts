@@ -1,5 +1,5 @@
-// Lets the AWS SDK take and return the web's bodies, and makes a body that fails reject its call. On Node that call hangs, or the process crashes.
-import { skipByteOrderMark, trimHeaders } from "../../frozen/aws-values";
+// Lets the AWS SDK take the web's bodies, and makes a body that fails reject its call. On Node that call hangs, or the process crashes.
+import { withoutByteOrderMark } from "../../runtime/bom";
 import { LENGTH, MAX_WHOLE } from "../../runtime/pieces";
 import { isRedirect } from "../../runtime/redirects";
 import { PassThrough, promises, Readable } from "../node/stream";
@@ -31,11 +31,10 @@ function adaptTransforms(body: NodeStream): void {
     markAsCollected(download);
     return transformToByteArray.call(body);
   };
-  body.transformToString = (encoding?: string) => {
+  body.transformToString = async (encoding?: string) => {
     markAsCollected(download);
-    return transformToString.call(body, encoding);
+    return withoutByteOrderMark(await transformToString.call(body, encoding)); // it would become part of a CSV file's first column
   };
-  skipByteOrderMark(body);
 }
 
 export const convertBodies = (next: Handler): Handler => async (args) => {
@@ -89,7 +88,6 @@ function neverFlush(call: NodeStream): void {
 /** Runs for each try. The body may be an encoding of the stream in the input. */
 export const sendBody = (next: Handler): Handler => (args) => {
   const { input, request } = args;
-  trimHeaders(request.headers);
   const body: NodeStream = isBlob(request.body) ? toNodeStream(request.body) : request.body;
   if (!(body instanceof Readable)) return next(args);
   for (const source of streamsIn(input)) {

@@ -2,19 +2,17 @@
 import { unsupported } from "../../runtime/unsupported";
 import { bridge } from "../bridge";
 import { aroundRetries, convertBodies, type Encoding, type Handler, type Members, paceEncoder, receiveBody, sendBody, withReasonOf } from "./aws-bodies";
-import { followRedirects } from "../../frozen/aws-redirects";
-import { honorOptionsOfFetch, isDelegating, throwOnRequestTimeout } from "../../frozen/aws-transports";
+import { followRedirects } from "./aws-redirects";
 import { type ClientClass, hideUnanswered, revealUnanswered, watchRetrySettings } from "./aws-retries";
 import { isBlob, isWebStream, toNodeStream } from "./streams";
 
-export interface Transport {
+interface Transport {
   metadata?: { handlerProtocol?: string };
   configProvider?: Promise<Members>;
   config?: Members;
-  handle?(request: unknown, options: unknown): Promise<unknown>;
 }
 
-export interface TransportClass {
+interface TransportClass {
   new (options: unknown): Transport;
   create?(instanceOrOptions?: Members | (() => Promise<Members>)): Transport;
 }
@@ -44,11 +42,16 @@ const usesFetch = (transport: object | null): boolean => transport !== null && (
 
 const aroundTransport = ({ requestHandler: transport = {} }: Client["config"], next: Handler): Handler => async (args) => {
   await transport.configProvider;
-  if (usesFetch(transport) || isDelegating(transport)) return sendBody(receiveBody(aroundFetch(next)))(args);
+  if (usesFetch(transport)) return sendBody(receiveBody(aroundFetch(next)))(args);
   const send = sendBody(receiveBody(next));
   const isForNode = transport.configProvider !== undefined;
   return isForNode ? followRedirects(send)(args) : send(args);
 };
+
+/** The SDK would only log a warning, and go on waiting. */
+function throwOnRequestTimeout(transport: Transport): void {
+  if (!transport.config) transport.configProvider &&= transport.configProvider.then((given) => ({ ...given, throwOnRequestTimeout: given?.throwOnRequestTimeout ?? true }));
+}
 
 function prepare(client: Client): void {
   const { config, middlewareStack } = client;
@@ -67,13 +70,8 @@ bridge.helper("environment").env.AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLE
 const adapted = new WeakSet<object>();
 
 /** `Client` is the package's own class, such as S3Client, and `__Client` its base. */
-export function adapt(
-  { __Client, Client }: { __Client?: ClientClass & { prototype: Client }; Client?: ClientClass },
-  { NodeHttpHandler, NodeHttp2Handler }: Record<string, TransportClass>,
-  FetchHttpHandler: TransportClass,
-): void {
+export function adapt({ __Client, Client }: { __Client?: ClientClass & { prototype: Client }; Client?: ClientClass }, NodeHttpHandler: TransportClass): void {
   if (Client && __Client) watchRetrySettings(Client, __Client);
-  for (const NodeHandler of [NodeHttpHandler, NodeHttp2Handler]) honorOptionsOfFetch(NodeHandler, FetchHttpHandler);
   if (!__Client || adapted.has(__Client)) return;
   adapted.add(__Client);
   const { send } = __Client.prototype;

@@ -1,5 +1,4 @@
-// Makes the http adapter of axios accept what its fetch adapter does.
-import { bodyOf, withTolerance } from "../../frozen/axios-values";
+// Prepares a call for the http adapter of axios, and frees what that leaves behind.
 import { acceptsGzip, type Reader, withReader } from "../http/reader";
 import { isUpload, pipeInConstantMemory, type Send, upload } from "./axios-upload";
 import { checkUnread, ignore } from "./streams";
@@ -23,15 +22,14 @@ function withAgents(config: Untyped): Untyped {
 
 export function viaHttp(sendAsGiven: Send, config: Untyped): Promise<Untyped> {
   const send: Send = (prepared) => sendAsGiven(withAgents(prepared));
-  const { headers } = config;
-  checkUnread(config.data, "data");
+  const { data, headers } = config;
+  checkUnread(data, "data");
   if (Number(config.httpVersion) === 2) config.httpVersion = 1; // the host chooses the protocol
-  const tolerant = withTolerance(config);
-  if (isUpload(config.data)) return upload(send, tolerant);
-  const data = bodyOf(config.data);
+  if (config.responseEncoding === "utf-8") config.responseEncoding = "utf8"; // only this name skips a byte order mark
+  if (isUpload(data)) return upload(send, config);
   if (typeof data?.pipe === "function") pipeInConstantMemory(data.on("error", ignore)); // axios listens only for the first error
   else headers.delete("Content-Length"); // it may be that of an earlier call, or of a compressed response
-  return send(data === config.data ? tolerant : { ...tolerant, data });
+  return send(config);
 }
 
 /** The listeners that joined a body keep its bytes, which would stay in memory while axios parses the text. */

@@ -1,14 +1,16 @@
-// Lets axios take and return the web's bodies, which only its fetch adapter knows.
-import { adaptRequest } from "../../frozen/axios-values";
+// Lets axios take the web's bodies, which only its fetch adapter knows.
 import { toBuffer } from "../node/bytes";
 import { needsFetch, viaFetch, viaFetchAsOnNode } from "./axios-fetch";
 import { closeCallWithDownload, releaseBytes, viaHttp } from "./axios-http";
-import { adaptDownload, holdUntilRead, isBlob, isWebStream, isWithoutBody, markAsEmpty, toNodeStream } from "./streams";
+import { adaptDownload, holdUntilRead, isBlob, isWebStream, toNodeStream } from "./streams";
 
 // biome-ignore lint/suspicious/noExplicitAny: the toolchain does not have the package, or its types
 type Untyped = any;
 
 const hasBlob = (value: unknown): boolean => isBlob(value) || ((Array.isArray(value) || Object(value).constructor === Object) && Object.values(value ?? {}).some(hasBlob));
+
+/** A request of node:http has cycles, so its response or error could not be logged or stored. */
+const withoutCycles = () => ({});
 
 function aroundInterceptors({ prototype }: Untyped): void {
   const name = prototype._request ? "_request" : "request"; // only the first sees calls such as axios(config)
@@ -56,7 +58,7 @@ export function adapt(axios: Untyped, { usesFetch }: Record<string, boolean>): v
       return (via === viaHttp ? httpAdapter : axios.getAdapter("fetch", config))(sent);
     }, config);
     const restore = (outcome: Untyped) => {
-      adaptRequest(outcome?.request);
+      if (outcome?.request?.setHeader) outcome.request.toJSON = withoutCycles;
       if (sent && outcome?.config === sent) outcome.config = config; // a retry uses it again
     };
     const convert = (response: Untyped) => {
@@ -66,7 +68,6 @@ export function adapt(axios: Untyped, { usesFetch }: Record<string, boolean>): v
       const body = response?.data;
       if (isWebStream(body)) response.data = toNodeStream(body);
       else if (body instanceof ArrayBuffer && !usesFetch) response.data = toBuffer(new Uint8Array(body));
-      if (isWithoutBody(config.method, response?.status)) markAsEmpty(response?.data);
       if (response) closeCallWithDownload(response);
       adaptDownload(response?.data);
       return response;

@@ -1,13 +1,26 @@
 // Lets a form of the package form-data take a Blob, be sent again, and be the body of the global fetch.
 import { concat } from "../../runtime/concat";
 import { LENGTH, PIECES, type Piece } from "../../runtime/pieces";
+import { bytesOf } from "../compute";
+import { toBuffer } from "../node/bytes";
 import { PassThrough, Readable } from "../node/stream";
-import { addEntryMethods, type Part } from "../../frozen/form-data-entries";
-import { contentOf } from "../../frozen/form-data-values";
 import { abandon, checkUnread, isBlob, isWebStream, type NodeStream, onFailure, toNodeStream } from "./streams";
 
 // biome-ignore lint/suspicious/noExplicitAny: the toolchain does not have the package, or its types
 type Untyped = any;
+
+/** The arguments of append. */
+type Part = [name: string, value: unknown, options?: { filename?: string; contentType?: string; knownLength?: number }];
+
+const ownBuffers = new WeakSet<object>();
+
+/** It is a copy, so that the caller may reuse its buffer. The package names a file after these two members. */
+function ownBufferOf(view: Untyped): object {
+  if (ownBuffers.has(view)) return view;
+  const copy = Object.assign(toBuffer(new Uint8Array(bytesOf(view))), { name: view.name, path: view.path });
+  ownBuffers.add(copy);
+  return copy;
+}
 
 /** A form waits for the event end or error. A stream has neither if it has failed already, or is destroyed without an error. */
 function emitAnyFailure(stream: NodeStream): void {
@@ -40,11 +53,6 @@ const sent = new WeakSet<object>();
 /** By stream, the form or the copy that has read it. */
 const senders = new WeakMap<object, object>();
 
-/** What append has added for a part to the package's own list and count. */
-const encodings = new WeakMap<Part, { items: unknown[]; length: number }>();
-
-const countedBytes = (form: Untyped): number => form._overheadLength + form._valueLength;
-
 const partsOf = (form: object) => partsByForm.get(form) ?? [];
 
 const streamsOf = (form: object): NodeStream[] => partsOf(form).flatMap(([, value]) => (Object(value).pipe ? [value] : []));
@@ -59,16 +67,12 @@ function detach(value: unknown): void {
 /** Set on the package's prototype, because a subclass may have another constructor. */
 const CLASS = Symbol();
 
-/** It bypasses the append of a subclass, and returns the part as the form has recorded it. */
-function moveTo(form: Untyped, part: Part): Part {
-  detach(part[1]);
-  form[CLASS].prototype.append.apply(form, part);
-  return partsOf(form).at(-1) as Part;
-}
-
 function copyOf(form: Untyped, parts: Part[]): Untyped {
   const copy = Object.assign(new form[CLASS](), { getBoundary: () => form.getBoundary() });
-  for (const part of parts) moveTo(copy, part);
+  for (const part of parts) {
+    detach(part[1]);
+    copy.append(...part);
+  }
   return copy;
 }
 
@@ -89,21 +93,6 @@ export function unsent(form: Untyped): Untyped {
 }
 
 const measurable = (form: Untyped): Untyped => (sent.has(form) && senderOf(form)) || unsent(form);
-
-function replaceParts(form: Untyped, given: Part[]): void {
-  const target = sent.has(form) ? copyOf(form, []) : form; // it may still be on its way
-  const parts = given.map((part) => (encodings.has(part) ? part : moveTo(target, part)));
-  const earlier = streamsOf(form);
-  partsByForm.set(form, parts);
-  if (target !== form) return;
-  const streams = streamsOf(form);
-  earlier.filter((stream) => !streams.includes(stream)).forEach(detach);
-  const encoded = parts.flatMap((part) => encodings.get(part) ?? []);
-  form._streams = encoded.flatMap(({ items }) => items);
-  form._valueLength = encoded.reduce((sum, { length }) => sum + length, 0);
-  form._overheadLength = 0;
-  form._valuesToMeasure = form._valuesToMeasure.filter((value: unknown) => streams.includes(value));
-}
 
 function allowResending(prototype: Untyped): void {
   const { pipe } = prototype;
@@ -142,14 +131,11 @@ export function adapt(NodeFormData: Untyped): void {
       emitAnyFailure(value);
     }
     const options = typeof given === "string" ? { filename: given } : given;
-    const content = contentOf(value);
-    const described: Part[2] = { ...(isBlob(value) ? describe(value) : defaultsFor(content)), ...options };
-    const before = { items: this._streams.length, length: countedBytes(this) };
+    const content = ArrayBuffer.isView(value) ? ownBufferOf(value) : value;
+    const described: Part[2] = { ...(isBlob(value) ? describe(value) : defaultsFor(Object(content))), ...options };
     append.call(this, name, isBlob(value) ? toNodeStream(value) : content, described);
-    const part: Part = [`${name}`, content, options];
-    encodings.set(part, { items: this._streams.slice(before.items), length: countedBytes(this) - before.length });
     if (!partsByForm.has(this)) partsByForm.set(this, []);
-    partsOf(this).push(part);
+    partsOf(this).push([name, content, options]);
     // Version 2 would count such a stream as empty.
     const hasUnknownLength = value instanceof Readable && !described.knownLength;
     if (hasUnknownLength && !this._valuesToMeasure?.includes(value)) this._valuesToMeasure?.push(value);
@@ -178,5 +164,5 @@ export function adapt(NodeFormData: Untyped): void {
     },
   });
   allowResending(prototype);
-  addEntryMethods(prototype, partsOf, replaceParts);
+  Reflect.deleteProperty(prototype, Symbol.toStringTag); // console would take a form for the global class, and try to list its entries
 }

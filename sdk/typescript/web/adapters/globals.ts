@@ -1,2 +1,2 @@
 // A program may replace these with node-fetch's, which would then call itself.
-export const { fetch, Request, Response } = globalThis;
+export const { fetch, Request } = globalThis;

@@ -1,32 +1,37 @@
 // Lets node-fetch take the global Request and the web's bodies.
-import { cacheHeaders } from "../../runtime/cache";
 import { LENGTH } from "../../runtime/pieces";
 import { acceptsGzip, type Decompression, withReader } from "../http/reader";
 import { unsent } from "./form-data";
-import { fetch } from "./globals";
-import { bodyOf, exportedClasses, isWebBody, isWebRequest, withOptions } from "../../frozen/node-fetch-classes";
-import { addWebMembers, trimmed } from "../../frozen/node-fetch-members";
-import { adaptDownload, checkUnread, failTogether, isWithoutBody, markAsEmpty, toNodeStream } from "./streams";
+import { fetch, Request } from "./globals";
+import { bodyOf, checkedClasses, correctReaders, isWebBody } from "./node-fetch-bodies";
+import { adaptDownload, checkUnread, failTogether, toNodeStream } from "./streams";
 
 // biome-ignore lint/suspicious/noExplicitAny: the toolchain does not have the package, or its types
 type Untyped = any;
 
+/** A spread would lose the getters of a Request that serves as the options. */
+function withOptions(init: Untyped, changed: object): Untyped {
+  const holderOf = (name: PropertyKey) => (name in changed ? changed : Object(init));
+  return new Proxy(changed, { get: (_, name) => holderOf(name)[name], has: (_, name) => name in holderOf(name) });
+}
+
+const toGlobalRequest = ({ url, method, headers, body, redirect, signal }: Untyped) => new Request(url, { method, headers, body, redirect, signal });
+
 /** `usesFetch` is set if the plugin chose the build for browsers. */
 export function adapt(nodeFetch: Untyped, classes: Untyped, { usesFetch }: Record<string, boolean>): Untyped {
-  const { Headers: NodeHeaders, Response: NodeResponse } = classes;
+  const { Headers: NodeHeaders, Request: NodeRequest, Response: NodeResponse } = classes;
 
-  async function viaGlobalFetch(input: Request, init?: RequestInit) {
-    const { body, status, statusText, headers, url, redirected } = await fetch(input, init);
+  async function viaGlobalFetch(input: Untyped, init?: RequestInit) {
+    const { body, status, statusText, headers, url, redirected } = await fetch(input instanceof NodeRequest ? toGlobalRequest(input) : input, init);
     return new NodeResponse(body && toNodeStream(body), { status, statusText, headers: [...headers], url, counter: Number(redirected) });
   }
 
   async function viaHttp(input: Untyped, init?: Untyped) {
-    const headers = new NodeHeaders(trimmed(init?.headers ?? input?.headers));
+    const headers = new NodeHeaders(init?.headers ?? input?.headers);
     const decompresses = (init?.compress ?? input?.compress) !== false && acceptsGzip(headers.get("Accept-Encoding"));
     const decompression: Decompression | undefined = decompresses ? {} : undefined;
     const given = init?.agent || input?.agent;
     const agent = typeof given === "function" ? (url: URL) => withReader(given(url), { decompression }) : withReader(given, { decompression });
-    for (const [name, value] of cacheHeaders(init?.cache ?? input?.cache)) if (!headers.has(name)) headers.set(name, value);
     const body = unsent(bodyOf(input, init));
     if (typeof body?.pipe === "function") {
       checkUnread(body, "the request");
@@ -40,14 +45,12 @@ export function adapt(nodeFetch: Untyped, classes: Untyped, { usesFetch }: Recor
   }
 
   async function adapted(input: Untyped, init?: RequestInit) {
-    const isOfWeb = isWebRequest(input) || isWebBody(init?.body) || `${input}`.startsWith("data:");
+    const isOfWeb = input instanceof Request || isWebBody(init?.body) || `${input}`.startsWith("data:");
     const response = await (usesFetch || isOfWeb ? viaGlobalFetch : viaHttp)(input, init);
-    if (isWithoutBody(init?.method ?? input?.method, response.status)) markAsEmpty(response.body);
     adaptDownload(response.body);
     return response;
   }
 
-  const exported = exportedClasses(classes);
-  addWebMembers(classes, exported);
-  return Object.assign(adapted, nodeFetch, exported, { default: adapted });
+  correctReaders(classes);
+  return Object.assign(adapted, nodeFetch, checkedClasses(classes), { default: adapted });
 }

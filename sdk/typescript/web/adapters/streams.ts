@@ -1,14 +1,12 @@
-// Plugins have fetch, so their code also gives web streams to clients that are written for Node's, and expects them back.
-import { COLLECTED, LENGTH } from "../../runtime/pieces";
-import { hasNoBody } from "../../runtime/status";
+// Plugins have fetch, so their code also gives web streams to clients that are written for Node's.
+import { COLLECTED } from "../../runtime/pieces";
 import { bridge } from "../bridge";
 import { finished, Readable } from "../node/stream";
-import { addWebView } from "../../frozen/web-view";
 
 export type NodeStream = InstanceType<typeof Readable>;
 
 /** The tag comes first, because instanceof loads a polyfill. A package's own Blob or FormData has the tag too, and is left to its client. */
-export const tagOf = (value: unknown) => (typeof value === "object" && value !== null ? Reflect.get(value, Symbol.toStringTag) : undefined);
+const tagOf = (value: unknown) => (typeof value === "object" && value !== null ? Reflect.get(value, Symbol.toStringTag) : undefined);
 
 export const isBlob = (value: unknown): value is Blob => (tagOf(value) === "Blob" || tagOf(value) === "File") && value instanceof Blob;
 
@@ -79,23 +77,16 @@ function keepErrorForReader(body: NodeStream): void {
   body.on("error", keep).on("newListener", handOver);
 }
 
-export function markAsEmpty(body: unknown): void {
-  if (body instanceof Readable) Object.defineProperty(body, LENGTH, { value: 0 });
-}
-
 export function markAsCollected(body: NodeStream): void {
   if (body instanceof Readable) Reflect.set(body, COLLECTED, true);
 }
 
-export const isWithoutBody = (method: unknown, status: number) => `${method}`.toUpperCase() === "HEAD" || hasNoBody(status);
-
 const downloads = new WeakSet<object>();
 
-/** Makes a Node stream usable as a web stream too, and leaves other values alone. */
+/** Keeps a Node stream's error for its reader, and ends its call with it. It leaves other values alone. */
 export function adaptDownload(body: NodeStream): void {
   if (!(body instanceof Readable) || downloads.has(body)) return;
   downloads.add(body);
-  addWebView(body);
   keepErrorForReader(body);
   // Older clients pipe the response to the body. Its call would stay open, and count against limits.http_open.
   body.on("unpipe", (response: NodeStream) => body.destroyed && response.destroy());

@@ -1,5 +1,4 @@
 // The file calls of WASI, with Node's errors. A module imports them only if it has this file.
-import { unsupported } from "../../runtime/unsupported";
 import { bridge } from "../bridge";
 import { type WasiFunction, wasi } from "../wasi";
 import { codeOf, integerUpTo, systemError } from "./errors";

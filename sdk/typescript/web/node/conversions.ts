@@ -1,6 +1,5 @@
 // fromWeb and toWeb, which the package of Node's streams lacks.
 import stream from "readable-stream/lib/stream.js";
-import { linkedWebStream } from "./web-source";
 
 const { Duplex, Readable, Writable } = stream;
 
@@ -25,12 +24,25 @@ Writable.fromWeb = (web: WritableStream, options?: object) => fromWeb(Writable, 
 Duplex.fromWeb = ({ readable, writable }: TransformStream, options?: object) => fromWeb(Duplex, readable.getReader(), writable.getWriter(), options);
 
 Readable.toWeb = (source: NodeStream, options?: { strategy?: QueuingStrategy }) => {
-  const { web, enqueue } = linkedWebStream(source, () => void source.resume(), options?.strategy);
-  source.pause().on("data", (chunk: unknown) => {
-    const hasRoom = enqueue(chunk instanceof Uint8Array && !source.readableObjectMode ? new Uint8Array(chunk) : chunk);
-    if (!hasRoom) source.pause();
-  });
-  return web;
+  let isCancelled = false;
+
+  function start(controller: ReadableStreamDefaultController): void {
+    stream.finished(source, { writable: false }, (error: unknown) => {
+      if (error) controller.error(error);
+      else if (!isCancelled) controller.close();
+    });
+    source.pause().on("data", (chunk: unknown) => {
+      if (!isCancelled) controller.enqueue(chunk instanceof Uint8Array && !source.readableObjectMode ? new Uint8Array(chunk) : chunk);
+      if ((controller.desiredSize ?? 0) <= 0) source.pause();
+    });
+  }
+
+  function cancel(reason: unknown): void {
+    isCancelled = true;
+    source.destroy(reason);
+  }
+
+  return new ReadableStream({ start, pull: () => void source.resume(), cancel }, options?.strategy);
 };
 
 const settled = (start: (done: Done) => void) => new Promise<void>((resolve, reject) => start((error) => (error ? reject(error) : resolve())));

@@ -65,7 +65,6 @@ const sources = {
   axiosLimited: async (signal) => (await axios.get(`${api}/streams/stalled`, { responseType: "stream", signal, maxContentLength: 1e8 })).data,
   nodeFetch: async () => (await nodeFetch(`${api}/streams/cut`)).body,
   nodeFetchAborted: async (signal) => (await nodeFetch(`${api}/streams/stalled`, { signal })).body,
-  nodeFetchClone: async () => (await nodeFetch(`${api}/streams/cut`)).clone().body,
   s3TimedOut: (signal) => get("stalled", signal),
   generator: () => Readable.from(generate(new Error("no more rows"))),
   destroyed() {
@@ -83,7 +82,7 @@ const uploaders = {
   axiosForm: (body) => axios.put(`${api}/echo`, formOf(body)),
   axiosFormViaHttp: (body) => axios.put(`${api}/echo`, formOf(body), { maxRedirects: 0 }),
   nodeFetch: (body) => nodeFetch(`${api}/echo`, { method: "PUT", body }),
-  nodeRequest: (body) => nodeFetch(new NodeRequest(requestOf(body))),
+  nodeRequest: (body) => nodeFetch(requestOf(body.pipe ? body : Readable.fromWeb(body))),
   upload: (Body) => new Upload({ client: clientOf(), params: { Bucket: "streams", Key: "a", Body } }).done(),
 };
 
@@ -118,7 +117,7 @@ const verbs = {
     const body = Readable.from(generate());
     await buffer(body);
     const axiosViaHttp = () => axios.put(`${api}/echo`, body, { maxRedirects: 0 });
-    const uses = [put, readers.upload, readers.axios, axiosViaHttp, readers.nodeFetch, readers.nodeRequest, async () => formOf(body), async () => requestOf(body).clone()];
+    const uses = [put, readers.upload, readers.axios, axiosViaHttp, readers.nodeFetch, readers.nodeRequest, async () => formOf(body)];
     return Promise.all(uses.map((use) => use(body).catch((error) => error.message.includes("already been read"))));
   },
   async readSlowly() {
@@ -134,9 +133,9 @@ const verbs = {
   forms: () => Promise.all([FormData, NodeFormData].map(async (Form) => (await axios.post(`${api}/form`, formOf(new Blob(["a"]), Form))).data)),
   async formValues() {
     const form = new NodeFormData();
-    for (const value of [true, ["x", 1], new URL("a:b"), Uint16Array.of(0x6968)]) form.append("value", value);
+    for (const value of ["x", 1, Uint16Array.of(0x6968)]) form.append("value", value);
     const values = (await new Response(form.getBuffer(), { headers: form.getHeaders() }).formData()).getAll("value");
-    return [values.slice(0, 3), await values[3].text()];
+    return [values.slice(0, 2), await values[2].text()];
   },
   async formsSentAgain() {
     const answers = [];
@@ -155,34 +154,6 @@ const verbs = {
     const form = formOf(new Blob(["a", "b"]));
     await axios.post(`${api}/form`, form);
     return (await axios.post(`${api}/form`, form.getBuffer(), { headers: form.getHeaders() })).data;
-  },
-  async formEntries() {
-    const form = formOf(Readable.from(generate()));
-    for (const name of ["x", "y", "z", "x"]) form.append(name, 1);
-    form.set("x", 2);
-    form.set("bytes", Buffer.from("b"), "b.txt");
-    form.delete("y");
-    const seen = [form.get("x"), form.has("y"), form.has("z"), await form.get("bytes").text(), Object.keys(Object.fromEntries(form)).join("+")];
-    const received = await new Response(await formSenders[0](`${api}/echo`, form), { headers: form.getHeaders() }).formData();
-    return [seen, [...received.keys()].join("+"), received.get("x"), await received.get("file").text()];
-  },
-  async formsChanged() {
-    class Marked extends NodeFormData {
-      append(name, value) {
-        super.append(name, `${value}!`);
-      }
-    }
-    const marked = new Marked();
-    for (const name of ["x", "y"]) marked.append(name, name);
-    marked.delete("y");
-    const answers = [marked.get("x"), marked.getLengthSync() === marked.getBuffer().length];
-    for (const send of formSenders) {
-      const form = formOf(megabytes(4));
-      await send(`${api}/reset`, form).catch(() => {});
-      form.set("file", Readable.from(generate()), "a.txt");
-      answers.push(await send(`${api}/form`, form));
-    }
-    return answers;
   },
   /** Each source closes, and a retry does not send its rest. */
   async rejectedUploads() {
@@ -309,13 +280,11 @@ const verbs = {
     }
     return answers;
   },
-  async formsReused() {
+  async reusedBuffer() {
     const [form, bytes] = [new NodeFormData(), Object.assign(Buffer.from("a"), { name: "a.txt" })];
-    const answers = formSenders.map((send, i) => {
-      form.set("file", bytes.fill(`${i}`));
-      return send(`${api}/form`, form);
-    });
-    return [await Promise.all(answers), `${form.getBuffer()}`.includes("a.txt")];
+    form.append("file", bytes);
+    bytes.fill("b");
+    return [await formSenders[0](`${api}/form`, form), `${form.getBuffer()}`.includes("a.txt")];
   },
   async formPipedTwice() {
     const form = formOf(Readable.from(generate()));
@@ -360,9 +329,8 @@ const verbs = {
   },
   async nodeFetchBodyUsed() {
     const response = await nodeFetch(`${api}/done`);
-    const { redirected } = response.clone();
     await buffer(response.body);
-    return [redirected, response.bodyUsed, await response.text().catch(({ message }) => message.includes("already been read"))];
+    return response.text().catch(({ message }) => message.includes("already been read"));
   },
   async abortedResult() {
     const controller = new AbortController();
@@ -378,8 +346,7 @@ const verbs = {
     const responses = await Promise.all([`${api}/streams/marked`, "/"].map((path) => new Promise((resolve) => http.get(api, { path }, resolve))));
     const files = new NodeFormData();
     for (const value of [Buffer.from("a"), Readable.from(generate()), ...responses]) files.append("file", value);
-    const read = await new NodeResponse(formOf(new Blob(["a"]))).formData();
-    return [[...empty].length, (await parsed(files)).getAll("file").map(({ name }) => name), read.get("file").size, form instanceof FormData];
+    return [[...empty].length, (await parsed(files)).getAll("file").map(({ name }) => name)];
   },
   async uploadOptions() {
     const seen = {};
@@ -388,55 +355,41 @@ const verbs = {
     await axios.post(`${api}/echo`, "text", { responseType: "blob", onUploadProgress: ({ loaded }) => Object.assign(seen, { ofText: loaded }) });
     return [seen.progress, seen.loaded > 2e6, seen.path, seen.ofText];
   },
-  async nodeFetchClones() {
-    const response = await nodeFetch(`${api}/streams/large`);
-    const request = requestOf(megabytes(2));
-    const reads = [() => response.clone(), () => response.clone(), () => response, () => nodeFetch(request.clone()), () => nodeFetch(request)];
-    const sizes = [];
-    for (const read of reads) sizes.push(await megabytesIn(read()));
-    return [sizes, await requestOf("text").clone().text()];
-  },
   nodeRequests: async () => [await megabytesIn(readers.nodeRequest(megabytes(2))), await (await nodeFetch(`${api}/echo`, requestOf("a"))).text()],
   async nodeFetchResponses() {
     const echo = (body) => nodeFetch(`${api}/echo`, { method: "POST", body });
     const file = new File([await (await echo("blob")).blob()], "a.txt");
     const [marked, invalid] = [await echo("\ufeff1"), await echo("{")];
-    return [await file.text(), await marked.json(), await invalid.json().catch(() => "invalid"), (await nodeFetch(`${api}/cookies`)).headers.getSetCookie()];
+    return [await file.text(), await marked.json(), await invalid.json().catch(() => "invalid")];
   },
+  /** Version 3 knows forms and Blobs, and version 2 does not. */
   async nodeFetchConstructors() {
-    const post = async (path, body) => (await nodeFetch(new NodeRequest(`${api}/${path}`, { method: "POST", body }))).text();
     const blob = new Blob(["a"]);
-    return [await post("form", formOf(blob, FormData)), (await post("echo", new Blob([new Uint8Array(1e6)]))).length, await new NodeResponse(blob.stream()).text()];
+    const post = async (path, body) => (await nodeFetch(new NodeRequest(`${api}/${path}`, { method: "POST", body }))).text();
+    const isRejected = ({ message }) => message.includes("use the global");
+    const isKeptOrRejected = (text) => text.then((got) => got === "a", isRejected);
+    const ofResponse = async (body) => new NodeResponse(body).text();
+    const streams = [post("echo", blob.stream()), ofResponse(blob.stream())].map((text) => text.catch(isRejected));
+    return Promise.all([...streams, ...[post("form", formOf(blob, FormData)), post("echo", blob), ofResponse(blob)].map(isKeptOrRejected)]);
   },
   nodeRequestViaFetch: async () => (await nodeFetch(new NodeRequest(`${api}/echo`, { method: "POST" }), { body: new Blob(["a"]) })).text(),
   /** It makes more calls than limits.http_open allows at once. */
   async abandon(source) {
-    for (const method of ["cancel", "destroy"]) {
-      for (let i = 0; i < 17; i++) await (await sources[source]())[method]();
-    }
+    for (let i = 0; i < 17; i++) (await sources[source]()).destroy();
     return "closed";
   },
   async axiosBodies() {
     const { config } = await axios.post(`${api}/echo`, "a");
-    const bodies = ["longer", 0, true, Uint8Array.of(97, 98).subarray(1), new URLSearchParams("a=1")];
+    const bodies = ["longer", Buffer.from("b")];
     return Promise.all(bodies.map(async (data) => (await axios({ ...config, data, transformRequest: [] })).data));
-  },
-  async axiosQueries() {
-    const serializers = [({ q }) => `q=${q}`, { encode: (text) => text }];
-    const responses = await Promise.all(serializers.map((paramsSerializer) => axios.get(`${api}/echo`, { params: { q: "é %41" }, paramsSerializer })));
-    return responses.map(({ request }) => request.url.split("?")[1]);
   },
   async byteOrderMarks() {
     const { data } = await axios.get(`${api}/streams/marked`, { responseEncoding: "utf-8" });
     return [data, await (await get("marked")).transformToString()];
   },
-  async lineBreaksInHeaders() {
-    const response = await nodeFetch(`${api}/cookies`, { headers: { Cookie: "a=1\n" } });
-    return [await response.text(), await put("b", UNCHECKED, { ContentLength: 1, Metadata: { name: "value\n" } })];
-  },
   async localResponses() {
     const { data } = await axios.get("data:application/x-www-form-urlencoded,a=1", { responseType: "formData" });
-    return [data.get("a"), (await axios.get("data:,[2]")).data, await (await nodeFetch("data:,3")).text(), await NodeResponse.json(4).json()];
+    return [data.get("a"), (await axios.get("data:,[2]")).data, await (await nodeFetch("data:,3")).text()];
   },
   errorAsJson: () => axios.get(`${api}/reset`).catch((error) => JSON.stringify(error.request)),
   async responsesAsJson() {

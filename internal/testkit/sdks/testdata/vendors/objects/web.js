@@ -1,13 +1,13 @@
-// Programs that are written for the clients' builds for browsers, which take and return the web's bodies. The mock echoes what it gets.
+// Programs that give the clients the web's bodies. The mock echoes what it gets.
 import { Readable } from "node:stream";
 import { KinesisClient, PutRecordCommand } from "@aws-sdk/client-kinesis";
 import { GetObjectCommand, PutObjectCommand, S3Client } from "@aws-sdk/client-s3";
 import axios from "axios";
 import NodeFormData from "form-data";
 
-const clientOf = (endpoint, Client = S3Client, requestHandler = undefined) => new Client({ endpoint, requestHandler, region: "eu-west-1", forcePathStyle: true, credentials: { accessKeyId: "mock", secretAccessKey: "mock" } });
+const clientOf = (endpoint, Client = S3Client) => new Client({ endpoint, region: "eu-west-1", forcePathStyle: true, credentials: { accessKeyId: "mock", secretAccessKey: "mock" } });
 const streamOf = (text) => new Blob([text]).stream();
-const firstChunk = async (stream) => (await stream.pipeThrough(new TextDecoderStream()).getReader().read()).value;
+const firstChunk = async (stream) => `${(await stream[Symbol.asyncIterator]().next()).value}`;
 
 async function postFormsTwice(api, onError) {
   const results = [];
@@ -26,14 +26,10 @@ const verbs = {
     const put = async (Body, ContentLength) => (await s3.send(new PutObjectCommand({ Bucket: "shop", Key: "a", Body, ContentLength }))).ETag;
     const get = async () => (await s3.send(new GetObjectCommand({ Bucket: "shop", Key: "a" }))).Body;
     const stored = [await put(new Blob(["blob"])), await put(streamOf("stream"), 6)];
-    return [...stored, await firstChunk(await get()), await new Response(await get()).text(), await Readable.fromWeb(await get()).toArray()];
+    return [...stored, await firstChunk(await get()), await new Response(await get()).text(), await Readable.fromWeb((await get()).transformToWebStream()).toArray()];
   },
   /** On Node it would use HTTP/2. */
   kinesis: async (api) => (await clientOf(api, KinesisClient).send(new PutRecordCommand({ StreamName: "a", PartitionKey: "b", Data: Uint8Array.of(1) }))).ShardId,
-  async customFetch(api) {
-    const client = clientOf(api, KinesisClient, { customFetch: async () => Response.json({ ShardId: "custom" }) });
-    return (await client.send(new PutRecordCommand({ StreamName: "a", PartitionKey: "b", Data: Uint8Array.of(1) }))).ShardId;
-  },
   async moreThanMemory(api) {
     const download = async () => (await fetch(`${api}/download/80`)).body;
     const { ETag } = await clientOf(api).send(new PutObjectCommand({ Bucket: "large", Key: "a", Body: await download(), ContentLength: 80 << 20 }));
@@ -41,7 +37,7 @@ const verbs = {
   },
   async axios(api) {
     const echo = async (data, responseType) => (await axios.post(`${api}/echo`, data, { responseType })).data;
-    const number = new DataView(await echo(Uint8Array.of(1, 2), "arraybuffer")).getUint16(0);
+    const number = (await echo(Uint8Array.of(1, 2), "arraybuffer")).readUInt16BE(0);
     return [number, await firstChunk(await echo(streamOf("stream"), "stream")), await (await echo(new Blob(["blob"]), "blob")).text()];
   },
   /** The stream never ends, so its start must be decompressed as it arrives. */

@@ -1,6 +1,7 @@
-// A program that uses node-fetch as if it were the global fetch, and pino's options for browsers.
+// A program that gives node-fetch the global Request, and reads downloads as they arrive.
 import fetch from "node-fetch";
-import pino from "pino";
+
+const firstChunk = async (stream) => (await stream[Symbol.asyncIterator]().next()).value;
 
 export default async function handle(message, unit) {
   const api = message.text();
@@ -8,9 +9,8 @@ export default async function handle(message, unit) {
   form.append("file", new Blob(["form"]));
   const posted = await fetch(new Request(`${api}/form`, { method: "POST", body: form }));
   const { body } = await fetch(`${api}/echo`, { method: "POST", body: "stream" });
-  const results = [await posted.buffer(), new TextDecoder().decode((await body.getReader().read()).value)];
+  const results = [await posted.buffer(), await firstChunk(body)];
   const endless = await fetch(`${api}/stream/gzip`);
-  results.push(new TextDecoder().decode((await endless.body.getReader().read()).value));
-  pino({ browser: { write: ({ msg }) => results.push(msg) } }).info("logged");
+  results.push(await firstChunk(endless.body));
   unit.send("own", results.join());
 }

@@ -1,11 +1,10 @@
-// Frozen: see README.md.
-// Follows redirects, as the AWS SDK's build for browsers does. A gateway may answer a download with a presigned URL.
-import { MAX_WHOLE } from "../runtime/pieces";
-import { becomesGet, CREDENTIAL_HEADERS, isRedirect, MAX_REDIRECTS } from "../runtime/redirects";
-import { Buffer } from "../web/node/buffer";
-import { Readable } from "../web/node/stream";
-import type { Handler, HttpRequest, Members } from "../web/adapters/aws-bodies";
-import type { NodeStream } from "../web/adapters/streams";
+// Makes the AWS SDK follow redirects. A gateway may answer a download with a presigned URL.
+import { MAX_WHOLE } from "../../runtime/pieces";
+import { becomesGet, CREDENTIAL_HEADERS, isRedirect, MAX_REDIRECTS } from "../../runtime/redirects";
+import { Buffer } from "../node/buffer";
+import { Readable } from "../node/stream";
+import type { Handler, HttpRequest, Members } from "./aws-bodies";
+import type { NodeStream } from "./streams";
 
 function redirected(request: HttpRequest, location: string): HttpRequest {
   const from = new URL(`${request.protocol}//${request.hostname}:${request.port ?? ""}${request.path}`);

@@ -7,6 +7,7 @@ import { TIMEOUT } from "../../runtime/timeout";
 import { fromFailure } from "../http/errors";
 import { removedHeaders } from "../http/headers";
 import { isUpload, type Send, typedHeaders } from "./axios-upload";
+import { Request } from "./globals";
 import { checkUnread, isAsyncIterable, isBlob } from "./streams";
 
 // biome-ignore lint/suspicious/noExplicitAny: the toolchain does not have the package, or its types
@@ -21,7 +22,8 @@ export function needsFetch(config: Untyped): boolean {
   const { data, responseType, fetchOptions, env, maxRedirects, decompress } = config;
   const wantsWebBody = ["blob", "formdata"].includes(responseType?.toLowerCase());
   if (fetchOptions || env?.fetch || wantsWebBody || `${config.url}`.startsWith("data:")) return true;
-  if (!isUpload(data)) return false;
+  // The fetch adapter uses the global class, which a program may have replaced with node-fetch's.
+  if (!isUpload(data) || globalThis.Request !== Request) return false;
   // fetch takes less CPU time for an upload, but would ignore these options.
   const limitsStream = isAsyncIterable(data) && !isWithinLimit(config);
   return !limitsStream && maxRedirects !== 0 && decompress !== false && !OPTIONS_OF_HTTP.some((name) => config[name]);

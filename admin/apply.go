@@ -15,21 +15,11 @@ func (a *Admin) ResolveDefinitions(ctx context.Context, f *config.File) (broker.
 	if err := mayManage(ctx, wholeNamespace); err != nil {
 		return broker.Definitions{}, err
 	}
-	var failed error
-	defs, err := f.Definitions(func(queue string) bool {
-		if failed != nil { // an outage is one error and one timeout, however many queues the file has
-			return false
-		}
-		info, err := a.broker.Queue(ctx, queue)
-		if err != nil && !errors.Is(err, broker.ErrUnknownEntity) {
-			failed = err
-		}
-		return len(info.Services) > 0
-	})
-	if err := errors.Join(err, failed); err != nil {
-		return defs, err
-	}
 	known, err := a.broker.Defined(ctx)
+	if err != nil {
+		return broker.Definitions{}, err
+	}
+	defs, err := f.Definitions(known.HasService)
 	if err != nil {
 		return defs, err
 	}

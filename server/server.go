@@ -82,6 +82,7 @@ type Server struct {
 }
 
 // Open validates and compiles the plugins, connects, applies the definitions and announces the host. Nothing is applied unless every module is valid.
+// In a namespace of an earlier release, it waits until that release has stopped, and migrates the data first.
 // Messages are handled from Run on. ctx bounds only the start-up.
 func Open(ctx context.Context, opt Options) (*Server, error) {
 	s := &Server{opt: opt.withDefaults(), hasConfig: opt.Config != nil, records: tracing.NewLogHandler()}
@@ -91,7 +92,7 @@ func Open(ctx context.Context, opt Options) (*Server, error) {
 	s.mayConnect = true
 	for _, step := range []func(context.Context) error{
 		s.prepareReloads, s.listen, s.listenAPI, s.load, s.connect, s.checkEnvironment, s.checkQueues, s.openDatabases, s.compile, s.claimName,
-		s.startTelemetry, s.newHost, s.startTemplates, s.newAPI, s.apply, s.announce,
+		s.startTelemetry, s.newHost, s.startTemplates, s.newAPI, s.migrate, s.apply, s.announce,
 	} {
 		if err := step(ctx); err != nil {
 			s.Close()

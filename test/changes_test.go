@@ -66,24 +66,14 @@ func TestARotatedTokenKeepsItsJobs(t *testing.T) {
 	})
 }
 
-func TestAnOverlapEndsAndWaitsForOlderHosts(t *testing.T) {
+func TestAnOverlapEnds(t *testing.T) {
 	d := historyDesk{jobDesk: newJobDesk(t, "[{name: in}]")}
 	old := must(d.admin.CreateToken(d.ctx, api.CreateTokenRequest{Name: "web", Role: api.RoleRead})).Secret
 	stream, cancel := d.admin.WhileAuthenticated(d.ctx, old)
 	defer cancel()
-	req := api.RotateTokenRequest{Name: "web", Overlap: 50 * time.Millisecond}
-
-	older := d.server.Client(t).Subscribe(d.ctx, "parley:"+d.client.Namespace()+":wake")
-	must(older.Receive(d.ctx))
-	_, err := d.admin.RotateToken(d.ctx, req)
-	d.says("beside an older host", err, "release 0.8")
-	check(older.Close())
-	redistest.Eventually(t, "the rotation", func() bool {
-		_, err := d.admin.RotateToken(d.ctx, req)
-		return err == nil
-	})
+	must(d.admin.RotateToken(d.ctx, api.RotateTokenRequest{Name: "web", Overlap: 50 * time.Millisecond}))
 	redistest.Eventually(t, "the end of the old secret's stream", func() bool { return stream.Err() != nil })
-	_, err = d.admin.Authenticate(d.ctx, old)
+	_, err := d.admin.Authenticate(d.ctx, old)
 	d.says("the old secret", err, "was rotated")
 }
 

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"parley/broker/redisbroker/internal/backup"
+	"parley/broker/redisbroker/internal/migrate"
 	"parley/broker/redisbroker/internal/server"
 )
 
@@ -33,7 +34,7 @@ func (b *Broker) Export(ctx context.Context, out io.Writer, progress func(stage 
 	return ExportSummary(summary), err
 }
 
-// Import fills the empty namespace of target from an export. Open fails until it is complete, and it can be repeated after any failure.
+// Import fills the empty namespace of target from an export, and migrates that of an earlier release. Open fails until it is complete, and it can be repeated after any failure.
 // Errors: those of Open; broker.ErrInvalid for a damaged file or another name; broker.ErrInUse if the namespace is not empty;
 // broker.ErrQueueInUse while a host is running.
 func Import(ctx context.Context, target Options, in io.Reader, opt ImportOptions) (ExportSummary, error) {
@@ -49,5 +50,8 @@ func Import(ctx context.Context, target Options, in io.Reader, opt ImportOptions
 	}
 	defer c.EndCalls()
 	summary, err := backup.Import(ctx, c, in, opt.Rename, opt.Progress)
+	if err == nil {
+		err = migrate.New(c).Run(ctx)
+	}
 	return ExportSummary(summary), err
 }

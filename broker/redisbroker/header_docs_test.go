@@ -93,7 +93,7 @@ func TestTheExampleOfThePage(t *testing.T) {
 	if m == nil {
 		t.Fatal("the page has no example")
 	}
-	got, ok := catalog.NewDirectory(nil).Decode(m[1], m[2], []byte(m[3]))
+	got, ok := catalog.NewDirectory(nil, nil).Decode(m[1], m[2], []byte(m[3]))
 	if !ok || got.SequenceNumber != 42 || got.MessageSeq != 3 || got.MessageID != "o-17" || got.Type != "//shop/Order" || got.Kind != broker.KindApp {
 		t.Errorf("got %+v, %v", got, ok)
 	}

@@ -47,9 +47,8 @@ type NamespaceInfo struct {
 	TemplatePlugins []broker.Deployment
 }
 
-// InspectNamespace reads what package admin diagnoses. Unlike Open it migrates nothing.
+// InspectNamespace reads what package admin diagnoses.
 func InspectNamespace(ctx context.Context, opt Options) (info NamespaceInfo, err error) {
-	opt.onlyInspects = true
 	b, err := Open(ctx, opt)
 	if err != nil {
 		return info, err
@@ -68,7 +67,7 @@ func InspectNamespace(ctx context.Context, opt Options) (info NamespaceInfo, err
 	return info, err
 }
 
-// InspectFence returns the databases that queues would wait for after a restart. Unlike Open it migrates nothing.
+// InspectFence returns the databases that queues would wait for after a restart.
 // The type of a hold is internal.
 func InspectFence(ctx context.Context, opt Options) ([]recovery.Hold, error) {
 	info, err := InspectNamespace(ctx, opt)

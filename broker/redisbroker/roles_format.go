@@ -4,18 +4,27 @@ import (
 	"context"
 
 	"parley/broker"
-	"parley/broker/redisbroker/internal/record"
+	"parley/broker/redisbroker/internal/migrate"
 )
 
-// StorageFormat returns the storage format of the namespace, and the latest one that this build supports.
-func (b *Broker) StorageFormat(ctx context.Context) (current, latest int, err error) {
-	err = b.dir.Load(ctx)
-	return b.dir.Now().Format, record.LatestFormat, err
+// Migration returns what raises the namespace from the storage format of an earlier release. It is part of Parley's implementation: start a
+// server, or call Apply.
+func (b *Broker) Migration() *migrate.Migrator { return b.migrator }
+
+// Apply implements broker.EntityAdmin. It first migrates a namespace of an earlier release, unless it rejects the definitions.
+func (b *Broker) Apply(ctx context.Context, defs broker.Definitions, dryRun bool) ([]broker.Change, error) {
+	migration, err := b.migrator.Plan(ctx)
+	if err == nil && migration != nil && !dryRun {
+		if _, err = b.definer.Apply(ctx, defs, true); err == nil {
+			err = b.migrator.Run(ctx)
+		}
+	}
+	if err != nil {
+		return nil, err
+	}
+	changes, err := b.definer.Apply(ctx, defs, dryRun)
+	return append(migration, changes...), err
 }
 
-// UpgradeFormat raises the namespace to the latest storage format, which older releases cannot open. Hosts keep running. It cannot be
-// undone, and repeating it changes nothing. Errors: broker.ErrFormat while an older host is running, broker.ErrNotAvailable on the
-// embedded server.
-func (b *Broker) UpgradeFormat(ctx context.Context, dryRun bool) ([]broker.Change, error) {
-	return b.definer.UpgradeFormat(ctx, dryRun)
-}
+// RequireMigrated returns broker.ErrFormat, with the steps to take, if the namespace is in the storage format of an earlier release.
+func (b *Broker) RequireMigrated(ctx context.Context) error { return b.dir.RequireMigrated(ctx) }

@@ -23,8 +23,7 @@ name: shop
 # that starts with an old file reverts nothing. Default: none.
 revision: 1
 
-# Upgrades the namespace to storage format 4, the fastest, as parley upgrade-format does. That cannot be undone, and is rejected
-# while a host without format 4 is live. The embedded server ignores this key. Default: the lowest format that the settings need.
+# Has no effect: every namespace has this release's storage format. Default: none.
 storage_format: 4
 
 # Settings of the host process. They are not stored in Redis.

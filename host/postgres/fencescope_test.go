@@ -176,12 +176,6 @@ func TestAnUnusedDatabaseIsWithdrawnOnlyWhenThatIsSafe(t *testing.T) {
 	r.wantHolds("db work")
 
 	r.ageClaims("db")
-	older := redis.Subscribe(t.Context(), "parley:shop:wake", "parley:shop:census")
-	must(older.Receive(t.Context()))
-	r.withdraw()
-	r.wantHolds("db work")
-	r.check(older.Close())
-
 	r.restartRedis()
 	r.withdraw()
 	r.wantHolds("db! work")

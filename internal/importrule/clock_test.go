@@ -51,7 +51,6 @@ var timeOfDay = map[string]string{
 	"broker/redisbroker/internal/migrate/migrate.go":     "how often a host checks for old clients",
 	"broker/redisbroker/internal/hosts/hosts.go":         "how often lost hosts are looked for",
 	"broker/redisbroker/internal/hosts/workers.go":       "how long a note has waited to be written",
-	"broker/redisbroker/internal/wake/census.go":         "how often older clients are counted",
 	"broker/redisbroker/internal/wake/rollcall.go":       "how long answers are collected",
 	"broker/redisbroker/internal/server/inspect.go":      "how long a round trip takes, and how far apart the clocks are, to be shown",
 	"broker/redisbroker/internal/catalog/replicas.go":    "how often something is said",

@@ -127,7 +127,7 @@ func TestInterruptedWait(t *testing.T) {
 	args := []string{"receive", "hooks", "--wait", "60s", "--redis", s.redis, "--namespace", s.ns}
 	ended := make(chan int)
 	go func() { ended <- run(ctx, args, &out, &errs, strings.NewReader("")) }()
-	channel := "parley:" + s.ns + ":wake"
+	channel := "parley:" + s.ns + ":wake5"
 	redistest.Eventually(t, "it to wait", func() bool {
 		n, err := redistest.Shared(t).Client(t).PubSubNumSub(t.Context(), channel).Result()
 		return err == nil && n[channel] > 0

@@ -185,8 +185,6 @@ var sameEverywhere = strings.Split(`0 apply -f DIR/more.yaml --dry-run
 0 database list
 0 database stuck
 4 database lift-fence absent
-0 upgrade-format --dry-run
-0 upgrade-format --yes
 0 subscription list
 4 subscription show absent
 0 queue list
@@ -213,7 +211,7 @@ event_notifications: [{event: queue_disabled, queue: work, to: //Events}]
 var (
 	needsRedis = map[string]string{
 		"serve": "runs a host", "console": "runs a web server", "token": "manages tokens", "doctor": "how Redis and PostgreSQL are set up",
-		"namespace": "while no host runs", "database migrate": "sets up PostgreSQL",
+		"namespace": "while no host runs", "database migrate": "sets up PostgreSQL", "upgrade-format": "has not opened yet",
 	}
 	needsNoBroker = strings.Split("init, build, dev, demo, sdk, sample-config, docs, version, plugin new, plugin sdk, plugin test, plugin build, plugin inspect, plugin push, "+
 		"plugin pull, plugin sign, plugin verify, plugin signing-key", ", ")
@@ -361,11 +359,11 @@ func TestCommandsDoTheSameOnRedisAndThroughAHost(t *testing.T) {
 			t.Errorf("the recorded changes lack %s: %s", want, changes)
 		}
 	}
-	if strings.Contains(changes, "UpgradeJobs") || strings.Count(changes, `"UpgradeFormat"`) != 1 {
+	if strings.Contains(changes, "UpgradeJobs") {
 		t.Errorf("a dry run is recorded as a change: %s", changes)
 	}
 	for name, reason := range needsRedis {
-		rest := map[string]string{"serve": " -f " + viaHost.yaml, "token": " list", "namespace": " export -", "database migrate": " -f " + viaHost.yaml}[name]
+		rest := map[string]string{"serve": " -f " + viaHost.yaml, "token": " list", "upgrade-format": " --dry-run", "namespace": " export -", "database migrate": " -f " + viaHost.yaml}[name]
 		viaHost.fails(2, name+rest, reason, "does not work with PARLEY_REMOTE")
 	}
 }

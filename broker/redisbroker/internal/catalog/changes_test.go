@@ -13,7 +13,7 @@ import (
 
 func readWhole(t *testing.T, version string, entries map[string]string) *Known {
 	t.Helper()
-	d := NewDirectory(nil)
+	d := NewDirectory(nil, nil)
 	if err := d.fill(1, version, entries); err != nil {
 		t.Fatal(err)
 	}

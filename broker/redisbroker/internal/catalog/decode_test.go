@@ -8,7 +8,7 @@ import (
 
 // TestValidationLetters: the entry says what kind of message it is, the directory how its type is validated.
 func TestValidationLetters(t *testing.T) {
-	d := NewDirectory(nil)
+	d := NewDirectory(nil, nil)
 	d.content.Store(&Known{checks: map[string]checker{"//t/Order": {letter: "X"}}})
 	const h = "00000001-aaaa-4aaa-8aaa-aaaaaaaaaaaa"
 	for _, c := range []struct{ what, head, want string }{

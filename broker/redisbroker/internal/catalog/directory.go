@@ -20,6 +20,7 @@ import (
 // one dead node does not stop the queues on the others.
 type Directory struct {
 	conn       *conn.Client
+	migration  Migration
 	content    atomic.Pointer[Known]
 	refreshing atomic.Bool // one goroutine refreshes while the others use the cache
 	foreign    context.Context
@@ -37,8 +38,8 @@ type Directory struct {
 }
 
 // NewDirectory returns a directory that was not read yet.
-func NewDirectory(conn *conn.Client) *Directory {
-	d := &Directory{conn: conn}
+func NewDirectory(conn *conn.Client, migration Migration) *Directory {
+	d := &Directory{conn: conn, migration: migration}
 	d.foreign, d.refuse = context.WithCancelCause(context.Background())
 	d.content.Store(&Known{})
 	return d
@@ -83,6 +84,11 @@ func (d *Directory) Load(ctx context.Context) error {
 // fill parses and installs the directory that was read.
 func (d *Directory) fill(look uint64, version string, all map[string]string) error {
 	fresh := newKnown(version)
+	if fresh.AwaitsMigration {
+		if err := d.migration.Catalog(all); err != nil {
+			return err
+		}
+	}
 	for k, v := range all {
 		err := fresh.add(k, []byte(v))
 		if err == nil {
@@ -121,7 +127,15 @@ func (d *Directory) confirm(look uint64) {
 func (d *Directory) Now() *Known { return d.content.Load() }
 
 // Fresh refreshes the cache if it is older than refreshEvery. It returns broker.ErrFormat, or the Redis error if the refresh failed and nothing is cached.
+// Unlike Load, it rejects a namespace that awaits a migration.
 func (d *Directory) Fresh(ctx context.Context) error {
+	if err := d.refresh(ctx); err != nil {
+		return err
+	}
+	return d.RequireMigrated(ctx)
+}
+
+func (d *Directory) refresh(ctx context.Context) error {
 	if err := context.Cause(d.foreign); err != nil {
 		return err
 	}

@@ -16,5 +16,5 @@ func TestANamespaceWithXMLSchemaNeedsTheReleasedBuild(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	refused(t, NewDirectory(nil), broker.ErrNotAvailable, map[string]string{"m///t/a": string(record)})
+	refused(t, NewDirectory(nil, nil), broker.ErrNotAvailable, map[string]string{"m///t/a": string(record)})
 }

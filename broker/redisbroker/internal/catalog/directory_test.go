@@ -9,7 +9,7 @@ import (
 
 // TestADirectoryThatCannotBeReadIsReadAgain: what was understood of it so far is not taken for all of it.
 func TestADirectoryThatCannotBeReadIsReadAgain(t *testing.T) {
-	d := NewDirectory(nil)
+	d := NewDirectory(nil, nil)
 	refused(t, d, broker.ErrCorrupt, map[string]string{"m///t/a": "{"})
 }
 
@@ -26,7 +26,7 @@ func refused(t *testing.T, d *Directory, want error, all map[string]string) {
 
 // TestABrokenDirectoryReplacesNothing that was known.
 func TestABrokenDirectoryReplacesNothing(t *testing.T) {
-	d := NewDirectory(nil)
+	d := NewDirectory(nil, nil)
 	if err := d.fill(6, "6", map[string]string{"q/a": `{"Number":"00000001"}`, "s///A": `{"Name":"//A","Queue":"a"}`}); err != nil {
 		t.Fatal(err)
 	}

@@ -17,6 +17,28 @@ func (cl *Client) CallNumber() string { return cl.boot + "/" + strconv.FormatInt
 // Run calls a script once. It falls back to sending the text when the server does not know it (restart, SCRIPT FLUSH).
 // A call that meets the recovery fence has done nothing, and is repeated for a few seconds. So is one that a full Redis rejects; see WithRoom.
 func (cl *Client) Run(ctx context.Context, name, key string, args ...any) (any, error) {
+	v, err := cl.runPatiently(ctx, name, key, args)
+	if !foundNoQueue(name, v) || cl.RepairNode == nil {
+		return v, err
+	}
+	if hasQueue, err := cl.RepairNode(ctx, key); err != nil {
+		return nil, err
+	} else if !hasQueue {
+		return v, nil
+	}
+	return cl.runPatiently(ctx, name, key, args)
+}
+
+// foundNoQueue reports whether a script's reply says NOENT. Such a call has done nothing.
+func foundNoQueue(script string, reply any) bool {
+	list, _ := reply.([]any)
+	if script == "arrive" && len(list) > 0 { // its reply begins with a count
+		list = list[1:]
+	}
+	return reply == "NOENT" || len(list) == 1 && list[0] == "NOENT"
+}
+
+func (cl *Client) runPatiently(ctx context.Context, name, key string, args []any) (any, error) {
 	var v any
 	err := cl.WithRoom(ctx, key, func() (err error) {
 		v, err = cl.runOnce(ctx, name, key, args)

@@ -23,6 +23,8 @@ type Client struct {
 	// MakeRoom frees memory on the node of a key, after it has rejected a call so many times, and reports whether to try again.
 	// It is set before the first call, and may be nil.
 	MakeRoom func(ctx context.Context, key string, rejections int) bool
+	// RepairNode is called when a script has found no queue at key, and reports whether to call the script again. It is set and may be nil like MakeRoom.
+	RepairNode func(ctx context.Context, key string) (bool, error)
 
 	*Clock
 	patch     func(name, source string) string // may change a script before it is loaded; tests only
@@ -47,15 +49,13 @@ type Options struct {
 	Functions FunctionUse
 }
 
-// Open connects to a server and loads the scripts that run in pipelines. name is the client's display name.
+// Open connects to a server. name is the client's display name.
 func Open(ctx context.Context, s *server.Server, name string, opt Options) (*Client, error) {
 	c := &Client{Clock: &Clock{Server: s, override: opt.Now}, patch: opt.Patch, build: cmp.Or(opt.Build, "(devel)"), producer: server.RandomName()}
 	if err := s.Connect(ctx); err != nil {
 		return nil, err
 	}
-	if err := c.loadScripts(ctx); err != nil {
-		return nil, err
-	}
+	c.linkScripts()
 	if err := c.setUpFunctions(ctx, opt.Functions); err != nil {
 		return nil, err
 	}

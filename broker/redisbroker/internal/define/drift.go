@@ -14,7 +14,7 @@ import (
 )
 
 // A change is one atomic write of the catalog, followed by a step for each queue. A client that dies in between leaves drift. It is found
-// by comparison and not by a marker, so that changes by older builds, and a slow client that overwrites a newer change, are covered too.
+// by comparison and not by a marker, so that a slow client that overwrites a newer change is covered too.
 
 // drift is a difference between the catalog and the queues, with the step that removes it.
 type drift struct {
@@ -48,8 +48,8 @@ func (df *Definer) findDrift(ctx context.Context, known, checked *catalog.Known,
 
 // storedConfig is the configuration and schedules that a queue actually has in Redis.
 type storedConfig struct {
-	meta, services, priorities, schedules, overlaps *redis.MapStringStringCmd
-	armed                                           *redis.StringSliceCmd
+	meta, services, priorities, schedules *redis.MapStringStringCmd
+	armed                                 *redis.StringSliceCmd
 }
 
 func (df *Definer) queueDrift(ctx context.Context, known *catalog.Known, names []string) ([]drift, error) {
@@ -59,7 +59,7 @@ func (df *Definer) queueDrift(ctx context.Context, known *catalog.Known, names [
 			prefix := df.conn.Keys().Prefix(name)
 			stored[i] = storedConfig{
 				pipe.HGetAll(ctx, prefix+"meta"), pipe.HGetAll(ctx, prefix+"svc"), pipe.HGetAll(ctx, prefix+"pr"), pipe.HGetAll(ctx, prefix+"sdr"),
-				pipe.HGetAll(ctx, prefix+"sdo"), pipe.ZRange(ctx, prefix+"sd", 0, -1),
+				pipe.ZRange(ctx, prefix+"sd", 0, -1),
 			}
 		}
 		return nil
@@ -94,17 +94,15 @@ func (s *storedConfig) difference(c queueConfig, known *catalog.Known, queue str
 	delete(settings, "asleep") // only its initial value is configured
 	for field, value := range settings {
 		has, ok := s.meta.Val()[field]
-		if !ok && value == "0" { // an older build does not write settings that it lacks
+		if !ok && value == "0" { // the release that configured the queue lacked the setting
 			has = value
 		}
 		meta[field] = has
 	}
 	schedules, running, armed := map[string]string{}, map[string]string{}, map[string]string{}
-	overlaps, storedOverlaps := map[string]string{}, map[string]string{}
 	for _, sc := range known.Schedules() {
 		if name := record.Escape(sc.Name); known.QueueArming(sc.Name) == queue {
 			schedules[name] = scheduleRecord(sc)
-			overlaps[name], storedOverlaps[name] = storedOverlap(sc), s.overlaps.Val()[name]
 			running[name], armed[name] = broker.OnOff(!known.Mark(sc.Ref()).Paused), broker.OnOff(slices.Contains(s.armed.Val(), name))
 		}
 	}
@@ -117,7 +115,6 @@ func (s *storedConfig) difference(c queueConfig, known *catalog.Known, queue str
 		{"priority", hashOf(c.priorities), s.priorities.Val()},
 		{"schedule", schedules, s.schedules.Val()},
 		{"schedule", running, armed},
-		{"overlap of schedule", overlaps, storedOverlaps},
 	} {
 		if fields := differingFields(part.want, part.got); len(fields) > 0 {
 			f := fields[0]

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strconv"
 
 	"parley/broker"
 )
@@ -16,15 +15,7 @@ func jobsField(s broker.JobSettings) string {
 	if !s.On() {
 		return ""
 	}
-	return fmt.Sprintf("%d %d %d", s.Retention.Milliseconds(), s.MaxFinished, s.MaxWait.Milliseconds())
-}
-
-// byteLimitField is not part of jobsField, which older hosts must be able to parse.
-func byteLimitField(s broker.JobSettings) string {
-	if s.MaxFinishedBytes == 0 {
-		return ""
-	}
-	return strconv.Itoa(s.MaxFinishedBytes)
+	return fmt.Sprintf("%d %d %d %d", s.Retention.Milliseconds(), s.MaxFinished, s.MaxWait.Milliseconds(), s.MaxFinishedBytes)
 }
 
 // onDeadLetterField encodes on_dead_letter. A job queue never parks a session: a failed job's record already reserves its id, and the session has

@@ -124,7 +124,7 @@ func (sc *Schedules) readStored(ctx context.Context, queues []string, known *cat
 }
 
 // scheduleChange is one entry of the script schedule. An empty record removes the schedule, and a paused one has no first run time.
-type scheduleChange struct{ name, record, first, overlap, handover string }
+type scheduleChange struct{ name, record, first, handover string }
 
 // changes lists the schedules that known has for a queue, and the removal of the other stored ones.
 func (sc *Schedules) changes(ctx context.Context, queue string, known *catalog.Known, stored []string, handovers map[string]string) (changes []scheduleChange, err error) {
@@ -141,7 +141,7 @@ func (sc *Schedules) changes(ctx context.Context, queue string, known *catalog.K
 		}
 		name := record.Escape(s.Name)
 		wanted[name] = true
-		changes = append(changes, scheduleChange{name, scheduleRecord(s), first, storedOverlap(s), handovers[name]})
+		changes = append(changes, scheduleChange{name, scheduleRecord(s), first, handovers[name]})
 	}
 	for _, name := range stored {
 		if !wanted[name] {
@@ -164,7 +164,7 @@ func (sc *Schedules) store(ctx context.Context, prefix, lastWriter, version stri
 			size += len(changes[n].record)
 		}
 		for _, change := range changes[:n] {
-			args = append(args, change.overlap, change.handover)
+			args = append(args, change.handover)
 		}
 		args[3], changes = n, changes[n:]
 		if answer, err := sc.conn.Repeat(ctx, "schedule", prefix+"meta", args...); err != nil || answer == "MOVED" {
@@ -218,18 +218,12 @@ func (df *Definer) PauseSchedule(ctx context.Context, name string, paused bool) 
 // scheduleRecord is a schedule as its queue stores it.
 func scheduleRecord(s broker.Schedule) string {
 	fields := []string{record.Cron(s.Cron, s.Zone), record.Escape(s.To), record.Escape(scheduleType(s)), scheduleKey(s.Name)}
-	if s.Body != "" {
+	if s.Overlap == broker.OverlapSkip {
+		fields = append(fields, record.Escape(s.Body), s.Overlap)
+	} else if s.Body != "" {
 		fields = append(fields, record.Escape(s.Body))
 	}
 	return strings.Join(fields, "|")
-}
-
-// storedOverlap is not part of the record, which a host of an older release would take for drift and write back.
-func storedOverlap(s broker.Schedule) string {
-	if s.Overlap == broker.OverlapSkip {
-		return s.Overlap
-	}
-	return ""
 }
 
 func scheduleType(s broker.Schedule) string {

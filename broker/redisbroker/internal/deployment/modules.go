@@ -86,10 +86,10 @@ func (u upload) store(ctx context.Context) error {
 	return u.writePlain(ctx, h, record.Int(storedChunks))
 }
 
-// inspect reports whether the module is stored intact, and in a layout that the upload may use.
+// inspect reports whether the module is stored intact.
 func (u upload) inspect(ctx context.Context) (h head, isStored bool, err error) {
 	h, err = u.readHead(ctx, u.digest)
-	if _, isPacked := h.pointer(); err != nil || isPacked && !u.mayPack {
+	if err != nil {
 		return h, false, err
 	}
 	_, unreadable := u.read(ctx, u.digest, h)

@@ -172,7 +172,7 @@ func (en *Encoder) encodeEffect(ctx context.Context, prefix string, e *broker.Ef
 		}
 		mode := record.Flag(e.Cleanup)
 		if e.Reason == broker.ReasonNoConversation {
-			mode = "keep" // dead-letter the unread messages; older releases treat this mode as a plain END
+			mode = "keep" // dead-letter the unread messages
 		}
 		return []any{"E", e.Conversation, code, strings.ToValidUTF8(e.Text, "\uFFFD"), mode, record.Context(&e.Message)}, nil
 	case broker.EffectTimer:

@@ -57,8 +57,7 @@ func (en *Encoder) encodeDialogCall(ctx context.Context, queue string, job *brok
 		if e.Lifetime != broker.Forever {
 			lifetime = record.Duration(cmp.Or(e.Lifetime, broker.DefaultLifetime))
 		}
-		mayMeetOlderHosts := !en.conn.Emulated() // and a clock that jumps would stop at each check
-		verb, own = "begin", []string{record.WorkflowService + queue, e.To, e.Contract, lifetime, record.Flag(mayMeetOlderHosts)}
+		verb, own = "begin", []string{record.WorkflowService + queue, e.To, e.Contract, lifetime}
 	case broker.EffectSend:
 		known := en.dir.Now()
 		code, text, err := known.Arrival(ctx, &record.Endpoint{Role: "I"}, &e.Message)

@@ -14,18 +14,18 @@ func (hs *Hosts) claimKey(name string) string {
 }
 
 // claimName deletes first, because a full Redis rejects only a script's first write.
-// KEYS 1: claimKey  2: the hash of the host  3: pluginlessKey. ARGV 1: name  2: a text that no other call has  3: ttl in ms.
+// KEYS 1: claimKey  2: the hash of the host. ARGV 1: a text that no other call has  2: ttl in ms.
 const claimName = `local claimant = redis.call('GET', KEYS[1])
-if claimant then return claimant == ARGV[2] and 1 or 0 end
-if redis.call('EXISTS', KEYS[2]) == 1 or tonumber(redis.call('ZSCORE', KEYS[3], ARGV[1]) or 0) > redis.call('TIME')[1] * 1000 then return 0 end
+if claimant then return claimant == ARGV[1] and 1 or 0 end
+if redis.call('EXISTS', KEYS[2]) == 1 then return 0 end
 redis.call('DEL', KEYS[1])
-redis.call('SET', KEYS[1], ARGV[2], 'PX', ARGV[3])
+redis.call('SET', KEYS[1], ARGV[1], 'PX', ARGV[2])
 return 1`
 
 // ClaimName reports whether no live or starting host has a name. It then keeps the name for ttl, within which the first heartbeat must come.
 func (hs *Hosts) ClaimName(ctx context.Context, name string, ttl time.Duration) (bool, error) {
-	keys := []string{hs.claimKey(name), hs.hostKey(name), hs.pluginlessKey()}
-	isFree, err := hs.conn.Redis().Eval(ctx, claimName, keys, name, rand.Text(), ttl.Milliseconds()).Bool()
+	keys := []string{hs.claimKey(name), hs.hostKey(name)}
+	isFree, err := hs.conn.Redis().Eval(ctx, claimName, keys, rand.Text(), ttl.Milliseconds()).Bool()
 	return isFree, hs.conn.Fault("claim the host name "+name, err)
 }
 

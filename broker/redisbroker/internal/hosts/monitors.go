@@ -13,12 +13,12 @@ import (
 
 // These reads leave out the monitors that their callers do not need, since a host can have thousands.
 
-// indexKey has "PLUGIN QUEUE" for each monitor of a host whose plugin is not named like its queue. Hosts before 0.10 have no such key.
+// indexKey has "PLUGIN QUEUE" for each monitor of a host whose plugin is not named like its queue.
 func (hs *Hosts) indexKey(name string) string {
 	return hs.conn.Keys().Key("hosts:plugins:" + record.Escape(name))
 }
 
-// indexEntry returns "" for a plugin that is named like its queue. That member keeps the key in existence.
+// indexEntry returns "" for a plugin that is named like its queue.
 func indexEntry(m *broker.MonitorReport) string {
 	if m.Plugin == m.Queue {
 		return ""
@@ -26,28 +26,30 @@ func indexEntry(m *broker.MonitorReport) string {
 	return record.Escape(m.Plugin) + " " + m.Queue
 }
 
-// names returns those of the hosts with monitors, sorted. Some may have expired.
+// names returns those of the hosts, sorted. Some may have expired.
 func (hs *Hosts) names(ctx context.Context) ([]string, error) {
 	names, err := hs.conn.Redis().SMembers(ctx, hs.conn.Keys().Key("hosts")).Result()
 	slices.Sort(names)
 	return names, hs.conn.Fault("list hosts", err)
 }
 
-// liveNames returns the names that ListHosts would.
-func (hs *Hosts) liveNames(ctx context.Context) ([]string, error) {
+// LiveNames returns the sorted names of the hosts that have a heartbeat and match, or of all if match is nil.
+func (hs *Hosts) LiveNames(ctx context.Context, match func(hasPulse bool, monitors int64) bool) ([]string, error) {
 	names, err := hs.names(ctx)
 	if err != nil {
 		return nil, err
 	}
-	pipe, exists := hs.conn.Redis().Pipeline(), map[string]*redis.IntCmd{}
+	pipe, sizes, pulses := hs.conn.Redis().Pipeline(), map[string]*redis.IntCmd{}, map[string]*redis.BoolCmd{}
 	for _, name := range names {
-		exists[name] = pipe.Exists(ctx, hs.hostKey(name))
+		sizes[name], pulses[name] = pipe.HLen(ctx, hs.hostKey(name)), pipe.HExists(ctx, hs.hostKey(name), Pulse)
 	}
 	if _, err := pipe.Exec(ctx); err != nil {
 		return nil, hs.conn.Fault("list hosts", err)
 	}
-	pluginless, err := hs.listPluginless(ctx)
-	return append(slices.DeleteFunc(names, func(name string) bool { return exists[name].Val() == 0 }), pluginless...), err
+	return slices.DeleteFunc(names, func(name string) bool {
+		size := sizes[name].Val()
+		return size == 0 || match != nil && !match(pulses[name].Val(), size-1)
+	}), nil
 }
 
 // OfQueues is ListHosts with only the monitors of some queues, and only the hosts that have one.
@@ -66,18 +68,14 @@ func (hs *Hosts) HostsOfPlugin(ctx context.Context, plugin string) ([]broker.Hos
 	if err != nil {
 		return nil, err
 	}
-	pipe, hasIndex, entries := hs.conn.Redis().Pipeline(), map[string]*redis.IntCmd{}, map[string]*redis.StringSliceCmd{}
+	pipe, entries := hs.conn.Redis().Pipeline(), map[string]*redis.StringSliceCmd{}
 	for _, name := range names {
-		hasIndex[name] = pipe.Exists(ctx, hs.indexKey(name))
 		entries[name] = pipe.ZRangeArgs(ctx, redis.ZRangeArgs{Key: hs.indexKey(name), ByLex: true, Start: "[" + prefix, Stop: "(" + record.Escape(plugin) + "!"})
 	}
 	if _, err := pipe.Exec(ctx); err != nil {
 		return nil, hs.conn.Fault("list hosts", err)
 	}
 	return hs.readMonitors(ctx, names, func(name string) []string {
-		if hasIndex[name].Val() == 0 {
-			return nil
-		}
 		queues := []string{plugin}
 		for _, entry := range entries[name].Val() {
 			queues = append(queues, strings.TrimPrefix(entry, prefix))

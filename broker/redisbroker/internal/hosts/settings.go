@@ -10,7 +10,6 @@ import (
 	"parley/broker/redisbroker/internal/record"
 )
 
-// settingsKey is apart from the host's hash, in which older releases take every field for a monitor.
 func (hs *Hosts) settingsKey(name string) string {
 	return hs.conn.Keys().Key("hosts:settings:" + record.Escape(name))
 }
@@ -27,7 +26,7 @@ func (hs *Hosts) PublishSettings(ctx context.Context, name, text string, ttl tim
 
 // Settings returns the text of each live host, or "" if it has published none.
 func (hs *Hosts) Settings(ctx context.Context) (map[string]string, error) {
-	live, err := hs.liveNames(ctx)
+	live, err := hs.LiveNames(ctx, nil)
 	if err != nil || len(live) == 0 {
 		return nil, err
 	}

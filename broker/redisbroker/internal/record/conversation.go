@@ -20,12 +20,12 @@ type Conversation struct {
 	Timers         int64 // of these, timers
 	Lost           []Gap // sequence numbers lost in transmission
 
-	// Only an initiator has these, and an older host removes them.
+	// Only an initiator has these.
 	UnansweredSince string // ms
 	TraceID         string // of its last request
 	UnansweredTypes string // of the messages that it has sent since then, escaped, each followed by a comma; a workflow has none
 
-	// Only the sides of a workflow's dialog have these, and an older host removes them.
+	// Only the sides of a workflow's dialog have these.
 	Handled string // how many of the workflow's messages are known to be handled: from the service's last message, or from a database's receipts
 	Flush   string // how many must be handled before the service reports that
 }

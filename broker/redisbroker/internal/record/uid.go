@@ -26,7 +26,7 @@ func WithUID(rest, uid string) string {
 	return rest + "&" + uidProperty + "=" + uid
 }
 
-// senderProperty has the owner of a scheduled message, for cancel.lua. Older hosts preserve it, and show it as a system property.
+// senderProperty has the owner of a scheduled message, for cancel.lua.
 const senderProperty = "parley.sender"
 
 // WithSender appends the owner of a scheduled message to the rest of a header. The caller must append the uid next.

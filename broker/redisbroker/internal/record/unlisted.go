@@ -32,7 +32,7 @@ type Unlisted struct {
 	byRef   map[string]string
 }
 
-// ParseUnlisted reads the records, by reader, of a queue in RangeFormat.
+// ParseUnlisted reads the records, by reader, of a queue.
 func ParseUnlisted(records map[string]string) Unlisted {
 	u := Unlisted{map[string]Window{}, map[string]string{}}
 	for reader, text := range records {

@@ -13,8 +13,8 @@ import (
 type Window struct {
 	Call    string // number of its last call that settled or delivered anything; "" when there is none
 	Units   []Unit
-	Range   Range   // in format 4, the ids of the messages of Plain
-	Earlier []Range // in format 4, earlier ranges that some of Units came from; only their times matter
+	Range   Range   // the ids of the messages of Plain
+	Earlier []Range // earlier ranges that some of Units came from; only their times matter
 	Plain   []int   // slots of the plain messages that it holds in the default lane, other than Units, oldest first
 }
 

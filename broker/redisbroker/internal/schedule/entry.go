@@ -15,7 +15,7 @@ type entry struct {
 	digest  string // of the name and the other fields; the digests of a queue's schedules add up to a checksum
 	queue   string
 	paused  bool
-	cron    string // spec|zone, and |skip for that overlap, which older releases carry along unread
+	cron    string // spec|zone, and |skip for that overlap
 	message string // type|properties, a line break, and the body
 }
 

@@ -35,5 +35,5 @@ end
 local fields = {'logged_out', 'queue', '', 'time', int(now), 'name', person, 'client', actor}
 if record then fields = {'logged_in', 'queue', '', 'time', int(now), 'name', person, 'role', role} end
 call('XADD', N .. 'events', 'MAXLEN', '~', '10000', '*', 'type', unpack(fields))
-pcall_('PUBLISH', 'parley:' .. sub(N, 2, -3) .. ':wake', 'e ' .. N .. 'events')
+pcall_('PUBLISH', 'parley:' .. sub(N, 2, -3) .. ':wake5', 'e ' .. N .. 'events')
 return 'DONE'

@@ -1,6 +1,5 @@
 -- payload_collect: find due payloads that no module points to and no delta needs. Such a payload loses its record, so that nothing can come to
--- need it, but stays due until the caller has deleted it from its own slot and says so. All others are due again later, because earlier releases
--- remove modules without doubting their payloads.
+-- need it, but stays due until the caller has deleted it from its own slot and says so. All others are due again later.
 -- lib: names base module
 -- KEYS 1: version of the namespace.
 -- ARGV 1: now in ms, '' for the server's  2: how many to check at most.

@@ -44,5 +44,5 @@ end
 if old_queue ~= queue then pending[#pending + 1] = old_queue end
 call('HSET', N .. 'schedules:pending', name, table.concat(pending, '\n'))
 call('XADD', N .. 'events', 'MAXLEN', '~', '10000', '*', 'time', int(now), unpack(ARGV, 8))
-pcall_('PUBLISH', 'parley:' .. sub(N, 2, -3) .. ':wake', 'e ' .. N .. 'events')
+pcall_('PUBLISH', 'parley:' .. sub(N, 2, -3) .. ':wake5', 'e ' .. N .. 'events')
 return 'DONE'

@@ -27,5 +27,5 @@ else
 end
 call('HSET', tokens, '', ARGV[2])
 call('XADD', N .. 'events', 'MAXLEN', '~', '10000', '*', 'type', unpack(fields))
-pcall_('PUBLISH', 'parley:' .. sub(N, 2, -3) .. ':wake', 'e ' .. N .. 'events')
+pcall_('PUBLISH', 'parley:' .. sub(N, 2, -3) .. ':wake5', 'e ' .. N .. 'events')
 return 'DONE'

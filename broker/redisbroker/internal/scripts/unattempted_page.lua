@@ -13,7 +13,7 @@ if not now then
 end
 call('HDEL', KEYS[1], '_') -- a full Redis allows it
 
--- They are compared, because the list may have expired since, and a host of release 0.8 takes notes without a lease.
+-- They are compared, because the list may have expired since.
 local function remove_if_first(note)
   local first = call('LINDEX', notes, '0')
   local omitted, counted = string.match(first or '', '^%+(%d+)$'), string.match(note, '^%+(%d+)$')

@@ -51,7 +51,7 @@ func (t *Trail) streamsOf(queue string, s *broker.Step) []string {
 }
 
 // batchedPerStep is how many messages of a batch take about as many bytes as a step. Streams are trimmed by their number of entries, so
-// a batch is preceded by an empty entry for each so many. Readers of all releases skip those.
+// a batch is preceded by an empty entry for each so many. Readers skip those.
 const batchedPerStep = 8
 
 // home returns the queue that stores a step: the parent of a sub-queue, or the queue of a conversation's handle.

@@ -9,9 +9,9 @@ import (
 	"parley/broker/redisbroker/internal/record"
 )
 
-// A reader makes batches itself. The scripts deliver plain messages one by one, and its record names each, so a host of any release can reap it.
+// A reader makes batches itself. The scripts deliver plain messages one by one, and its record names each.
 
-// gatheringSlot is the slot in the record for messages that wait for a batch. In a real slot, a host of 0.9 would take the crash of its unit for uncertain.
+// gatheringSlot is the slot in the record for messages that wait for a batch.
 const gatheringSlot = 1 << 20
 
 // gathering holds the plain messages that wait for a batch.
@@ -149,7 +149,7 @@ func (h *holdings) join(size, slot int) *broker.Unit {
 		if m.from != h.waiting[i-1].from {
 			batch.alsoFrom = append(batch.alsoFrom, m.from)
 		}
-		batch.size += m.size
+		batch.size, batch.gaps = batch.size+m.size, append(batch.gaps, m.gaps...)
 		delete(h.held, m.unit.ID)
 	}
 	batch.unit.Slot, batch.unit.Messages = slot, messages

@@ -28,7 +28,9 @@ type Request struct {
 	Client    string // for display: the client that receives (escaped) or settles
 	Number    string // of this call; "" before it is sent
 	Last      string // number of the last answered call that settled or delivered something
-	First     int64  // lowest number of the committed messages if they are consecutive, else 0
+
+	RowStart, RowEnd int64 // the numbers of the committed messages if no other entry is among them, else 0
+	gaps             []gap // before those messages
 
 	Group, Conversation string // to receive from; "" is any
 	ScreensSuspects     bool   // see suspects.go
@@ -114,6 +116,7 @@ func (q *Request) sized(vector []any, perUnit int) []any {
 func (q *Request) commit(u *broker.Unit, h *held, hot bool) {
 	grouped := u.Group != ""
 	q.Bytes += h.size
+	q.gaps = append(q.gaps, h.gaps...)
 	if grouped {
 		q.Groups = append(q.sized(q.Groups, 1), &u.Group)
 		q.GroupSizes = append(q.sized(q.GroupSizes, 1), len(u.Messages))
@@ -209,7 +212,7 @@ func (q *Request) addEffects(ctx context.Context, encoder *effect.Encoder, n int
 // shorten replaces argument lists with compact forms where possible.
 func (q *Request) shorten() {
 	if !q.OtherLanes {
-		q.First = firstOfRow(q.Plain, q.Refs)
+		q.findRow()
 	}
 	if len(q.Refs) == len(q.Groups) {
 		q.GroupSizes = nil
@@ -219,23 +222,31 @@ func (q *Request) shorten() {
 // leastRow is the number of messages from which it pays to check whether they are the head of their stream.
 const leastRow = 8
 
-// firstOfRow returns the lowest sequence number of the refs if they are consecutive, in any order, else 0.
-func firstOfRow(vectors ...[]any) int64 {
+// gap is a run of numbers that has no entries, as a reader has seen. It stays so, since a stream takes no id below its last.
+type gap struct{ first, last int64 }
+
+// findRow sets RowStart and RowEnd if the committed messages are consecutive entries, in any order.
+func (q *Request) findRow() {
 	n, least, greatest := int64(0), int64(math.MaxInt64), int64(0)
-	for _, refs := range vectors {
+	for _, refs := range [][]any{q.Plain, q.Refs} {
 		for _, ref := range refs {
 			number, ours := strings.CutSuffix(*ref.(*string), "-0")
 			if !ours {
-				return 0
+				return
 			}
 			seq := record.Int(number)
 			n, least, greatest = n+1, min(least, seq), max(greatest, seq)
 		}
 	}
-	if n < leastRow || greatest-least+1 != n {
-		return 0
+	missing := int64(0)
+	for _, g := range q.gaps {
+		if least < g.first && g.last < greatest {
+			missing += g.last - g.first + 1
+		}
 	}
-	return least
+	if n >= leastRow && greatest-least+1 == n+missing {
+		q.RowStart, q.RowEnd = least, greatest
+	}
 }
 
 // verdict is a unit's settlement in the form that the turn and settle scripts take.

@@ -44,22 +44,28 @@ func BenchmarkTurn(b *testing.B) {
 	}
 }
 
-// TestARowHasNoGap: the script may delete all numbers from the first on.
-func TestARowHasNoGap(t *testing.T) {
-	for refs, want := range map[string]int64{
-		"9-0 5-0 6-0 12-0 8-0 7-0 10-0 11-0":   5,
-		"9-0 5-0 6-0 13-0 8-0 7-0 10-0 11-0":   0,
-		"9-0 5-0 6-1 12-0 8-0 7-0 10-0 11-0":   0,
-		"9-0 5-0 6-0/7 12-0 8-0 7-0 10-0 11-0": 0,
-		"5-0 6-0":                              0,
-		"":                                     0,
+// The script may delete all entries of a row, so only numbers that the reader knows to have none may be missing from it.
+func TestARowHasNoOtherEntry(t *testing.T) {
+	for _, c := range []struct {
+		refs       string
+		gaps       []gap
+		start, end int64
+	}{
+		{refs: "9-0 5-0 6-0 12-0 8-0 7-0 10-0 11-0", start: 5, end: 12},
+		{refs: "9-0 5-0 6-0 14-0 8-0 7-0 10-0 11-0"},
+		{refs: "9-0 5-0 6-0 14-0 8-0 7-0 10-0 11-0", gaps: []gap{{12, 13}}, start: 5, end: 14},
+		{refs: "9-0 5-0 6-0 14-0 8-0 7-0 10-0 11-0", gaps: []gap{{13, 13}, {4, 4}}},
+		{refs: "9-0 5-0 6-1 12-0 8-0 7-0 10-0 11-0"},
+		{refs: "9-0 5-0 6-0/7 12-0 8-0 7-0 10-0 11-0"},
+		{refs: "5-0 6-0"},
+		{},
 	} {
-		q := &Request{}
-		for i, ref := range strings.Fields(refs) {
+		q := &Request{gaps: c.gaps}
+		for i, ref := range strings.Fields(c.refs) {
 			q.consume(&broker.Message{Ref: ref}, false, i%2 == 0)
 		}
-		if q.shorten(); q.First != want {
-			t.Errorf("%q: got %d, want %d", refs, q.First, want)
+		if q.shorten(); q.RowStart != c.start || q.RowEnd != c.end {
+			t.Errorf("%+v: got %d to %d", c, q.RowStart, q.RowEnd)
 		}
 	}
 }

@@ -20,7 +20,7 @@ func unconnected() *conn.Client {
 
 // reading returns a reader as it stands between two turns: it settles a plain unit and one of a group.
 func reading() (*Reader, *Request) {
-	r := (&Readers{conn: unconnected(), dir: catalog.NewDirectory(nil)}).newReader("{ns/q}:", "q", broker.DefaultLease)
+	r := (&Readers{conn: unconnected(), dir: catalog.NewDirectory(nil, nil)}).newReader("{ns/q}:", "q", broker.DefaultLease)
 	r.wantsEps = false
 	var settle []broker.Settlement
 	for i, g := range []string{"", "s:x"} {

@@ -18,6 +18,7 @@ var notRemote = map[string]exception{
 	"token":            {"manages tokens, which no token may do", useRedis},
 	"doctor":           {"checks how Redis and PostgreSQL are set up", useRedis},
 	"namespace":        {"copies the keys of Redis while no host runs", useRedis},
+	"upgrade-format":   {"migrates what a host of this release has not opened yet", useRedis},
 	"database migrate": {"sets up PostgreSQL with the credentials of the config file", "run it without that"},
 }
 

@@ -40,6 +40,9 @@ func (s *Settings) AddRemote(f *pflag.FlagSet) {
 // AllowRemote says that the command works through a host too. It must precede ConnectOptions and Load.
 func (s *Settings) AllowRemote() { s.allowsRemote = true }
 
+// AllowEarlierFormat says that the command works in a namespace that awaits a migration. It must precede Link.
+func (s *Settings) AllowEarlierFormat() { s.allowsEarlierFormat = true }
+
 // isRemote reports whether --remote applies. The flag --redis overrides the variable.
 func (s *Settings) isRemote() bool {
 	hasRedisFlag := s.Redis != "" && !s.FromEnv["redis"]
@@ -102,6 +105,10 @@ func (c *Connector) open(ctx context.Context, opt ConnectOptions) (*Link, error)
 	if !opt.isRemote {
 		b, err := Connect(ctx, opt)
 		if err != nil {
+			return nil, err
+		}
+		if err := b.Client.Broker().RequireMigrated(ctx); err != nil && !c.Settings.allowsEarlierFormat {
+			b.Close()
 			return nil, err
 		}
 		return linkTo(b), nil

@@ -32,10 +32,11 @@ type Settings struct {
 	AllowEviction bool // --allow-eviction
 	UTC           bool // --utc
 
-	remote, remoteCA string    // --remote, --remote-ca
-	notRemote        exception // for a command that does not allow it
-	allowsRemote     bool      // see AllowRemote
-	namesTarget      bool      // see deploysOrDestroys
+	remote, remoteCA    string    // --remote, --remote-ca
+	notRemote           exception // for a command that does not allow it
+	allowsRemote        bool      // see AllowRemote
+	allowsEarlierFormat bool      // see AllowEarlierFormat
+	namesTarget         bool      // see deploysOrDestroys
 
 	given map[string][]string // the values of each flag, in order; see ReadCommandLine
 

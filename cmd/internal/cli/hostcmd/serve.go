@@ -35,6 +35,8 @@ takes more than two seconds to compile does not delay startup: its messages wait
 plugin deploy overrides the file's source until that source changes, and a running host switches to new deployments.
 A host that starts with an earlier source does not roll back, even with a higher revision: use apply --allow-rollback.
 
+In a namespace of an earlier release, the host then waits until that release has stopped, and migrates the data.
+
 Unless --no-apply is given, the file is then applied as by parley apply. Changes are logged and recorded as events.
 Settings from a file with a higher revision: are kept.
 

@@ -26,9 +26,9 @@ func (g commands) doctor() *cobra.Command {
 		Use:   "doctor [-f FILE]",
 		Short: "Check a Redis server: version, eviction, ACL permissions, persistence, cluster, clock, latency",
 		Long: `Check whether a Redis server is suitable: version, eviction policy, ACL permissions, persistence, cluster, clock and
-latency. On a Cluster, every master is checked. It also shows the namespace's storage format, and suggests a faster one
-if there is one, and lists the databases that queues would wait for after a restart, and the running hosts that have no
-memory limit, differ in revision, grants or settings, or lack the key to a stored secret. Nothing is changed.
+latency. On a Cluster, every master is checked. It also shows the namespace's storage format, and lists the databases
+that queues would wait for after a restart, and the running hosts that have no memory limit,
+differ in revision, grants or settings, or lack the key to a stored secret. Nothing is changed.
 
 With -f, the server is the one of that config file, and its PostgreSQL databases are checked too: version, schema,
 durability, whether the role is too powerful for a plugin, and whether the connections of the running hosts fit
@@ -40,6 +40,7 @@ permissions for the namespace. Add the password yourself (>password, or a hash).
 Exits with 0 if there are no errors (warnings are allowed), and with 2 if a setting must be changed.`,
 		Args: cmdutil.Exactly(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
+			g.Settings.AllowEarlierFormat()
 			f, opt, err := g.doctorTarget(file)
 			if err != nil {
 				return err

@@ -32,7 +32,8 @@ func (g commands) export() *cobra.Command {
 succeeds; - means stdout.
 
 Stop all hosts and clients first, or export from a restored snapshot. The export fails if anything changes meanwhile.`,
-		Args: cmdutil.Exactly("FILE"),
+		Args:   cmdutil.Exactly("FILE"),
+		PreRun: func(*cobra.Command, []string) { g.Settings.AllowEarlierFormat() },
 		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, args []string) error {
 			var summary admin.ExportSummary
 			progress := g.Out.Progress("exporting", 0)
@@ -56,7 +57,8 @@ func (g commands) importFile(audit *cobra.Command) *cobra.Command {
 		Short: "Fill an empty namespace from an export, and audit it",
 		Long: `Fill an empty namespace from an export, and audit it. The server may be of another kind or version; - means stdin.
 
-No client can open the namespace until the import is complete. If it fails or is killed, run it again.`,
+An export of an earlier release is migrated. No client can open the namespace until the import is complete.
+If it fails or is killed, run it again.`,
 		Args: cmdutil.Exactly("FILE"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			target, err := g.Settings.ConnectOptions(nil)

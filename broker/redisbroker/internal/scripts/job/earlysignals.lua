@@ -1,9 +1,8 @@
 -- link: lazy
--- earlysignals: signals and cancels that wait for their job. Each has a sequence number of the queue. They are no
--- scheduled messages, because hosts of cf3bcd95 would deliver those to the handler.
+-- earlysignals: signals and cancels that wait for their job. Each has a sequence number of the queue.
 -- early: number → arrival time, wait in ms, rest of the header and body, a line each. early:all has the numbers in order,
 -- early:due by their next check, and early:job:<id> those of one job. meta.early and meta.earlybytes count them.
-local SOONEST_CHECK, LATEST_CHECK = 1000, 60000 -- ms. Checks find jobs that a receipt restored or an older client started
+local SOONEST_CHECK, LATEST_CHECK = 1000, 60000 -- ms. Checks find jobs that a receipt restored
 
 local function numbers_key(c, id) return c.P .. JOB_KEY.early_of_job .. id end
 

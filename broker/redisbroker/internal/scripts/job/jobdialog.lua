@@ -11,13 +11,13 @@ local XML_ENTITIES = {amp = '&', lt = '<', gt = '>', quot = '"'}
 function link_of(queue, handle)
   local stored = call('HGET', queue.P .. JOB_KEY.dialogs, handle)
   if not stored then return end
-  local id, uid, signal, state, sent_at, code, text = string.match(stored, '^([^|]*)|([^|]*)|([^|]*)|([^|]*)|([^|]*)|([^|]*)|(.*)$')
-  return {handle = handle, id = id, uid = uid, signal = signal, state = state, sent_at = sent_at, code = code, text = text}
+  local id, uid, signal, state, code, text = string.match(stored, '^([^|]*)|([^|]*)|([^|]*)|([^|]*)|[^|]*|([^|]*)|(.*)$')
+  return {handle = handle, id = id, uid = uid, signal = signal, state = state, code = code, text = text}
 end
 
 -- save_link also sets when maintenance next looks at the link, unless check_at is nil.
 function save_link(queue, link, check_at)
-  call('HSET', queue.P .. JOB_KEY.dialogs, link.handle, table.concat({link.id, link.uid, link.signal, link.state, link.sent_at, link.code, link.text}, '|'))
+  call('HSET', queue.P .. JOB_KEY.dialogs, link.handle, table.concat({link.id, link.uid, link.signal, link.state, '', link.code, link.text}, '|'))
   if not check_at then return end
   call('ZADD', queue.P .. JOB_KEY.dialog_checks, int(check_at), link.handle)
   setdue(queue, check_at)

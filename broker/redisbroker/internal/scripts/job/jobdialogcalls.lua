@@ -1,22 +1,12 @@
 -- link: lazy
 -- jobdialogcalls: what a workflow and maintenance do with its endpoints (job/jobdialog.lua). A call has the form of a signal to an id that no job
--- can have (effect/workflowdialog.go). An older host that applies its receipt therefore keeps it, in order, as an early signal.
+-- can have (effect/workflowdialog.go). Release 0.7 kept the calls in its receipts as early signals, and later calls wait behind those.
 -- lib: jobdialog
 local CALLS_ID = '=dialogs'
 local LINGER = 30 * 60 * 1000 -- ms for which the service's closed endpoint still leads to the job
-local SOONEST_CHECK, LATEST_CHECK = 5000, 600000 -- ms. Checks find what an older host has done to the job or the endpoint
 local NOT_KNOWN = 'the conversation has been ended or lost'
 
 local function lifetime_end(queue, link) return tonumber(ep_get(queue, link.handle).expires) end
-
--- next_check is nil for a link without a lifetime or checks.
-local function next_check(queue, link)
-  local expiry = lifetime_end(queue, link)
-  if link.sent_at == '' then return expiry end
-  local earliest = the_time + math.min(math.max(the_time - link.sent_at, SOONEST_CHECK), LATEST_CHECK)
-  local check = math.ceil(earliest / SOONEST_CHECK) * SOONEST_CHECK -- so that one call of due makes many
-  return math.min(check, expiry or check)
-end
 
 -- end_endpoint is for a link that is ending.
 local function end_endpoint(queue, link, context)
@@ -30,11 +20,10 @@ local function end_endpoint(queue, link, context)
   save_link(queue, link, the_time + LINGER)
 end
 
-local function begin_dialog(queue, job, link, service, far_service, contract, lifetime, is_checked)
+local function begin_dialog(queue, job, link, service, far_service, contract, lifetime)
   local handle, expires = link.handle, lifetime ~= '' and int(the_time + lifetime) or ''
   create_endpoint(queue, the_time, handle, 'I', service, far_service, '', contract, expires, 'g:' .. handle, 'SO', '5')
-  link.sent_at = is_checked == '1' and the_time_text or ''
-  save_link(queue, link, next_check(queue, link))
+  save_link(queue, link, lifetime_end(queue, link))
   if job then write_job(job, FIELD.dialogs, (job.dialogs or '') .. handle .. ' ') end
 end
 
@@ -43,10 +32,6 @@ local function send_request(queue, link, rest, body, code, text)
   local conversation = conv_get(queue, link.handle)
   if not conversation then return fail_dialog(queue, link.handle, '-8426', NOT_KNOWN) end
   if code ~= '' then return fail_dialog(queue, link.handle, code, plain_text(text)) end
-  if link.sent_at ~= '' and link.sent_at ~= the_time_text then
-    link.sent_at = the_time_text
-    save_link(queue, link, next_check(queue, link))
-  end
   send_on(queue, the_time, namespace(queue.P), queue.direct, link.handle, conversation, 'S', rest, body, '', '')
 end
 
@@ -58,7 +43,7 @@ local function apply_call(queue, encoded, receipts_job)
   local link = link_of(queue, handle)
   if not link then
     local job = receipts_job or job_answering_to(queue, id, uid)
-    link = {handle = handle, id = id, uid = job and job.uid or uid, signal = signal, state = 'open', sent_at = '', code = '', text = ''}
+    link = {handle = handle, id = id, uid = job and job.uid or uid, signal = signal, state = 'open', code = '', text = ''}
     if verb == 'begin' then begin_dialog(queue, job, link, unpack(values, 6)) end
     if verb == 'send' then signal_workflow(queue, link, 'last', 'error -8426\n' .. NOT_KNOWN) end
   elseif link.state == 'open' and verb == 'send' then
@@ -103,7 +88,7 @@ local function check_open_link(queue, link)
   elseif not conversation or conversation.st == 'ER' then
     fail_dialog(queue, handle, '-8426', NOT_KNOWN)
   else
-    save_link(queue, link, next_check(queue, link))
+    save_link(queue, link, lifetime_end(queue, link))
   end
 end
 

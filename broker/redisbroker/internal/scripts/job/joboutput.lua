@@ -1,5 +1,5 @@
 -- link: lazy
--- joboutput: the output of a job. It is part of the record, so that hosts of earlier releases evict it too. The fields o:1, o:2… are its events,
+-- joboutput: the output of a job. It is part of the record, and is evicted with it. The fields o:1, o:2… are its events,
 -- as "stamp type attempt data". A stamp is a hash of all events up to there, so a reader's position reveals lost writes. The field output
 -- is their size, and the fields out:NAME describe the stream and its open attempt.
 -- Settlements know nothing of output. How the open attempt ended follows from the record, until the next delivery stores that as an event.

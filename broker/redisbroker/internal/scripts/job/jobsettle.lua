@@ -46,9 +46,6 @@ function fail_for_lost_receipt(c, g, description)
   if not job.flow then write_job(job, FIELD.failure, 'ReceiptLost|' .. description .. '|') end
 end
 
--- A host of 0.4 can sweep without delivering, and a failover can lose the note of its delivery. So it is assumed to be there for this long, in ms.
-local OLDER_RELEASE_STAYS = 86400000
-
 -- is_unjournaled reports whether a commit of the job's message would have reached its record by now, and none has. If the inbox has the
 -- message all the same, its receipt is lost or an earlier job has committed it.
 local function is_unjournaled(c, job)
@@ -56,7 +53,7 @@ local function is_unjournaled(c, job)
   local applied, result, created = unpack(read_fields(job, FIELD.applied, FIELD.result, FIELD.created))
   charge(0, #(result or '')) -- HSTRLEN would need a permission that existing ACL users lack
   if applied or result and result ~= '' then return false end
-  if job.filed or tonumber(created) > c.jobs.older_release_until + OLDER_RELEASE_STAYS then return true end
+  if job.filed or tonumber(created) > c.jobs.older_release_until then return true end
   -- 0.4 commits a job and applies its receipt without ending it. So the host asks its witness, unless a mistake would mislead a workflow.
   if job.parent and not may_have_committed(c, job) then return true end
   return call('HEXISTS', c.P .. 'meta', JOB_META.workflows) == 1

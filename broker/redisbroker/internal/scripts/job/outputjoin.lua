@@ -1,9 +1,9 @@
 -- link: lazy
 -- outputjoin: joining the chunks of a final job's output (job/joboutput.lua), since a field for each token takes many times the memory of its text.
--- The result is an ordinary output with fewer events, which older hosts can read. A joined event has the stamp of its last chunk, and out:joined
+-- The result is an ordinary output with fewer events. A joined event has the stamp of its last chunk, and out:joined
 -- has the lengths of each event's chunks, as "0;4,5,3;", so that a position from before still finds its place.
 -- lib: jobhash
-local DELAY = 5000 -- ms after the job's end. Followers on older hosts have finished by then; a later one gets a reset.
+local DELAY = 5000 -- ms after the job's end. Followers have finished by then; a later one gets a reset.
 local EVENT_OVERHEAD = 64 -- as in job/joboutput.lua
 local EVENTS_PER_ATTEMPT, LENGTH_BYTES = 3, 2 -- what an attempt usually has after the join; of one length in out:joined
 local MOST_EVENTS, MOST_BYTES = 8192, 2097152 -- of an output that one call joins

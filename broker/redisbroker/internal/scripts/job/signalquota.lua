@@ -32,7 +32,7 @@ function release_signals(c, number)
   if held > 0 then call('HSET', key, number, int(held)) else call('HDEL', key, number) end
 end
 
--- recount_signals checks the next few jobs, because hosts of earlier releases end jobs without releasing their signals.
+-- recount_signals checks the next few jobs, because earlier releases ended jobs without releasing their signals.
 function recount_signals(c)
   local key = c.P .. JOB_KEY.quota
   local cursor, page = unpack(call('HSCAN', key, call('HGET', key, QUOTA.cursor) or '0', 'COUNT', '16'))

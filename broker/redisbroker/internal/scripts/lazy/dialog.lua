@@ -21,7 +21,7 @@ function ep_get(queue, handle)
   return endpoint
 end
 
--- count_skipped adds to the number of messages that a side has passed over. It follows the released fields of ep, where older hosts keep it.
+-- count_skipped adds to the number of messages that a side has passed over. It is the last field of ep.
 function count_skipped(queue, handle, change)
   local stored = cached_field(queue, 'ep', handle)
   if not stored then return end
@@ -99,7 +99,7 @@ function create_endpoint(c, now, h, role, svc, far, farh, contract, expires, gro
   c.cv[h] = {g = group, lane = lane, st = state, snd = 0, rcv = 0, txn = 0, w = 0, tp = 0}
   c.cvd[h] = true
   group_join(c, group, svc, h)
-  if expires ~= '' and not c.jobs then -- an older host would put the Error among the jobs
+  if expires ~= '' and not c.jobs then -- a workflow's dialog expires through jobs:dialogchecks
     stage_field(c, 'lt', h, expires)
     setdue(c, tonumber(expires))
   end
@@ -280,7 +280,7 @@ function arrive(t, now, m)
   if full then return 'refused', 'the queue ' .. full end
   local h = m.role == 'I' and far_handle(t, m.from) or m.toh
   local conv = conv_get(t, h)
-  if m.k == 'A' and find(m.rest, '^||parley%.') then -- a flush or its answer, which an older host ignores
+  if m.k == 'A' and find(m.rest, '^||parley%.') then -- a flush or its answer
     if t.jobs then return lazy.hear_handled(t, h, m) end
     return hear_flush(t, h, conv, m)
   end

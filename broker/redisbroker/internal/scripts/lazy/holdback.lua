@@ -8,7 +8,7 @@
 -- A relay (lazy/relay.lua) is held back from taking waiting sends instead, with full_target, until it passes something on.
 -- meta.held is window|next review|pause between reviews|round|growth|holds. The window is how many messages may be locked, and is empty for any
 -- number. When the last hold ends it grows from 1 with each commit, so that readers do not fill the target with a whole prefetch again.
--- A plugin that is stopped for its memory (lazy/outgrown.lua) has a closed window and no hold, so that a host of 0.9 lifts it.
+-- A plugin that is stopped for its memory (lazy/outgrown.lua) has a closed window and no hold.
 -- lib: outgrown
 local STREAM_ENTRIES, STREAM_BYTES = 1000, 2097152 -- above either, a stream is long
 local MOST_HOLDS = 16
@@ -98,7 +98,6 @@ function limit_to_window(hand)
   local queue = hand.c
   local state = hold_state(queue)
   if not state.window then return #hand.tokens end
-  setdue(queue, math.max(state.review_at, the_time)) -- the script due of an older host forgets it
   local places = is_stopped_for_memory(queue) and 0 or math.max(state.window - queue.locked, 0)
   hand.places = math.min(hand.places, places)
   hand.n = math.min(hand.n, places)

@@ -5,7 +5,7 @@
 local MAX_RESUBMITS = 10 -- of one run, between two checks
 
 local function skips_overlap(queue, kind, name)
-  if kind == 'sd' then return call('HEXISTS', queue.P .. 'sdo', name) == 1 end
+  if kind == 'sd' then return fields(call('HGET', queue.P .. 'sdr', name) or '')[7] == 'skip' end
   return find(call('HGET', queue.P .. 'rsdr', name) or '', '^[^|]*|[^|]*|skip|') ~= nil
 end
 

@@ -1,6 +1,7 @@
 -- link: lazy
 -- scheduled: messages whose time has not come. sch: number → when; schm: number → owner, time to live, rest of the header, body; schn: the numbers in their
 -- order, by which they are paged.
+-- lib: gaps
 -- append_scheduled keeps a message until due; it has its sequence number already.
 function append_scheduled(c, due, owner, ttl, rest, body)
   local id = number(c, nil)
@@ -23,7 +24,7 @@ end
 local PUNCTUAL_MS = 50
 
 -- with_due returns the rest of the header of a message that is enqueued now. If that is late, it has a mark with the time at which the message was
--- due, for its queue wait (record.ReadyAt). The mark is that of a removed property, which earlier releases ignore too.
+-- due, for its queue wait (record.ReadyAt). The mark is that of a removed property, so handlers do not see it.
 function with_due(rest, due)
   if the_time - due <= PUNCTUAL_MS or find(rest, '&parley.hops=', 1, true) then return rest end -- the notes of forwarding must stay last
   return rest .. (byte(rest, -1) == 124 and '' or '&') .. 'parley.due,-=' .. int(tonumber(due)) .. '@' .. the_time_text
@@ -35,7 +36,7 @@ function take_scheduled(c, id)
   charge(1, v and #v or 0)
   call('HDEL', c.P .. 'schm', id)
   call('ZREM', c.P .. 'sch', id)
-  call('ZREM', c.P .. 'schn', id)
+  if call('ZREM', c.P .. 'schn', id) == 1 then note_gap(c, id) end
   c.scheduled = c.scheduled - 1
   c.dirty = true
   local owner, ttl, rest, body = parse_scheduled(v)

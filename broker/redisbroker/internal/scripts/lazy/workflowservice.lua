@@ -22,7 +22,7 @@ function handled_in(rest) return tonumber(string.match(rest, '[|&]parley%.handle
 
 local function send_error(queue, handle, conversation, code, text, cause)
   send_on(queue, the_time, namespace(queue.P), queue.direct, handle, conversation, 'E', T_ERROR .. context_in(cause), error_body(code, text))
-  conversation.txn = 0 -- the END of a failed side, on any release, would discard what it counts as in transmission
+  conversation.txn = 0 -- the END of a failed side would discard what it counts as in transmission
 end
 
 -- fail_both_sides is for a message that the service will never handle. Its side stays open, so that the handler of the Error can compensate.

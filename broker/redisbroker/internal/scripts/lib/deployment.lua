@@ -38,7 +38,7 @@ end
 
 -- change_deployment takes ARGV from position first on: the plugin, escaped; the revision that was read, 0 none; the name of this call; the
 -- digests that the record names, joined by commas; the record as JSON, '' to delete it; and the words of an event, or none.
--- The records of templates' plugins have a hash of their own, which hosts do not poll and earlier releases do not see.
+-- The records of templates' plugins have a hash of their own, which hosts do not poll.
 -- It returns DONE; MOVED; or LOST and a digest whose module is not there. After the last two nothing has changed.
 local function change_deployment(namespace, now, first, is_of_template)
   local plugin, revision_read, this_call, digests, record = unpack(ARGV, first, first + 4)

@@ -1,4 +1,4 @@
--- range: delivering the next unread entries of the usual lane without the pending list, in format 4. The consumer group's cursor moves past them, and
+-- range: delivering the next unread entries of the usual lane without the pending list. The consumer group's cursor moves past them, and
 -- the reader's record names their range (see lazy/unlisted.lua). It uses nothing of lib/base.lua, which the script plain does without.
 -- lib: budget
 local FEW_ENTRIES = 16 -- copying up to this many bodies through Lua costs less than another round trip
@@ -21,19 +21,25 @@ local function group_cursor(stream)
   end
 end
 
--- scheduled_between returns how many numbers above after and up to last belong to scheduled messages, and so have no entry.
-local function scheduled_between(prefix, after, last)
-  return redis.call('ZCOUNT', prefix .. 'schn', string.format('(%d', after), string.format('%d', last))
+-- missing_between returns how many numbers above after and up to last are known to have no entry: those of scheduled messages, and of lazy/gaps.lua.
+local function missing_between(prefix, after, last)
+  after, last = string.format('(%d', after), string.format('%d', last)
+  return redis.call('ZCOUNT', prefix .. 'schn', after, last) + redis.call('ZCOUNT', prefix .. 'gaps', after, last)
 end
 
--- counted_range returns a range of up to most entries after cursor without reading them. That is possible if each number up to top belongs to an
--- unread or a scheduled message. It returns nil otherwise, and for few entries, unless they are large.
+-- counted_range returns a range of up to most entries after cursor without reading them. That is possible if each number from the first of them up
+-- to top belongs to an unread message or is known to be missing. It returns nil otherwise, and for few entries, unless they are large.
 local function counted_range(prefix, cursor, most, unread, top, entry_size)
   local number, page = tonumber(string.match(cursor, '^%d+')), page_size(entry_size)
-  local few, gaps = math.min(FEW_ENTRIES, page), top - number - unread
-  if most <= few or gaps ~= 0 and gaps ~= scheduled_between(prefix, number, top) then return nil end
+  local few, has_gaps = math.min(FEW_ENTRIES, page), top - number ~= unread
+  if most <= few then return nil end
+  if has_gaps and top - number - unread ~= missing_between(prefix, number, top) then
+    local first = redis.call('XRANGE', prefix .. 's:5', '(' .. cursor, '+', 'COUNT', '1')[1]
+    number = first and tonumber(string.match(first[1], '^%d+')) - 1
+    if not number or top - number - unread ~= missing_between(prefix, number, top) then return nil end
+  end
   local last = number + math.min(most, RANGE_PAGES * page)
-  local count = last - number - (gaps == 0 and 0 or scheduled_between(prefix, number, last))
+  local count = last - number - (has_gaps and missing_between(prefix, number, last) or 0)
   return count > few and {after = cursor, last = string.format('%d-0', last), count = count} or nil
 end
 

@@ -3,7 +3,7 @@
 -- it last swept, or one of the two below. A ~ before the comma says that the receipts are applied, but that their sends may still be in a
 -- transmission queue.
 local RAISED_MARK = '0' -- a host has raised the fence
-local UNKNOWN_SERVER = '-' -- it is no hex digit, so unswept_database passes over it, as it does in release 0.6
+local UNKNOWN_SERVER = '-' -- it is no hex digit, so unswept_database passes over it
 
 -- replication_id changes at each restart and failover, if the server tells it. It costs a fifth of server (lib/history.lua).
 local function replication_id()

@@ -71,7 +71,7 @@ end
 local function consume_all(queue, now)
   local first, last = request.plain_refs.first, request.group_refs.last -- the two lists are adjacent
   if queue.retention and request.group_refs.length > 0 then retain_received(queue, now, ARGV, request.group_refs.first, last) end
-  if request.usual_lane_only then consume_range(queue, first, last, request.row_start) else consume(queue, ARGV, first, last) end
+  if request.usual_lane_only then consume_range(queue, first, last, request) else consume(queue, ARGV, first, last) end
   call_chunked('HSET', queue.P .. 'dc', ARGV, request.resolved_counts.first, request.resolved_counts.last)
   call_chunked('HDEL', queue.P .. 'att', ARGV, request.attempt_fields.first, request.attempt_fields.last)
   for i = request.unsequenced_handles.first, request.unsequenced_handles.last do

@@ -1,21 +1,19 @@
--- migrate: one bounded step of bringing a queue or sub-queue that release 0b9ef68 wrote up to date. The hash migration holds the phase and
--- its cursors, so that any client continues where another stopped. Every phase leaves current data as it is.
+-- upgrade_indexes: one bounded step of rebuilding the indexes and counters of a queue or sub-queue that release 0.1 wrote. The hash migration
+-- has the phase and its cursors, so that any client continues where another stopped. Every phase leaves current data as it is.
 -- lib: names base entry lock stored foreign waits notify giveback relist fairindex
 -- KEYS 1: meta of the queue or sub-queue.
--- ARGV 1: now in ms, '' for the server's  2: generation: a queue that was migrated for it, or has not changed since its migration, is skipped
---   3: 1 to migrate it all the same
--- RETURNS MORE, DONE or NOENT.
+-- ARGV 1: now in ms, '' for the server's.
+-- RETURNS MORE or DONE.
 clock(ARGV[1])
-local c = open(sub(KEYS[1], 1, -5))
-if not c then return 'NOENT' end
-local P, generation, forced = c.P, ARGV[2], ARGV[3] == '1'
+local P = sub(KEYS[1], 1, -5)
 local state, saved = {}, call('HGETALL', P .. 'migration')
 for i = 1, #saved, 2 do state[saved[i]] = saved[i + 1] end
-if not state.phase then
-  if not forced and (state.generation == generation or state.chg == c.chg) then return 'DONE' end
-  state = {generation = generation, phase = '1'}
-end
 call('DEL', P .. 'migration') -- first, since a full Redis allows it
+local status = call('HGET', KEYS[1], 'upgrading')
+if not status or not state.phase then return 'DONE' end
+call('HSET', KEYS[1], 'status5', status) -- only for this call, so that no reader disturbs the cursors
+local c = open(P)
+call('HDEL', KEYS[1], 'status5')
 local function count(field, n) state[field] = int((state[field] or 0) + n) end
 
 -- reset_indexes starts what other phases, or maintenance, rebuild.
@@ -24,7 +22,6 @@ local function reset_indexes()
   if call('UNLINK', P .. 'ex') == 1 or c.ttlf then relist(c) end
   call('UNLINK', P .. 'schn')
   if c.kind ~= 'q' then call('UNLINK', P .. 'reasons') end
-  state.last = int(c.seq) -- later dead letters count their own reasons
   return true
 end
 
@@ -45,7 +42,7 @@ local function next_fields(key)
   return reply[2]
 end
 
--- find_guests sets meta.shared, which 0b9ef68 set only for a group of several conversations.
+-- find_guests sets meta.shared, which 0.1 set only for a group of several conversations.
 local function find_guests()
   local page = c.shared and {} or next_fields('cv')
   for i = 1, #page, 2 do c.shared = c.shared or fields(page[i + 1])[1] ~= 'g:' .. page[i] end
@@ -69,12 +66,11 @@ end
 -- split_list moves the messages of guests from a list of group g to their own lists, and reports whether it reached the end.
 local function split_list(g, letter)
   local key, at = line(c, g, g) .. letter, tonumber(state.at or 0)
-  if at > 0 and call('LINDEX', key, int(at - 1)) ~= state.kept then state.again = '1' end -- a reader has shifted the list
   repeat
     charge(SINGLY, 0)
     local ref = call('LINDEX', key, int(at))
     if not ref then
-      state.at, state.kept = nil, nil
+      state.at = nil
       return true
     end
     local owner = owner_of(read(c, ref) or '')
@@ -85,14 +81,14 @@ local function split_list(g, letter)
       insert_in_order(own .. letter, ref)
       stand(c, g, owner)
     else
-      at, state.kept = at + 1, ref
+      at = at + 1
     end
   until exhausted()
   state.at = int(at)
   return false
 end
 
--- split_groups gives each conversation its own lists; 0b9ef68 had one set for a whole group. state.lists names those still to do.
+-- split_groups gives each conversation its own lists; 0.1 had one set for a whole group. state.lists names those still to do.
 local function split_groups()
   if not c.shared then return true end
   local letter, g, rest = string.match(state.lists or '', '^(.)(%S+) (.*)$')
@@ -111,38 +107,33 @@ local function split_groups()
   return false
 end
 
--- recount_bytes adds up bytes, which did not include properties, and counts dead letters by reason. The result is exact only if no entry was
--- deleted between two calls; otherwise state.again asks for another migration.
+-- recount_bytes adds up bytes, which did not include properties, and counts dead letters by reason.
 local function recount_bytes()
-  local stored, most = 0, math.min(page_size(size_bound_of(c)), 64)
+  local most = math.min(page_size(size_bound_of(c)), 64)
   for lane in string.gmatch(lanes_of(c), '[^,]+') do
     local page = call('XRANGE', P .. 's:' .. lane, state['from' .. lane] or '-', '+', 'COUNT', int(most))
     charge_entries(page)
-    count('entries', #page)
     for _, e in ipairs(page) do
       state['from' .. lane] = '(' .. e[1]
       if not strange(c, lane, e[1]) then
         count('bytes', size_of(e[2][1], e[2][2]))
-        if c.kind ~= 'q' and seq_of(e[1]) <= tonumber(state.last) then call('HINCRBY', P .. 'reasons', fields(e[2][1])[13] or '', 1) end
+        if c.kind ~= 'q' then call('HINCRBY', P .. 'reasons', fields(e[2][1])[13] or '', 1) end
       end
     end
     if #page == most or #page > 0 and exhausted() then return false end
-    stored = stored + call('XLEN', P .. 's:' .. lane)
   end
-  if stored == tonumber(state.entries) then c.bytes = tonumber(state.bytes or 0) else state.again = '1' end
+  c.bytes = tonumber(state.bytes or 0)
   return true
 end
 
 local phases = {reset_indexes, index_scheduled, find_guests, split_groups, recount_bytes}
+local phase = tonumber(state.phase)
 repeat
-  if phases[tonumber(state.phase)]() then count('phase', 1) end
-  local finished = tonumber(state.phase) > #phases
-  if finished then state = {generation = state.generation, again = state.again, chg = int(c.chg + 1)} end
-until finished or exhausted()
+  if phases[phase]() then phase = phase + 1 end
+until phase > #phases or exhausted()
 c.dirty = true
 flush()
+if phase > #phases then return 'DONE' end
+state.phase = int(phase)
 for field, value in pairs(state) do call('HSET', P .. 'migration', field, value) end
-if state.phase then return 'MORE' end
-if state.generation == generation then return 'DONE' end
-call('HDEL', P .. 'migration', 'chg') -- the old release may have written behind the cursors of the run that was finished here
 return 'MORE'

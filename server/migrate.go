@@ -1,0 +1,45 @@
+package server
+
+import (
+	"context"
+	"log/slog"
+
+	"parley/admin"
+)
+
+// migrate is the last step before the first write, so that a host has rejected all that it would while the earlier release still runs. Afterwards
+// neither could start.
+func (s *Server) migrate(ctx context.Context) error {
+	migration := s.broker.Migration()
+	plan, err := migration.Plan(ctx)
+	if err == nil && plan != nil {
+		err = s.rehearse(ctx)
+	}
+	if err != nil {
+		return err
+	}
+	err = migration.Await(ctx, func(users string) {
+		s.log.Warn("waiting for an earlier release to stop, in order to migrate the namespace; this host has passed its checks", slog.String("stop", users))
+	})
+	if err == nil && plan != nil {
+		s.log.Info("the namespace is migrated; earlier releases can no longer open it")
+	}
+	return err
+}
+
+// rehearse finds what the steps so far leave open: a large module that does not start, and definitions that conflict with the stored ones.
+func (s *Server) rehearse(ctx context.Context) error {
+	opt := s.opt
+	opt.Client, opt.Logger, opt.PluginLogger = s.client, slog.New(slog.DiscardHandler), nil // the host has logged the same
+	if err := CheckPlugins(ctx, opt); err != nil || s.opt.NoApply || !s.hasConfig {
+		return err
+	}
+	defs, err := admin.New(s.client).ResolveDefinitions(ctx, s.opt.Config)
+	if err != nil {
+		return err
+	}
+	defs.Origin.Yield = true
+	defs.Queues = append(defs.Queues, s.newQueues...)
+	_, err = s.broker.Apply(ctx, defs, true)
+	return err
+}

@@ -20,27 +20,34 @@ func TestDialogArchive(t *testing.T) {
 		}
 		old.apply(strings.Replace(definitions, "retention: on", settings, 1))
 		long := strings.Repeat("x", 5000)
-		for range 2 {
-			near, far := old.converse("")
-			old.run("dialog send --body "+long, near)
-			old.run("dialog receive work")
-			old.run("dialog send --body reply", far)
-			old.run("dialog end", far)
-			now.want("dialog archive work --conversation "+far, "body", "hello "+long+" reply")
+		archive := func(c cli) (handle string) {
+			near, far := c.converse("")
+			c.run("dialog send --body "+long, near)
+			c.run("dialog receive work")
+			c.run("dialog send --body reply", far)
+			c.run("dialog end", far)
+			return far
 		}
-		now.want("dialog archive work --service Work", "far_service", "Home Home")
+		wantTranscript := func(handle string) {
+			now.want("dialog archive work --conversation "+handle, "body", "hello "+long+" reply")
+		}
+		handles := []string{archive(old), archive(old)}
+		now.migrate()
+		wantTranscript(handles[0])
+		wantTranscript(archive(now))
+		wantTranscript(handles[1])
+		now.want("dialog archive work --service Work", "far_service", "Home Home Home")
 		now.run("audit")
 	})
 }
 
-// TestTheArchiveInBothStores reads what a release has moved to PostgreSQL and what it has left in Redis. The release then reads what the current host
-// has moved, directly and through that host.
+// TestTheArchiveInBothStores reads what a release has moved to PostgreSQL and what it has left in Redis.
 func TestTheArchiveInBothStores(t *testing.T) { eachOf(t, since(seventh), archiveInBothStores) }
 
 func archiveInBothStores(t *testing.T, release *build) {
 	old, now := pair(t, release)
-	pg, address := pgtest.Shared(t).NewDatabase(t, ""), freeAddress(t)
-	config := fmt.Sprintf("host: {api: {listen: %q}}\ndatabases: [{name: shop, url: \"file:%s\"}]\n", address, old.file(pg.URL)) +
+	pg := pgtest.Shared(t).NewDatabase(t, "")
+	config := fmt.Sprintf("databases: [{name: shop, url: \"file:%s\"}]\n", old.file(pg.URL)) +
 		strings.Replace(definitions, "retention: on", "retention: on, archive: on, archive_database: shop", 1)
 	withDatabase := " -f " + old.file(config)
 	migrate, list := "database migrate --owner-url "+pg.OwnerURL+withDatabase, "dialog archive work"+withDatabase
@@ -57,11 +64,9 @@ func archiveInBothStores(t *testing.T, release *build) {
 		})
 	}
 	wantTranscripts := func(c cli) {
-		c.wantAllOf(old, list)
 		c.want(list, "far_service", strings.TrimSpace(strings.Repeat("Home ", len(handles))))
 		for _, handle := range handles {
 			c.want(list+" --conversation "+handle, "body", "hello reply")
-			c.wantAllOf(old, list+" --conversation "+handle)
 		}
 	}
 
@@ -71,6 +76,9 @@ func archiveInBothStores(t *testing.T, release *build) {
 	awaitMove()
 	stop()
 	converse(old, "")
+	wantSame := old.record(list, list+" --conversation "+handles[0], list+" --conversation "+handles[1])
+	now.migrate()
+	wantSame(now)
 	wantTranscripts(now)
 	now.want(list, "error_description", "withdrawn")
 
@@ -79,6 +87,5 @@ func archiveInBothStores(t *testing.T, release *build) {
 	converse(now, "")
 	awaitMove()
 	wantTranscripts(now)
-	wantTranscripts(old.through(address, "auditor --role read"))
 	now.run("audit")
 }

@@ -20,10 +20,10 @@ var candidate = flag.String("candidate", "", "test this commit instead of the wo
 
 // build is one version of Parley, checked out and compiled on first use.
 type build struct {
-	name                                                                                    string
-	format                                                                                  int  // the latest storage format that a release supports
-	isExcluded                                                                              bool // by the flag -releases
-	source, binary, plugin, sqlPlugin, workflowPlugin, tenantPlugin, connected, nodeProject func() (string, error)
+	name                                                                                                 string
+	format                                                                                               int  // the latest storage format that a release supports
+	isExcluded                                                                                           bool // by the flag -releases
+	source, binary, plugin, sqlPlugin, workflowPlugin, tenantPlugin, batchPlugin, connected, nodeProject func() (string, error)
 }
 
 var current = newBuild("current", func() (string, error) {
@@ -59,6 +59,7 @@ func newBuild(name string, source func() (string, error)) *build {
 		return b.compile("connected", "go", "build", "-buildvcs=false", source)
 	})
 	b.sqlPlugin, b.workflowPlugin, b.tenantPlugin = b.testdataPlugin("bank"), b.testdataPlugin("workflow"), b.testdataPlugin("tenant")
+	b.batchPlugin = b.testdataPlugin("batch")
 	b.plugin = sync.OnceValues(func() (string, error) {
 		testdata, err := b.cliTestdata()
 		if err != nil {

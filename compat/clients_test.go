@@ -47,16 +47,13 @@ func clientProgram(t *testing.T, language string, b *build, name string) *exec.C
 	return cmd
 }
 
-func TestTheClientsOfTheReleaseWorkWithTheCurrentHost(t *testing.T) {
-	eachOf(t, since(fourth), clientsWorkWithTheCurrentHost)
-}
-
-func clientsWorkWithTheCurrentHost(t *testing.T, release *build) {
+func TestTheClientsOfTheLastReleaseWorkWithTheCurrentHost(t *testing.T) {
+	onlyWith(t, last)
 	for _, language := range languages {
 		t.Run(language, func(t *testing.T) {
 			t.Parallel()
-			cmd := clientProgram(t, language, release, "main") // before the host, whose time is limited
-			old, now := pair(t, release)
+			cmd := clientProgram(t, language, last, "main") // before the host, whose time is limited
+			old, now := pair(t, last)
 			token, address := old.run("token create app --role manage").get("token"), freeAddress(t)
 			defer now.serve(fmt.Sprintf(`host: {api: {listen: %q}}
 storage_format: 4

@@ -15,7 +15,7 @@ export default () => {
   return "attempt " + attempts;
 };`
 
-// TestAnEnvironmentWithAWarmPlugin runs the release's file and module on this build, and applies the file with both command lines.
+// TestAnEnvironmentWithAWarmPlugin runs the release's file and module on this build, where the file changes nothing.
 func TestAnEnvironmentWithAWarmPlugin(t *testing.T) {
 	eachOf(t, since(eighth), func(t *testing.T, release *build) {
 		old, now := pair(t, release)
@@ -39,10 +39,11 @@ environments:
 			}
 		}
 		old.run("apply --env production -f", file)
+		now.migrate()
 		wantNoChange(now)
 
 		defer now.serve(config, "--env", "production")()
-		remote := old.through(address, "ci --role manage")
+		remote := now.through(address, "ci --role manage")
 		wantNoChange(remote)
 		remote.wantFailure("production", "apply --env staging -f", file)
 		remote.want("job start orders --body {} --wait 2m", "result", "attempt 2")

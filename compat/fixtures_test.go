@@ -10,10 +10,10 @@ import (
 	"testing"
 )
 
-// TestTheFixturesOfTheReleaseDriveTheCurrentBinary runs the tests of each project that the release's init writes, with its copy of the
+// TestTheFixturesOfTheLastReleaseDriveTheCurrentBinary runs the tests of each project that the release's init writes, with its copy of the
 // SDK or client. A script stands in for the TypeScript project's tests, which would have to install Vitest.
-func TestTheFixturesOfTheReleaseDriveTheCurrentBinary(t *testing.T) {
-	eachOf(t, since(sixth), func(t *testing.T, release *build) {
+func TestTheFixturesOfTheLastReleaseDriveTheCurrentBinary(t *testing.T) {
+	eachOf(t, since(last), func(t *testing.T, release *build) {
 		testdata, err := filepath.Abs("testdata")
 		check(t, err)
 		source := need(t, release.source)

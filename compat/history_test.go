@@ -12,8 +12,7 @@ import (
 	"parley/internal/testkit/pgtest"
 )
 
-// TestJobHistory reads, searches, reruns and erases jobs that only the release's table still has. The release then reads the rows that
-// the current host has added.
+// TestJobHistory reads, searches, reruns and erases jobs that only the release's table still has.
 func TestJobHistory(t *testing.T) { eachOf(t, since(sixth), jobHistory) }
 
 func jobHistory(t *testing.T, release *build) {
@@ -39,10 +38,10 @@ queues:
 	old.await("job list reports"+withHistory, "is_archived", "true true")
 	stop()
 
+	wantSame := old.record("job list reports"+withHistory, "job show reports sales"+withHistory, "job show reports stock"+withHistory, "job show orders order"+withHistory)
 	now.want(migrate, "previous_schema_version", schemaOf[release])
-	for _, line := range []string{"job list reports", "job show reports sales", "job show reports stock", "job show orders order"} {
-		now.wantAllOf(old, line+withHistory)
-	}
+	now.migrate()
+	wantSame(now)
 	now.want("job output reports sales"+withHistory, "text", " page one ") // the events attempt and end have an empty text
 	for search, id := range map[string]string{"--search uppsala": "sales", "--where tenant='other'": "stock", "--status cancelled": "stock"} {
 		now.want("job list reports "+search+withHistory, "id", id)
@@ -59,13 +58,11 @@ queues:
 	}
 	now.run("job forget reports stock --yes" + withHistory)
 	now.await("job list reports --status completed"+withHistory, "is_archived", "true true")
-	for _, c := range []cli{now, old} {
-		c.want("job list reports"+withHistory, "id", "sales sales")
-		c.want("job list reports --search uppsala"+withHistory, "id", "sales sales")
-		c.want("job output reports sales"+withHistory, "text", " page two ")
-		c.want("job show orders order"+withHistory, "rerun_from", "ship")
-		c.want("job show orders order"+withHistory, "result", "reserve charge-a charge-b mail ship")
-	}
+	now.want("job list reports"+withHistory, "id", "sales sales")
+	now.want("job list reports --search uppsala"+withHistory, "id", "sales sales")
+	now.want("job output reports sales"+withHistory, "text", " page two ")
+	now.want("job show orders order"+withHistory, "rerun_from", "ship")
+	now.want("job show orders order"+withHistory, "result", "reserve charge-a charge-b mail ship")
 	now.run("audit")
 }
 
@@ -79,19 +76,4 @@ func (c cli) finishReport(output string) {
 		c.t.Fatalf("%s: %d %s", c.build.name, status, body)
 	}
 	c.run("settle reports", lock, "complete", "--result", `{"rows":42}`)
-}
-
-// wantAllOf checks that a command prints every value that it prints with another build. It may print more fields.
-func (c cli) wantAllOf(other cli, line string) {
-	c.t.Helper()
-	want, got := other.run(line), c.run(line)
-	walkJSON("", []any(want), func(path string, v any) {
-		switch v.(type) {
-		case map[string]any, []any:
-		default:
-			if field := path[1:]; got.get(field) != want.get(field) {
-				c.t.Errorf("%s: %s is %q, and with %s %q", line, field, got.get(field), other.build.name, want.get(field))
-			}
-		}
-	})
 }

@@ -60,3 +60,23 @@ export default () => "%s " + readFileSync("texts/greeting", "utf8");`, name),
 		}
 	})
 }
+
+func TestATypeScriptPluginOfTheRelease(t *testing.T) {
+	eachOf(t, append(since(sixth), third), typeScriptPluginOfTheRelease)
+}
+
+func typeScriptPluginOfTheRelease(t *testing.T, release *build) {
+	old, now := pair(t, release)
+	dir := filepath.Join(t.TempDir(), "shout")
+	module := dir + ".wasm"
+	old.run("plugin new shout --lang typescript --dir", dir)
+	check(t, os.WriteFile(filepath.Join(dir, "handler.ts"), []byte(`import type { Message, Unit } from "parley";
+export default async function handle(message: Message, unit: Unit) {
+  const digest = await crypto.subtle.digest("SHA-256", new TextEncoder().encode(message.text()));
+  unit.send("out", new URL("/" + message.text(), "https://example.com").href + " " + new Uint8Array(digest)[0]);
+}`), 0o600))
+	old.run("plugin build --out", module, dir)
+	defer now.serve(fmt.Sprintf("queues: [{name: in}, {name: out}]\nplugins: [{name: shout, source: %q, queue: in}]", module))()
+	now.run("send in --body abc")
+	now.want("receive out --wait 1m", "body", "https://example.com/abc 186")
+}

@@ -7,6 +7,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -18,11 +19,14 @@ import (
 	"parley/internal/testkit/redistest"
 )
 
+const commandTimeout = 3 * time.Minute
+
 // cli runs the commands of one build in a namespace of the test's own.
 type cli struct {
 	t         *testing.T
 	build     *build
-	server    *redistest.Server
+	server    *redistest.Server // nil on a Cluster
+	url       string
 	namespace string
 	env       []string // in addition to the test's own
 
@@ -37,8 +41,20 @@ func pair(t *testing.T, release *build) (old, now cli) {
 func pairOn(t *testing.T, release *build, server *redistest.Server) (old, now cli) {
 	need(t, release.binary) // before any lock starts to expire
 	need(t, current.binary)
-	old = cli{t: t, build: release, server: server, namespace: redistest.Namespace(t)}
+	old = cli{t: t, build: release, server: server, url: server.URL(), namespace: redistest.Namespace(t)}
 	return old, old.as(current)
+}
+
+func pairOnCluster(t *testing.T, release *build, cluster *redistest.Cluster) (old, now cli) {
+	old, _ = pairOn(t, release, cluster.Nodes[0])
+	old.server, old.url = nil, "redis-cluster://"+strings.Join(cluster.Addrs(), ",")
+	return old, old.as(current)
+}
+
+// in returns the same command line for a subtest.
+func (c cli) in(t *testing.T) cli {
+	c.t = t
+	return c
 }
 
 // as returns the command line of another build for the same namespace.
@@ -50,12 +66,12 @@ func (c cli) as(b *build) cli {
 // command splits line at blanks; each of more is one argument.
 func (c cli) command(line string, more ...string) *exec.Cmd {
 	binary := need(c.t, c.build.binary)
-	ctx, cancel := context.WithTimeout(c.t.Context(), 3*time.Minute)
+	ctx, cancel := context.WithTimeout(c.t.Context(), commandTimeout)
 	c.t.Cleanup(cancel)
 	cmd := exec.CommandContext(ctx, binary, append(append(strings.Fields(line), more...), "--namespace", c.namespace)...)
 	cmd.Env = append(os.Environ(), c.env...)
 	if c.remote == "" {
-		cmd.Args = append(cmd.Args, "--redis", c.server.URL())
+		cmd.Args = append(cmd.Args, "--redis", c.url)
 	} else {
 		cmd.Args, cmd.Env = append(cmd.Args, "--remote", c.remote), append(cmd.Env, "PARLEY_TOKEN="+c.token)
 	}
@@ -123,7 +139,16 @@ func (c cli) want(line, path, want string) {
 
 func (c cli) await(line, path, want string) {
 	c.t.Helper()
-	eventually(c.t, line+" to show "+path+" "+want, func() bool { return c.run(line).get(path) == want })
+	var got string
+	defer func() {
+		if got != want {
+			c.t.Logf("%s: %s is %q", line, path, got)
+		}
+	}()
+	eventually(c.t, line+" to show "+path+" "+want, func() bool {
+		got = c.run(line).get(path)
+		return got == want
+	})
 }
 
 // eventually polls less often than redistest.Eventually, for conditions that start a process or a PostgreSQL session.
@@ -155,27 +180,65 @@ func (c cli) apply(yaml string) rows {
 	return c.run("apply -f", c.file(yaml))
 }
 
-// serve starts a host and waits until it is ready. stop drains it.
+// host is a process of parley serve.
+type host struct {
+	cli
+	cmd    *exec.Cmd
+	stdout io.Reader
+	log    string // the file of its standard error
+}
+
+// start starts a host, and does not wait for it.
+func (c cli) start(yaml string, flags ...string) *host {
+	c.t.Helper()
+	h := &host{cli: c, cmd: c.command("serve -f", append([]string{c.file(yaml)}, flags...)...), log: filepath.Join(c.t.TempDir(), "host.log")}
+	h.cmd.Cancel = nil // a cleanup may still stop it cleanly
+	log, err := os.Create(h.log)
+	check(c.t, err)
+	defer func() { _ = log.Close() }()
+	h.cmd.Stderr = log
+	h.stdout, err = h.cmd.StdoutPipe()
+	check(c.t, err)
+	check(c.t, h.cmd.Start())
+	c.t.Cleanup(func() {
+		_ = h.cmd.Process.Kill() // it may have exited
+		_ = h.cmd.Wait()
+	})
+	return h
+}
+
+func (h *host) logged() string { return string(readFile(h.t, h.log)) }
+
+// withinTimeout runs wait, and kills the host if that hangs.
+func (h *host) withinTimeout(what string, wait func() error) {
+	h.t.Helper()
+	defer time.AfterFunc(commandTimeout, func() { _ = h.cmd.Process.Kill() }).Stop()
+	if err := wait(); err != nil {
+		h.t.Fatalf("%s: %s: %v: %s", h.build.name, what, err, h.logged())
+	}
+}
+
+func (h *host) awaitReady() {
+	h.t.Helper()
+	h.withinTimeout("start a host", func() error {
+		_, err := fmt.Fscanf(h.stdout, "ready\n")
+		return err
+	})
+}
+
+// stop drains the host.
+func (h *host) stop() {
+	h.t.Helper()
+	check(h.t, h.cmd.Process.Signal(syscall.SIGTERM))
+	h.withinTimeout("stop a host", h.cmd.Wait)
+}
+
+// serve starts a host and waits until it is ready.
 func (c cli) serve(yaml string, flags ...string) (stop func()) {
 	c.t.Helper()
-	var stderr bytes.Buffer
-	cmd := c.command("serve -f", append([]string{c.file(yaml)}, flags...)...)
-	cmd.Stderr = &stderr
-	stdout, err := cmd.StdoutPipe()
-	check(c.t, err)
-	check(c.t, cmd.Start())
-	c.t.Cleanup(func() { _ = cmd.Wait() })
-	if _, err := fmt.Fscanf(stdout, "ready\n"); err != nil {
-		_ = cmd.Process.Kill()
-		c.t.Fatalf("%s: serve: %v: %s", c.build.name, cmd.Wait(), &stderr)
-	}
-	return func() {
-		c.t.Helper()
-		check(c.t, cmd.Process.Signal(syscall.SIGTERM))
-		if err := cmd.Wait(); err != nil {
-			c.t.Errorf("%s: serve: %v: %s", c.build.name, err, &stderr)
-		}
-	}
+	h := c.start(yaml, flags...)
+	h.awaitReady()
+	return h.stop
 }
 
 func freeAddress(t *testing.T) string {

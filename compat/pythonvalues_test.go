@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// TestPythonWorkersShareAJob passes one job between the workers of the release and the current ones, so that each replays what the other wrote.
+// TestPythonWorkersShareAJob has current workers replay the values that one of the release wrote.
 func TestPythonWorkersShareAJob(t *testing.T) {
 	eachOf(t, since(fifth), pythonWorkersShareAJob)
 }
@@ -22,7 +22,7 @@ func pythonWorkersShareAJob(t *testing.T, release *build) {
 	for round, turn := range []struct {
 		client *build
 		host   cli
-	}{{release, old}, {current, old}, {release, now}, {current, now}} {
+	}{{release, old}, {current, now}, {current, now}} {
 		worker, address := clientProgram(t, "python", turn.client, "values"), freeAddress(t)
 		stop := turn.host.serve(fmt.Sprintf("host: {api: {listen: %q}}", address))
 		var stderr bytes.Buffer

@@ -11,7 +11,7 @@ import (
 	"parley/internal/testkit/pgtest"
 )
 
-// To add a release, name its commit here, in lastRelease of test/swarm and in docs/upgrading.md.
+// To add a release, name its commit here, in lastRelease of test/swarm and in docs/upgrading.md. The number is its latest storage format.
 var (
 	first    = release("0b9ef68", 1)
 	second   = release("eba9ce2", 1)
@@ -22,7 +22,9 @@ var (
 	seventh  = release("b9948d13", 4)
 	eighth   = release("0cf6cbb4", 4)
 	ninth    = release("41a1c996", 4)
-	releases = []*build{first, second, third, fourth, fifth, sixth, seventh, eighth, ninth}
+	tenth    = release("851480e8", 4)
+	releases = []*build{first, second, third, fourth, fifth, sixth, seventh, eighth, ninth, tenth}
+	last     = releases[len(releases)-1]
 
 	selections = map[string][]*build{"last": releases[len(releases)-1:], "older": releases[:len(releases)-1], "all": releases}
 	selection  = flag.String("releases", "last", "the releases to build and test: last, older or all")
@@ -71,11 +73,6 @@ func onlyWith(t *testing.T, builds ...*build) {
 }
 
 func eachRelease(t *testing.T, test func(t *testing.T, old *build)) { eachOf(t, releases, test) }
-
-// eachReleaseBelow is for the releases that lack a storage format.
-func eachReleaseBelow(t *testing.T, format int, test func(t *testing.T, old *build)) {
-	eachOf(t, slices.DeleteFunc(slices.Clone(releases), func(b *build) bool { return b.format >= format }), test)
-}
 
 func eachOf(t *testing.T, builds []*build, test func(t *testing.T, old *build)) {
 	onlyWith(t, builds...)

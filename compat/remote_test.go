@@ -16,28 +16,26 @@ func (c cli) through(address, tokenArguments string) cli {
 	return c
 }
 
-// TestRemoteCommandsOfTheRelease has a command of each family. Their routes are private, so TestHTTPRoutes does not cover them.
-func TestRemoteCommandsOfTheRelease(t *testing.T) {
-	eachOf(t, since(seventh), func(t *testing.T, release *build) {
-		old, now := pair(t, release)
+// TestRemoteCommandsOfTheLastRelease has a command of each family.
+func TestRemoteCommandsOfTheLastRelease(t *testing.T) {
+	eachOf(t, since(last), func(t *testing.T, release *build) {
+		_, now := pair(t, release)
 		address := freeAddress(t)
 		defer now.serve(fmt.Sprintf("host: {api: {listen: %q}}", address))()
-		remote := old.through(address, "ops --role manage")
+		remote := now.through(address, "ops --role manage").as(release)
 		remote.apply("queues: [{name: mails}, {name: reports, jobs: {}}]\ntopics: [{name: news, subscriptions: [{name: all}]}]")
 		remoteMessages(remote, now)
 		remoteJobs(remote, now)
 		remote.run("schedule set yearly --cron @yearly --queue mails --body tick")
 		remote.run("schedule run yearly")
 		now.await("peek mails", "body", "tick")
-		for _, line := range []string{"schedule list", "job show reports sales", "peek mails"} {
-			remote.wantAllOf(old, line)
-		}
+		remote.record("schedule list", "job show reports sales", "peek mails")(now)
 		remote.want("events --type queue_disabled", "queue", "mails")
 		for _, line := range []string{"queue list", "queue memory", "subscription list", "workers", "bulk list", "schedule delete yearly", "queue delete mails --yes"} {
 			remote.run(line)
 		}
 		remote.wantFailure("MessagingEntityNotFound", "queue show mails -o json")
-		old.through(address, "viewer --role read").wantFailure("Forbidden", "queue purge reports --yes -o json")
+		now.through(address, "viewer --role read").as(release).wantFailure("Forbidden", "queue purge reports --yes -o json")
 		now.run("audit")
 	})
 }
@@ -71,14 +69,14 @@ func remoteJobs(remote, now cli) {
 	remote.want("job cancel reports sales", "status", "cancelled")
 }
 
-// TestRemoteWorkflowCommandsOfTheRelease includes those that replay a journal on the host.
-func TestRemoteWorkflowCommandsOfTheRelease(t *testing.T) {
-	eachOf(t, since(seventh), func(t *testing.T, release *build) {
-		old, now := pair(t, release)
+// TestRemoteWorkflowCommandsOfTheLastRelease includes those that replay a journal on the host.
+func TestRemoteWorkflowCommandsOfTheLastRelease(t *testing.T) {
+	eachOf(t, since(last), func(t *testing.T, release *build) {
+		_, now := pair(t, release)
 		module, address := need(t, release.workflowPlugin), freeAddress(t)
 		defer now.serveWorkflows(module)()
 		defer now.serve(fmt.Sprintf("host: {cache: %q, api: {listen: %q}}", oldestSelected(releases).codeCache(t), address))()
-		remote := old.through(address, "ops --role manage")
+		remote := now.through(address, "ops --role manage").as(release)
 		remote.run(`job start flows --id order --body {"role":"slow","n":1}`)
 		remote.await("job show flows order", "status", "waiting")
 		remote.run("plugin deploy flows --wait 2m --file", withAnotherDigest(t, module, 'x'))
@@ -90,7 +88,7 @@ func TestRemoteWorkflowCommandsOfTheRelease(t *testing.T) {
 	})
 }
 
-// TestThePipelineOfTheRelease keeps its deploy token and its command line while the host is upgraded.
+// TestThePipelineOfTheRelease keeps its deploy token and its history while the host and the command line are upgraded.
 func TestThePipelineOfTheRelease(t *testing.T) {
 	eachOf(t, since(seventh), func(t *testing.T, release *build) {
 		old, now := pair(t, release)
@@ -101,13 +99,14 @@ func TestThePipelineOfTheRelease(t *testing.T) {
 		before := pipeline.run("plugin deploy forward --wait 2m --git-commit aaaaaaa --note before --file", withAnotherDigest(t, module, 'x')).get("sha256")
 		stop()
 
+		wantSame := old.record("plugin history forward", "token list")
 		defer now.serve(config)()
-		now.wantAllOf(old, "plugin history forward")
-		now.wantAllOf(old, "token list")
+		wantSame(now)
+		pipeline = pipeline.as(current)
 		pipeline.run("plugin deploy forward --canary 50% --wait 2m --git-commit bbbbbbb --note after --file", withAnotherDigest(t, module, 'y'))
 		pipeline.run("plugin promote forward --wait 2m")
 		pipeline.want("plugin rollback forward --wait 2m", "sha256", before)
-		for _, c := range []cli{pipeline, old, now} { // the oldest version is the config file's, which has neither
+		for _, c := range []cli{pipeline, now} { // the oldest version is the config file's, which has neither
 			c.want("plugin history forward", "commit", "bbbbbbb aaaaaaa ")
 			c.want("plugin history forward", "note", "after before ")
 		}

@@ -24,26 +24,24 @@ func TestATokenKeepsBothSecretsAndItsJobsInItsOverlap(t *testing.T) {
 				t.Errorf("job %s: got %d, want %d", job, response.StatusCode, want)
 			}
 		}
-		for name, hosts := range map[string][2]cli{"up": {old, now}, "down": {now, old}} {
-			before, after := hosts[0], hosts[1]
-			stop := before.serve(config)
-			sender := before.through(address, name+" --role send")
-			sender.run("job start reports --body x --id", name)
-			rotated := before.run("token rotate --overlap 1h", name).get("token")
-			stop()
+		stop := old.serve(config)
+		sender := old.through(address, "shop --role send")
+		sender.run("job start reports --body x --id sales")
+		rotated := old.run("token rotate shop --overlap 1h").get("token")
+		stop()
 
-			after.wantAllOf(before, "token list")
-			stop = after.serve(config)
-			wantStatus(sender.token, name, http.StatusOK)
-			wantStatus(rotated, name, http.StatusOK)
-			wantStatus(after.run("token create --role send", name+"-other").get("token"), name, http.StatusNotFound)
-			stop()
+		wantSame := old.record("token list")
+		now.migrate()
+		wantSame(now)
+		stop = now.serve(config)
+		wantStatus(sender.token, "sales", http.StatusOK)
+		wantStatus(rotated, "sales", http.StatusOK)
+		wantStatus(now.run("token create other --role send").get("token"), "sales", http.StatusNotFound)
+		stop()
 
-			last := after.run("token rotate --overlap 0s", name).get("token")
-			stop = after.serve(config)
-			wantStatus(sender.token, name, http.StatusUnauthorized)
-			wantStatus(last, name, http.StatusOK)
-			stop()
-		}
+		latest := now.run("token rotate shop --overlap 0s").get("token")
+		defer now.serve(config)()
+		wantStatus(sender.token, "sales", http.StatusUnauthorized)
+		wantStatus(latest, "sales", http.StatusOK)
 	})
 }

@@ -25,7 +25,7 @@ func halfRunWorkflows(t *testing.T, release *build) {
 				t.Run(fmt.Sprint("format ", format), func(t *testing.T) {
 					old, now := pair(t, release)
 					if format == 4 {
-						old.upgradeFormat()
+						old.chooseFormat4()
 					}
 					beginWorkflows(old, versionA)
 					finishWorkflows(now, versionB)
@@ -56,40 +56,25 @@ func (c cli) buildTypeScript(source []byte) (module string) {
 	return dir + ".wasm"
 }
 
-// TestJournalsWithRaces moves a journal of the release to rebuilt code, and gives a host of the release a journal with new entries.
+// TestJournalsWithRaces moves a journal of the release to rebuilt code.
 func TestJournalsWithRaces(t *testing.T) {
 	onlyWith(t, fourth)
 	old, now := pair(t, fourth)
 	source := readFile(t, "testdata/workflow/races.ts")
-	begin := func(c cli, role string) {
-		c.run("job start flows --id", role, "--body", role)
-		c.run("job signal flows", role, "first", "--body", "1")
-		c.await("job show flows "+role, "waits_for", map[string]string{"plain": `signal "kept", signal "dropped"`, "typed": `signal "kept"`}[role])
-		c.run("job signal flows", role, "kept", "--body", "2")
-	}
-	released := old.buildTypeScript(source)
-	stop := old.serveWorkflows(released)
-	begin(old, "plain")
+	stop := old.serveWorkflows(old.buildTypeScript(source))
+	old.run("job start flows --id plain --body plain")
+	old.run("job signal flows plain first --body 1")
+	old.await("job show flows plain", "waits_for", `signal "kept", signal "dropped"`)
+	old.run("job signal flows plain kept --body 2")
 	old.await("job show flows plain", "waits_for", `signal "dropped", signal "last"`)
 	stop()
 
-	rebuilt := now.buildTypeScript(source)
-	stop = now.serveWorkflows(rebuilt)
+	defer now.serveWorkflows(now.buildTypeScript(source))()
 	now.run("job upgrade flows")
 	now.run("job signal flows plain dropped")
 	now.await("job show flows plain", "waits_for", `signal "last"`)
 	now.run("job signal flows plain last --body 3")
 	now.want("job wait flows plain --wait 2m", "result", "1 a 2 3")
-	begin(now, "typed")
-	now.await("job show flows typed", "waits_for", `signal "last"`)
-	stop()
-
-	stop = old.serveWorkflows(released)
-	old.run("job signal flows typed last --body 3")
-	old.await("job show flows typed", "status", "retrying") // it has read the journal, and cannot load the pinned module
-	stop()
-	defer now.serveWorkflows(rebuilt)()
-	now.want("job wait flows typed --wait 2m", "result", "1 ship 2 3")
 	now.run("audit")
 }
 
@@ -136,6 +121,7 @@ func beginWorkflows(old cli, module string) {
 }
 
 func finishWorkflows(now cli, module string) {
+	now.migrate()
 	now.run("audit")
 	defer now.serveWorkflows(module)()
 	now.run("job cancel flows cancelled")

@@ -1,4 +1,4 @@
-// Workers of the release and of this tree take turns at one job, so each replays the values and errors that the other has recorded.
+// A worker of the release begins a job, and those of this tree replay the values and errors that it has recorded.
 import assert from "node:assert/strict";
 import { Client } from "parley-client";
 
@@ -17,7 +17,7 @@ class Receipt {
   print() {}
 }
 
-const workers = [ReleasedClient, Client, ReleasedClient, Client];
+const workers = [ReleasedClient, Client, Client];
 
 async function relay(w) {
   for (const _ of workers) {

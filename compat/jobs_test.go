@@ -7,9 +7,6 @@ import (
 	"strings"
 )
 
-// format3Kinds came with release 0.4.
-var format3Kinds = map[string]kind{"jobs": jobs, "run-time schedules": runtimeSchedules}
-
 func jobs(w cli) func(cli) {
 	w.apply("queues: [{name: jobs, jobs: {}, lock_duration: 5m, retry: {initial: 1h, max: 1h}}]")
 	receive := func(c cli) string { return c.run("receive jobs --settle none").get("lock_token") }
@@ -28,10 +25,8 @@ func jobs(w cli) func(cli) {
 	return func(r cli) {
 		r.want("job list jobs", "status", "scheduled queued running running retrying failed completed")
 		r.want("job show jobs completed", "result.rows", "42")
-		if r.build == current {
-			r.want("job show jobs completed", "is_input_kept", strconv.FormatBool(w.build != fourth))
-			r.want("job show jobs queued", "input", "x")
-		}
+		r.want("job show jobs completed", "is_input_kept", strconv.FormatBool(w.build != fourth))
+		r.want("job show jobs queued", "input", "x")
 		r.want("job show jobs running", "progress.page", "7")
 		r.want("job start jobs --id queued --body again", "duplicate", "true")
 		r.wantFailure("JobCancelled", "settle jobs", tokens["cancelling"], "complete")

@@ -25,7 +25,7 @@ func drawBatchWait(p *plan, d dice, e *entity) any {
 
 func (e *entity) joinsPlain() bool { return e.plugin["batch_wait"] != nil }
 
-// retrying is the variant that retries single messages. It is a module of its own, because a host of the last release rejects that import.
+// retrying is the variant that retries single messages. The others fail their whole batch.
 const retrying = "MA-retrying"
 
 // retriesSingly reports whether the plugin of e runs the variant retrying.

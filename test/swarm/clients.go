@@ -82,7 +82,11 @@ func (w *world) beginDialogs() {
 func (w *world) runClient(b *redisbroker.Broker, c *client) {
 	if c.listener != nil {
 		var webhooks sync.WaitGroup
-		w.spawn(&webhooks, func() { w.signalListener(c.listener) })
+		w.spawn(&webhooks, func() {
+			if w.awaitUpgrade() {
+				w.signalListener(c.listener)
+			}
+		})
 		defer webhooks.Wait()
 	}
 	w.sleep(millis(c.at))
@@ -94,6 +98,9 @@ func (w *world) runClient(b *redisbroker.Broker, c *client) {
 		if c.sharesID() && slices.ContainsFunc(w.find(sendMessage, c.messages[i].ID), func(e event) bool { return e.answer == unknown }) {
 			break // the library would take the next send of that id for a repeat
 		}
+	}
+	if !w.awaitUpgrade() {
+		return
 	}
 	if c.timer > 0 {
 		w.setTimer(c)

@@ -74,17 +74,17 @@ func (w *world) freePort() string {
 
 // startFrontEnds adds a host that only serves the API. Faults hit it as they do the others.
 func (w *world) startFrontEnds() {
-	if !w.has["http-api"] {
+	if !w.has["http-api"] && !w.has[shortStop] {
 		return
 	}
 	address, file := "127.0.0.1:"+w.freePort(), w.path("api.yaml")
 	config := fmt.Appendf(nil, "namespace: %q\nhost: {drain: 10s, api: {listen: %q, idempotency_window: %s}}\n", w.namespace, address, w.keyWindow)
 	w.must(os.WriteFile(file, config, 0o600))
-	host := &rig.Host{Binary: w.tools.parley, Args: []string{"serve", "-f", file, "--redis", w.url}}
+	host := &rig.Host{Binary: w.firstBinary(), Args: []string{"serve", "-f", file, "--redis", w.url}}
 	w.startProcess("host-api", host)
 	w.hosts = append(w.hosts, host)
 
-	created := output(w.t, "", w.tools.parley, "token", "create", "swarm", "--role", "manage", "--redis", w.url, "--namespace", w.namespace)
+	created := output(w.t, "", w.firstBinary(), "token", "create", "swarm", "--role", "manage", "--redis", w.url, "--namespace", w.namespace)
 	api := httpAPI{w, "http://" + address, regexp.MustCompile(`parley_[a-z0-9]+`).FindString(created)}
 	w.frontEnds = append(w.frontEnds, api.call)
 	if w.has["node"] {

@@ -62,7 +62,6 @@ func (w *world) startTenants(actors *sync.WaitGroup) {
 
 func (w *world) runTenant(name string) {
 	d, secretBytes := newDice(w.seed, name), 10
-	mayListUnloadedPlugins := w.has["release"] && w.has["faults"] // after a loss, a host of 0.9 does, and then blocks their deletion
 	w.deployTenant(name, 0)
 	for i := 0; i < 12 && w.sleep(millis(d.between(0, activeMillis/6))); i++ {
 		switch {
@@ -71,7 +70,7 @@ func (w *world) runTenant(name string) {
 		case d.chance(20):
 			secretBytes++
 			w.rotateTenantSecret(name, secretBytes)
-		case name == leavingTenant && d.chance(30) && !mayListUnloadedPlugins:
+		case name == leavingTenant && d.chance(30):
 			w.strandSends(name, i)
 			w.deleteTenant(name)
 			w.deployTenant(name, 0)
@@ -211,7 +210,7 @@ func (w *world) tenantLeftovers() (problems []string, err error) {
 		if err := errors.Join(err, payloadsErr, c.Close()); err != nil {
 			return nil, err
 		}
-		if !w.has["faults"] && !w.has["small-memory"] && !w.has["release"] { // what a failed upload or an older host leaves goes only after an hour
+		if !w.has["faults"] && !w.has["small-memory"] { // what a failed upload leaves goes only after an hour
 			keys = append(keys, payloads...)
 		}
 		for _, key := range slices.DeleteFunc(keys, func(key string) bool { return strings.Contains(key, router+"}:tx:") }) { // an empty stream stays

@@ -6,8 +6,7 @@ type JobRequest struct {
 	Name, Value string `json:",omitempty"`
 }
 
-// Jobs stages signals and cancels, and appends output. Only native handlers have it, because the last release must be able to load the plugin.
-// An interface would make the linker keep the methods of sdk.Unit that match it, and their imports.
+// Jobs stages signals and cancels, and appends output. Only native handlers have it.
 type Jobs struct {
 	Signal func(queue, id, name string, value []byte) error
 	Cancel func(queue, id string) error

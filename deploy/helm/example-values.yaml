@@ -24,7 +24,6 @@ secrets: [redis, shop, oidc]
 config: |
   namespace: shop
   name: shop
-  storage_format: 4
   databases:
     - {name: shop, url: "file:/secrets/shop/database-url"}
   queues:

@@ -1,5 +1,4 @@
 # The host reloads this file when you save it. parley sample-config shows every key.
-storage_format: 4
 
 host:
   http: ":9465"

@@ -1,5 +1,4 @@
 # Run this with "parley dev", and in production with "parley serve -f parley.yaml". "parley docs config" lists every key.
-storage_format: 4
 
 host:
   api: {listen: "127.0.0.1:8490"}

@@ -74,6 +74,7 @@ ingress:
 applyConfig: true
 
 # Runs parley apply --dry-run --check-plugins before each install and upgrade, so that an invalid config or plugin fails the release. Skipped with noApply.
+# Even without it, an upgrade fails while hosts of an earlier storage format run: see parley docs upgrading.
 checkConfig: true
 
 # Runs parley database migrate at the same time, if the config has databases.

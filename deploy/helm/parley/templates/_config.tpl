@@ -108,10 +108,15 @@
 {{- end -}}
 {{- end -}}
 
-{{/* The content of the ConfigMap that is mounted at /etc/parley. JSON strings keep every byte. */}}
+{{/* The content of the ConfigMap that is mounted at /etc/parley. JSON strings keep every byte. .empty.yaml is for preflight.yaml. */}}
 {{- define "parley.configData" -}}
 data:
   parley.yaml: {{ include "parley.configFile" . | trimPrefix "\ufeff" | toRawJson }}
+  {{- $empty := dict "namespace" (include "parley.namespace" .) }}
+  {{- with include "parley.environment" . }}
+  {{- $_ := set $empty "environments" (dict . dict) }}
+  {{- end }}
+  .empty.yaml: {{ toYaml $empty | toRawJson }}
   {{- range $name, $text := .Values.files }}
   {{ quote $name }}: {{ toRawJson $text }}
   {{- end }}

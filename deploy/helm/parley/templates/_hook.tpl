@@ -12,7 +12,7 @@ kind: ConfigMap
 ---
 apiVersion: batch/v1
 kind: Job
-{{ include "parley.metadata" (dict "root" .root "suffix" $suffix "annotations" $hook) }}
+{{ include "parley.metadata" (dict "root" .root "suffix" $suffix "annotations" (merge (dict "helm.sh/hook-output-log-policy" "hook-failed") $hook)) }}
 spec:
   backoffLimit: 3
   template:

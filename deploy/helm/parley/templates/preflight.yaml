@@ -1,15 +1,21 @@
 {{- $databases := ternary (include "parley.merged" . | fromJson).databases list .Values.migration.enabled -}}
 {{- $check := and .Values.checkConfig (not .Values.noApply) -}}
-{{- if or $check $databases -}}
+{{- if or $check $databases .Release.IsUpgrade -}}
 {{- $unusedOwners := ternary (deepCopy .Values.migration.ownerUrlSecrets) dict .Values.migration.enabled -}}
 {{ include "parley.hook" (dict "root" . "name" "preflight" "events" "pre-install,pre-upgrade") }}
         {{- if $check }}
-        {{- /* Running hosts would reject an invalid config and go on, but no new pod could start. */}}
+        {{- /*
+        Running hosts would reject an invalid config and go on, but no new pod could start. The dry run also fails while hosts of an
+        earlier storage format run: a new pod would wait for those to stop, and the rollout for that pod to be ready.
+        */}}
         - name: check
-          args: [apply, --file=/etc/parley/parley.yaml, --allow-rollback, --dry-run]
+          args: [apply, --file=/etc/parley/parley.yaml, --allow-rollback, --dry-run, --check-plugins]
           {{- include "parley.container" . | nindent 10 }}
-            {{- /* An older image would reject the flag, and ignores its variable. */}}
-            - {name: PARLEY_CHECK_PLUGINS, value: "true"}
+        {{- else if .Release.IsUpgrade }}
+        {{- /* With a file that defines nothing, only the second check is left. */}}
+        - name: check-format
+          args: [apply, --file=/etc/parley/.empty.yaml, --dry-run]
+          {{- include "parley.container" . | nindent 10 }}
         {{- end }}
         {{- range $i, $database := $databases }}
         {{- if not (kindIs "string" .name) }}

@@ -60,8 +60,11 @@ func TestInstalledParleyWorksWithoutTheCheckout(t *testing.T) {
 func installDeb(t *testing.T, s shell) {
 	s.run(t, `apt-get install --simulate --no-install-recommends ./dist/*.deb`)
 	s.run(t, `mkdir -p root/var/lib/dpkg root/etc && touch root/var/lib/dpkg/status root/etc/passwd root/etc/group`)
-	for range 2 { // the second time is an upgrade, when the user exists
-		s.run(t, `dpkg --root="$PWD/root" --log=/dev/null --force-depends --force-script-chrootless --path-include='*' -i dist/*.deb`)
+	const install = `dpkg --root="$PWD/root" --log=/dev/null --force-depends --force-script-chrootless --path-include='*' -i dist/*.deb`
+	s.run(t, install)
+	s.run(t, `sed -i 's/^Version: .*/Version: 0.10.0/' root/var/lib/dpkg/status`)
+	if said := s.run(t, install); !strings.Contains(said, "parley upgrade-format --dry-run") { // an upgrade, when the user exists
+		t.Errorf("an upgrade from 0.10 printed no steps:\n%s", said)
 	}
 	s.run(t, `grep -q '^parley:' root/etc/passwd`)
 	s.run(t, `grep -q '^ExecStart=/usr/bin/parley serve' root/lib/systemd/system/parley.service`)

@@ -6,8 +6,8 @@ local MOST_GAPS = 100000
 local GAPS_LIFE_MS = '86400000'
 
 local function write_gaps(queue)
-  local key, numbers = queue.P .. 'gaps', queue.gaps
-  queue.gaps = nil
+  local key, numbers = queue.P .. 'gaps', queue.removed_numbers
+  queue.removed_numbers = nil
   local first_unread = (unread_of(queue.P .. 's:5', 1) or {})[1]
   if not first_unread then return call('UNLINK', key) end
   local head = string.match(first_unread[1], '^%d+')
@@ -23,9 +23,9 @@ end
 -- note_gap is for a number whose entry or scheduled message has gone, and may not have been read.
 function note_gap(queue, number)
   if not queue.plain or queue.topic then return end
-  if not rawget(queue, 'gaps') then
-    queue.gaps = {}
+  if not rawget(queue, 'removed_numbers') then
+    queue.removed_numbers = {}
     after_effects(function() write_gaps(queue) end)
   end
-  table.insert(queue.gaps, number)
+  table.insert(queue.removed_numbers, number)
 end

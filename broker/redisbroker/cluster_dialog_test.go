@@ -144,7 +144,7 @@ func TestClusterRepeatsNoCallByItself(t *testing.T) {
 		t.Fatalf("turn: %+v, %v", rep, err)
 	}
 	cut.mu.Lock()
-	cut.word = b.conn.DigestOf("turn")
+	cut.word = b.conn.DigestOf("plain")
 	cut.mu.Unlock()
 	rep, err = r.Turn(t.Context(), broker.TurnRequest{Settle: []broker.Settlement{{Unit: rep.Units[0], Verdict: broker.VerdictCommit}}, Top: 1})
 	if err != nil || len(rep.Results) != 1 || rep.Results[0].Consequence != broker.Committed {

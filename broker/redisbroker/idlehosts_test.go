@@ -8,13 +8,11 @@ import (
 	"parley/broker"
 )
 
-func TestAnIdleHostIsLostOnlyIfItHasTemplates(t *testing.T) {
+func TestAHostWithoutPluginsIsLostToo(t *testing.T) {
 	t.Parallel()
 	x := newRig(t, nil)
-	for name, settings := range map[string]string{"idle": `{"templates":[{"name":"t-*"}]}`, "api": `{}`} {
-		x.do(t, "ZADD", x.b.conn.Keys().Key("hosts:pluginless"), time.Now().Add(-5*time.Second).UnixMilli(), name)
-		x.do(t, "SET", x.b.conn.Keys().Key("hosts:settings:"+name), settings)
-	}
+	x.ok(x.b.PublishHost(t.Context(), broker.HostReport{Name: "idle"}, time.Minute))
+	x.do(t, "DEL", x.b.conn.Keys().Key("host:idle")) // its heartbeat has expired
 	x.ok(x.b.PublishHost(t.Context(), broker.HostReport{Name: "live"}, time.Minute))
 	var lost []any
 	x.ok(x.b.Events(t.Context(), broker.EventQuery{}, func(e broker.Event) bool {

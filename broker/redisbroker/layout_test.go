@@ -87,7 +87,6 @@ func TestNoGoFileSpellsANameOfTheLayout(t *testing.T) {
 	// The first two mean something else by the word. The engine cannot import package layout, so it has three properties of its own.
 	unseen := map[string]bool{
 		`internal/deadletter/bulk.go "jobs"`:                      true,
-		`internal/define/format.go "jobs"`:                        true,
 		`../../internal/workflow/children.go "parley.since"`:      true,
 		`../../internal/workflow/children.go "parley.untied"`:     true,
 		`../../internal/workflow/taskschedule.go "parley.paused"`: true,

@@ -109,8 +109,7 @@ func same(t *testing.T, what string, got, want any) {
 	}
 }
 
-// TestPlainTurnAgainAfterTheServerLostItsScripts: what was read by the transaction whose script was not found comes again, in
-// order, uncounted, and the short way is taken again afterwards.
+// TestPlainTurnAgainAfterTheServerLostItsScripts: each message comes once and uncounted, and the short way is taken again afterwards.
 func TestPlainTurnAgainAfterTheServerLostItsScripts(t *testing.T) {
 	onBothFixtures(t, func(t *testing.T, fx *fixture) {
 		sendNumbered(t, fx.b, 8, "")
@@ -120,9 +119,7 @@ func TestPlainTurnAgainAfterTheServerLostItsScripts(t *testing.T) {
 		fx.do(t, "SCRIPT", "FLUSH")
 		name := r.Name()
 		all, units := commitUnits(t, r, units)
-		if r.Name() == name {
-			t.Error("the reader kept its name: was the loss noticed at all?")
-		}
+		same(t, "the reader", r.Name(), name)
 		for _, u := range units {
 			same(t, "delivery count", u.Messages[0].DeliveryCount, 0)
 		}

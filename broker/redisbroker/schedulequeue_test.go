@@ -19,14 +19,11 @@ func TestAScheduleSendsItsBodyToAQueueATopicOrAService(t *testing.T) {
 	every := func(name, service, queue string) broker.Schedule {
 		return broker.Schedule{Name: name, Cron: "@every 1m", To: service, ToQueue: queue, Type: "report", Body: body}
 	}
-	plan, err := x.b.Apply(t.Context(), broker.Definitions{
+	_, err := x.b.Apply(t.Context(), broker.Definitions{
 		Queues:    []broker.QueueSettings{broker.DefaultTopic("t"), sub, sessions},
 		Schedules: []broker.Schedule{every("a", "", "q"), every("b", "", "t"), every("c", "to", ""), every("d", "", "sessions")},
 	}, false)
 	x.ok(err)
-	if last := plan[len(plan)-1]; !strings.Contains(last.Detail, "format 1 → 2") {
-		t.Errorf("0.2 would drop the body, yet the plan ends with %+v", last)
-	}
 	for range 2 {
 		x.after(61 * time.Second)
 	}

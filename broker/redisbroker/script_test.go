@@ -30,9 +30,6 @@ var update = goflag.Bool("update", false, "write the answers in testdata/scripts
 
 const scriptCases = "testdata/scripts"
 
-// rangeCases is the line after which a file has its cases for format 4, which the embedded server cannot run.
-const rangeCases = "# Format 4\n"
-
 func TestScripts(t *testing.T) {
 	tier.Slow(t)
 	tier.NoRace(t)
@@ -52,8 +49,7 @@ func TestScripts(t *testing.T) {
 				text = []byte(got)
 			}
 			compareCases(t, "the real server", playCases(t, redistest.Borrow(t).URL(), string(text)), string(text))
-			older, _, _ := strings.Cut(string(text), rangeCases)
-			compareCases(t, "the embedded server", playCases(t, redistest.StartEmbedded(t).URL(), older), older)
+			compareCases(t, "the embedded server", playCases(t, redistest.StartEmbedded(t).URL(), string(text)), string(text))
 		})
 	}
 }

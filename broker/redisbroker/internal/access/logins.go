@@ -13,8 +13,7 @@ import (
 	"parley/broker/redisbroker/internal/server"
 )
 
-// Logins stores the console sessions of users. They are kept separate from the tokens, so that neither the API nor an older host
-// accepts one.
+// Logins stores the console sessions of users. They are kept separate from the tokens, so that the API accepts none.
 type Logins struct{ tokens *Tokens }
 
 // Logins returns the sessions of the same namespace.

@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"parley/broker/redisbroker/internal/record"
 )
 
 func readWhole(t *testing.T, version string, entries map[string]string) *Known {
@@ -22,7 +24,7 @@ func readWhole(t *testing.T, version string, entries map[string]string) *Known {
 
 func TestChangesGiveWhatAFullReadDoes(t *testing.T) {
 	random, entries := rand.New(rand.NewPCG(1, 2)), map[string]string{}
-	known, entriesOfKnown := readWhole(t, "0", entries), map[string]string{}
+	known, entriesOfKnown := readWhole(t, record.Stamp(0, ""), entries), map[string]string{}
 	describe := func(k *Known) any {
 		return []any{k.Version, k.queues, k.Topics, k.byNumber, k.marks, fmt.Sprint(k.plugins, k.declared)}
 	}
@@ -30,7 +32,7 @@ func TestChangesGiveWhatAFullReadDoes(t *testing.T) {
 	for n := range 300 {
 		field := func() string { return fmt.Sprint([]string{"q/", "mark/q/"}[random.IntN(2)], random.IntN(5)) }
 		value := fmt.Sprintf(`{"Number":"%08x","Revision":%[1]d,"IsPlugin":%t}`, n, random.IntN(2) == 0)
-		c := Change{From: fmt.Sprint(n), To: fmt.Sprint(n + 1), Unset: []string{field()}, Set: map[string]json.RawMessage{field(): []byte(value)}}
+		c := Change{From: record.Stamp(int64(n), ""), To: record.Stamp(int64(n+1), ""), Unset: []string{field()}, Set: map[string]json.RawMessage{field(): []byte(value)}}
 		delete(entries, c.Unset[0])
 		for field := range c.Set {
 			entries[field] = value

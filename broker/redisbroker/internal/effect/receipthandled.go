@@ -9,7 +9,7 @@ import (
 )
 
 // A receipt lists its unit's messages as the key of a delete-state effect (Z) on handledGroup. No group has that name, so the
-// effect does nothing on older hosts.
+// effect itself does nothing.
 const handledGroup = "handled"
 
 // listHandled adds the unit's messages that cannot wait for a redelivery, a line each, for lazy/handled.lua.

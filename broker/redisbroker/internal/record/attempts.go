@@ -1,7 +1,6 @@
 package record
 
 import (
-	"slices"
 	"strconv"
 	"strings"
 
@@ -17,7 +16,7 @@ type Attempts struct {
 	Changes    string // properties that receivers changed, encoded as in a header; "" if none
 }
 
-// markOfZeros has the Changes that are stored as so many zeros before Uncertain. lazy/attempt.lua says why.
+// markOfZeros has the Changes that formats before 5 stored as so many zeros before Uncertain.
 var markOfZeros = []string{"", "parley.bystander,-=", "parley.suspect=waiting", "parley.suspect=running"}
 
 // ParseAttempts parses "deliveries,rollbacks,epoch,uncertain[,changes]"; ok is false if v is malformed.
@@ -42,9 +41,7 @@ func ParseAttempts(v string) (a Attempts, ok bool) {
 // String writes the counts.
 func (a Attempts) String() string {
 	f := []string{strconv.Itoa(a.Deliveries), strconv.Itoa(a.Rollbacks), a.Epoch, strconv.Itoa(a.Uncertain)}
-	if zeros := slices.Index(markOfZeros, a.Changes); zeros >= 0 {
-		f[3] = strings.Repeat("0", zeros) + f[3]
-	} else {
+	if a.Changes != "" {
 		f = append(f, a.Changes)
 	}
 	return strings.Join(f, ",")

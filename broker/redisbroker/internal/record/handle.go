@@ -32,6 +32,5 @@ func Handle(queueNumber, of, role string) string { return queueNumber + of[8:14]
 // ConversationID is shared by both sides: the handle without queue number and role (DG-4).
 func ConversationID(handle string) string { return broker.ConversationID(handle) }
 
-// WorkflowService precedes the name of a job queue in the service name of its workflows. Older hosts find no queue for that service, so
-// they leave its messages in transmission.
+// WorkflowService precedes the name of a job queue in the service name of its workflows.
 const WorkflowService = "parley/workflow/"

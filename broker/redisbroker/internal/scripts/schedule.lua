@@ -27,7 +27,7 @@ end
 local function store(name, record, first, handover)
   local old_record, armed = call('HGET', c.P .. 'sdr', name), call('ZSCORE', c.P .. 'sd', name)
   if record ~= old_record then call('HSET', c.P .. 'sdr', name, record) end
-  if not old_record then forget_runs(c, 'sd', name) end -- an older release leaves them when it removes a schedule
+  if not old_record then forget_runs(c, 'sd', name) end -- earlier releases left them when they removed a schedule
   -- Another client may have armed it without the handover, which still counts until the first run here.
   local takes_handover = handover ~= '' and call('HEXISTS', c.P .. 'sdl', name) == 0
   if takes_handover and take_over(c, 'sd', name, handover, first ~= '' and timing_of(record) or nil) then return true end

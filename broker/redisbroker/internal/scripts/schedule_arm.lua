@@ -45,7 +45,7 @@ call('HSET', P .. 'rsdr', name, cron .. '|' .. ARGV[6] .. '|' .. revision)
 call('HSET', P .. 'rsdm', name, ARGV[7])
 if old_digest then add_to_sum('-' .. old_digest) end
 add_to_sum(ARGV[6])
-if not old_cron then forget_runs(c, 'rsd', name) end -- an older release leaves them when it removes a schedule
+if not old_cron then forget_runs(c, 'rsd', name) end -- earlier releases left them when they removed a schedule
 local handover = not old_cron and (ARGV[9] ~= '' and ARGV[9] or call('HGET', P .. 'rsdh', name))
 call('HDEL', P .. 'rsdh', name)
 local is_taken_over = handover and take_over(c, 'rsd', name, handover, first ~= '' and timing_of(cron) or nil)

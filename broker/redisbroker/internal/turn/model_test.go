@@ -8,7 +8,7 @@ import (
 	"parley/internal/testkit/tier"
 )
 
-// A model of "Ranges, in format 4" and "Fencing" in docs/internals/lua.md: two readers and a queue, whose scripts are in model_scripts_test.go.
+// A model of "Ranges" and "Fencing" in docs/internals/lua.md: two readers and a queue, whose scripts are in model_scripts_test.go.
 // It runs none of the real code, so change it along with the protocol.
 
 const slots = 2 // of each reader

@@ -47,7 +47,7 @@ func read(r *Reader, q *Request, s string) (broker.TurnReply, error) {
 
 const (
 	replyHead  = "ON\n1000000\n1\n0\n7\n1000500\n0\n1024\n0\n"
-	noRange    = "0\n0\n\n\n"
+	noRange    = "0\n\n\n"
 	replyPlain = "\t5 9-0 \n\t\n\t|3|||1000000|S|m9||k=v"
 	replyUnit  = "\t0 9-0 s:x\n\t 2,1,0\n\ts:x|3|||1000000|S|m9||k=v"
 )

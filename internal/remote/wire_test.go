@@ -64,7 +64,7 @@ func signature(h *Handler) reflect.Type {
 	return reflect.FuncOf(ins, append(outs, errorType), false)
 }
 
-// Released command lines call later hosts, so a line of the file may never go.
+// The last release's command line calls this host, so a line of the file goes only with an upgrade step in the changelog.
 func TestTheWireKeepsItsNamesAndFields(t *testing.T) {
 	const path = "testdata/wire.txt"
 	current, seen := wire{}, map[reflect.Type]bool{}

@@ -20,7 +20,7 @@ const someHandle = "00000000-0000-4000-8000-000000000001"
 // A row has the command, its arguments, its selecting flags, and its other flags that take a value.
 var changingCommands = [][4]string{
 	{"apply", "", "", "file"}, // a blank file is missing, and a repeated one has a warning that fails --strict
-	{"upgrade-format", "", "", ""},
+	{"upgrade-format", "", "", "file"},
 	{"audit", "q", "", ""},
 	{"namespace import", "backup", "", ""},
 	{"database migrate", "db", "file owner-url db-role", "text-index"},

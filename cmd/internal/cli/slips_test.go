@@ -197,13 +197,13 @@ func TestDoctorFailsIfOneOfItsChecksIsRejected(t *testing.T) {
 	s := newCLI(t)
 	proxy := redistest.NewProxy(t, redistest.Shared(t).Addr())
 	proxy.Rewrite(func(words []string) {
-		if line := strings.ToLower(strings.Join(words[min(2, len(words)):], " ")); strings.HasPrefix(strings.ToUpper(words[0]), "EVAL") && strings.Contains(line, ":hosts") {
-			words[0], words[1] = "EVAL", "return redis.call('SUBSCRIBE', 'x')"
+		if strings.EqualFold(words[0], "SMEMBERS") && strings.HasSuffix(words[1], ":hosts") {
+			words[0] = "NOSUCHCOMMAND"
 		}
 	})
 	s.redis = "redis://" + proxy.Addr()
 	r := s.run("doctor")
-	if wantContains(t, r.out, `"check":"hosts","level":"error"`, "not allowed from script"); r.code != 2 {
+	if wantContains(t, r.out, `"check":"hosts","level":"error"`, "NOSUCHCOMMAND"); r.code != 2 {
 		t.Errorf("exit %d", r.code)
 	}
 }

@@ -39,7 +39,7 @@ one.
 Each attempt prints a line with its effects or its error. A plugin is rebuilt when a file changes that is in its folder
 or went into its build. It is swapped in between attempts, so no message is lost, and running workflows go on with the
 new code. A change to the config file, or to a secret file that it names, is applied too. After a failed build, the previous
-version keeps running. A warning names each key that has no effect in dev, except host.api.listen and storage_format.
+version keeps running. A warning names each key that has no effect in dev, except host.api.listen.
 
 Secrets from environment variables can also be in .env, beside the config file or in DIR. The real environment wins,
 and an edit is applied. Files such as .env.local are not read.

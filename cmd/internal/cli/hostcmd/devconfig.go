@@ -35,7 +35,7 @@ func (d *developer) loadConfig() (*config.File, error) {
 		return nil, cmdutil.Usagef("%s changes the namespace, which needs a restart of parley dev", d.configPath)
 	}
 	d.fileListen = f.Host.API.Listen
-	d.warnOnce(slices.Concat(f.Warnings(), dropUnusedKeys(f, d.dataDir == ""), d.loadDotenv()))
+	d.warnOnce(slices.Concat(f.Warnings(), dropUnusedKeys(f), d.loadDotenv()))
 	d.configFiles.Set(append(configFiles(f), d.dotenvPath()), time.Time{})
 	return f, nil
 }

@@ -12,7 +12,7 @@ import (
 // effectiveKeys work in dev as in serve. Definitions reach the broker whole, and limits and pushes their runner, so the keys below
 // them need no entry.
 var effectiveKeys = strings.Fields(`
-	namespace name revision message_types contracts queues services priorities topics event_notifications schedules webhooks databases plugin_templates
+	namespace name revision storage_format message_types contracts queues services priorities topics event_notifications schedules webhooks databases plugin_templates
 	host.drain host.lease host.cache host.trust_cache host.memory_budget host.log_storage host.require_signature host.trusted_keys
 	host.cache_size host.compile_memory host.compile_time
 	host.outbound.ca host.outbound.proxy host.outbound.allow_networks host.outbound.deny_networks host.outbound.proxy_filters_addresses
@@ -48,9 +48,9 @@ func TestEachConfigKeyHasAnEffectInDevOrAWarning(t *testing.T) {
 		case reflect.Pointer:
 			value.Set(reflect.New(value.Type().Elem()))
 		}
-		warnings := dropUnusedKeys(f, true)
+		warnings := dropUnusedKeys(f)
 		isNamed := len(warnings) == 1 && strings.HasPrefix(key+".", strings.Fields(warnings[0])[0]+".")
-		if key == "host.api.listen" || key == "host.telemetry.spans" || key == "storage_format" {
+		if key == "host.api.listen" || key == "host.telemetry.spans" {
 			isNamed = len(warnings) == 0
 		}
 		if !isNamed || !value.IsZero() {

@@ -152,16 +152,16 @@ queues:
     expected_duration: 0s          # For handlers that poll or run long: until then, neither a postponed message nor a running attempt is an incident. At least 15m. Default: 0s (not stated).
     priority_aging: 0s             # A waiting group gains one priority level per interval. Default: 0s (never).
     rate_limit:
-      rate: ""                     # Deliveries across all hosts and receivers, such as 50/s, 100/m or 5/10s. Needs storage format 2. Default: no limit.
+      rate: ""                     # Deliveries across all hosts and receivers, such as 50/s, 100/m or 5/10s. Default: no limit.
       burst: 0                     # Deliveries that may start at once; with a rate, 1 to 1000000. Default: a tenth of a second's worth, at least 1.
     fairness:
-      key: ""                      # Message property whose values, such as tenants, are served round robin. Needs storage format 2. Default: none (off).
+      key: ""                      # Message property whose values, such as tenants, are served round robin. Default: none (off).
       max_concurrency: 0           # Units of work in flight per key. Default: 0 (no limit).
       rate: ""                     # Deliveries per key, such as 10/s. Default: no limit.
       burst: 0                     # As in rate_limit, per key. Default: a tenth of a second's worth, at least 1.
-    compression: none              # zstd stores bodies compressed; handlers and receivers see the original. Needs storage format 2. Default: none.
+    compression: none              # zstd stores bodies compressed; handlers and receivers see the original. Default: none.
     dead_letter_retention: 0s      # Delete dead letters at this age, at least 1m, and emit an event with their count. Default: 0s (never).
-    # Reject a send whose body is invalid for its message type. Dialog messages are always validated. Needs storage format 2. Default: off.
+    # Reject a send whose body is invalid for its message type. Dialog messages are always validated. Default: off.
     validate_messages: off
     requires_session: off          # Reject messages without a session id. Cannot be changed later. Default: off.
     requires_duplicate_detection: off   # Deduplication: drop a message whose id was sent before. Cannot be changed later. Default: off.
@@ -171,7 +171,7 @@ queues:
   - name: hooks
   - name: notify
   - name: reports                  # No plugin: external programs receive from this queue.
-    # Each message is a job, with a status, progress and a result; {} takes the defaults. Needs storage format 3, and can be turned on or
+    # Each message is a job, with a status, progress and a result; {} takes the defaults. It can be turned on or
     # off only while the queue is empty. Default: none.
     jobs:
       retention: 24h               # How long a finished job is kept if there is room, at least 1s. Default: 24h.

@@ -9,7 +9,6 @@ import (
 
 	"parley/api"
 	"parley/broker"
-	"parley/internal/testkit/redistest"
 )
 
 // newFleetRig returns once each host knows the others.
@@ -118,11 +117,4 @@ func TestADeployAndAScrapeReadNoOtherPluginsReports(t *testing.T) {
 	}
 	_, err := x.measure(ctx)
 	x.must(err)
-
-	x.must(rdb.Del(ctx, "{default}:hosts:plugins:other").Err()) // as a host of release 0.9, which has no index
-	x.must(rdb.HSet(ctx, "{default}:host:other", "t-other", `{"queue": "t-other", "plugin": "p"}`).Err())
-	redistest.Eventually(t, "the older host's report", func() bool {
-		result, _ := x.admin.DeployPlugin(ctx, api.DeployRequest{Plugin: "p", Module: []byte(module("last"))}, nil)
-		return result.Deployed != nil && len(result.Deployed.Hosts) == 2
-	})
 }

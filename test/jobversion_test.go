@@ -72,8 +72,7 @@ func TestJobsAndDeadLettersAreFoundByVersion(t *testing.T) {
 
 	filter := api.DeadLetterFilter{Version: "bad0"}
 	d.equal("dead letters", must(d.admin.SearchDeadLetters(d.ctx, api.DeadLetterSearchRequest{Filter: filter})).Matched, 3)
-	// Every release rejects a stored filter with an unknown field, except 0.2, which rejects this mark.
-	d.equal("a stored resubmit", must(d.admin.PlanResubmit(d.ctx, api.DeadLetterPath("in"), filter)).Stored.Choice, `v2 {"version":"bad0"}`)
+	d.equal("a stored resubmit", must(d.admin.PlanResubmit(d.ctx, api.DeadLetterPath("in"), filter)).Stored.Choice, `{"version":"bad0"}`)
 	rerun := api.BulkJobsRequest{Action: api.JobsRerun, Filter: api.JobFilter{Version: "bad0"}}
 	d.equal("a stored bulk action", string(must(json.Marshal(rerun.Filter))), `{"version":"bad0"}`)
 	for want, req := range map[int64]api.BulkRequest{3: {Jobs: &rerun}, 1: {Filter: api.DeadLetterFilter{Version: "600d"}}} {

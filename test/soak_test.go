@@ -108,7 +108,6 @@ func startSoak(t *testing.T) *soak {
 		Env:    []string{"PARLEY_REDIS=" + s.redis.URL(), "PARLEY_NAMESPACE=soak", "SHOP_DB=" + s.postgres.URL},
 	}
 	s.build("first", "first.wasm")
-	s.run("upgrade-format", "--yes")
 	s.run("database", "migrate", "-f", s.writeConfig(1), "--owner-url", s.postgres.OwnerURL)
 	check(s.host.Start(t.Context()))
 	t.Cleanup(s.host.Kill)

@@ -28,7 +28,7 @@ var layers = append([]layer{
 	{"broker/sbxml", []string{"broker", "broker/validate"}, "a pure rule of the broker in a package of its own"},
 	{"broker/validate", []string{"broker"}, "a pure rule of the broker in a package of its own"},
 	{"broker/brokertest", brokerParts(), "the conformance suite must fit any broker"},
-	{"broker/redisbroker", slices.Concat(brokerParts(), redisPackages(), []string{"internal/fence", "internal/numbering", "internal/pending", "internal/workernote"}), "an implementation knows the broker, never who uses it"},
+	{"broker/redisbroker", slices.Concat(brokerParts(), redisPackages(), []string{"internal/fence", "internal/numbering", "internal/pending", "internal/setid", "internal/workernote"}), "an implementation knows the broker, never who uses it"},
 	{"internal/bottleneck", []string{"broker", "internal/english"}, "a pure rule that use cases and metrics share"},
 	{"internal/stranded", []string{"broker", "internal/workflow/journal"}, "use cases and metrics share what it finds"},
 	{"internal/fence", nil, "Redis and PostgreSQL share the scope of a database"},
@@ -89,6 +89,7 @@ var layers = append([]layer{
 	{"internal/templates", uses([]string{"host", "host/config", "host/guest", "internal/placement"}), "the server, its deploys and the use cases share a template's values and keys"},
 	{"internal/jobcase", uses([]string{"host/cases", "host/config", "sdk"}), "it converts a journal, and reads nothing"},
 	{"internal/pending", nil, "it is only a type"},
+	{"internal/setid", nil, "the embedded server and its stand-in for tests share a command"},
 	{"internal/origin", []string{"broker"}, "it is only a list of properties and a context value"},
 	{"internal/ineffective", uses([]string{"host/config", "host/guest"}), "the command line and the HTTP API warn alike"},
 	{"internal/numbering", nil, "it is only a context value"},
@@ -103,7 +104,7 @@ var layers = append([]layer{
 	{"cmd/parley", []string{"cmd/internal/cli"}, "main only starts the command line"},
 	{"cmd/runtime", uses(hostParts(), []string{"admin", "broker/redisbroker", "client", "cmd/internal/cli", "cmd/internal/clientpackage", "plugins", "sdk", "server", "server/health", "tracing"}), "the binary wires everything that is no test helper"},
 	{"test", []string{"internal/dialogarchive", "internal/workernote", "internal/workflow", "internal/workflow/journal", ".", "admin", "api", "broker", "broker/redisbroker", "client", "host/config", "host/postgres", "sdk"}, "the fault tests are users of the library"},
-	{"internal", append(brokerParts(), "host/postgres", "broker/redisbroker", "host", "host/guest", "host/guest/meter", "sdk", "tracing"), "test helpers know everything below the binary"},
+	{"internal", append(brokerParts(), "internal/setid", "host/postgres", "broker/redisbroker", "host", "host/guest", "host/guest/meter", "sdk", "tracing"), "test helpers know everything below the binary"},
 }, redisLayers()...)
 
 // brokerParts are the broker's vocabulary and pure rules.

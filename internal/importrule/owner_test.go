@@ -38,7 +38,7 @@ var dependencies = []dependency{
 	},
 	{
 		"github.com/alicebob/miniredis/v2",
-		[]string{"broker/redisbroker", "internal/testkit/redistest"},
+		[]string{"broker/redisbroker", "internal/setid", "internal/testkit/redistest"},
 		nil,
 		"only the embedded broker runs a server in its process",
 	},

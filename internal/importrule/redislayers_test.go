@@ -43,7 +43,7 @@ var redisOrder = []struct{ name, imports, reason string }{
 	{"archive", "broker broker/sbxml internal/dialogarchive record conn catalog", "it decodes rows, and is given its database"},
 	{"schedule", "broker internal/english broker/near record server conn wake catalog promote effect", "a run-time schedule is checked like a send, and changes no definition"},
 	{"define", "schedule broker broker/cronspec broker/filter broker/near layout record server conn wake hosts catalog promote dialog inspect deadletter deployment internal/english", "a change of definitions looks at queues, empties those that go, and can include a deployment"},
-	{"migrate", "broker record server conn hosts catalog define", "old data is converted in one place, so that the other packages know one form only"},
+	{"migrate", "broker internal/english record server conn hosts catalog", "old data is converted in one place, so that the other packages know one form only"},
 	{"transmit", "broker record server conn catalog publish promote dialog define turn", "a transmission is stored like a send, for a target that may have gone; dead letters that go on are received as by anybody, and a topic is asked whether it wants them"},
 	{"recovery", "broker internal/fence record conn wake hosts catalog receipts transmit", "the fence lifts when receipts are applied and their sends have arrived"},
 	{"reclaim", "broker record server conn catalog", "finished jobs make room for any call, so this knows none of the callers"},

@@ -30,7 +30,6 @@ type site struct {
 
 const config = `
 host: {cache: %q, api: {listen: "127.0.0.1:0"}}
-storage_format: 4
 queues: [{name: messages}, {name: jobs, jobs: {}}]
 services: [{name: web, queue: messages}, {name: stock, queue: messages, contracts: [DEFAULT]}]
 plugins: [{name: shop, queue: %s, source: %q}]

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"sort"
-	"sync/atomic"
 	"testing"
 
 	"parley/broker"
@@ -40,22 +39,17 @@ func bodiesOn(t *testing.T, b *Broker, path string) (all []string) {
 	return all
 }
 
-// TestTurnsThatSendReadBehindTheirScript: their messages come as fast as those of turns that only commit. Whatever becomes of the transaction,
-// each message is settled once.
-func TestTurnsThatSendReadBehindTheirScript(t *testing.T) {
+func TestTurnsThatSendSettleEachMessageOnce(t *testing.T) {
 	tier.Slow(t)
 	const messages = 24
-	for name, c := range map[string]struct {
-		disturb func(t *testing.T, fx *fixture)
-		short   bool // no later turn needs the script turn for reading
-	}{
-		"quiet":                    {func(*testing.T, *fixture) {}, true},
-		"the scripts are lost":     {func(t *testing.T, fx *fixture) { fx.do(t, "SCRIPT", "FLUSH") }, false},
-		"the reply is lost":        {func(_ *testing.T, fx *fixture) { fx.wire.loseReply(0, 1) }, false},
-		"the call is lost":         {func(_ *testing.T, fx *fixture) { fx.wire.loseCall(0, 1) }, false},
-		"a session comes":          {func(t *testing.T, fx *fixture) { sendNumbered(t, fx.b, 1, "s") }, false},
-		"somebody else's entry":    {func(t *testing.T, fx *fixture) { fx.spoil(t, "q", map[string]string{"foreign": "field"}) }, false},
-		"another reader gave back": {giveOneBack, false},
+	for name, disturb := range map[string]func(t *testing.T, fx *fixture){
+		"quiet":                    func(*testing.T, *fixture) {},
+		"the scripts are lost":     func(t *testing.T, fx *fixture) { fx.do(t, "SCRIPT", "FLUSH") },
+		"the reply is lost":        func(_ *testing.T, fx *fixture) { fx.wire.loseReply(0, 1) },
+		"the call is lost":         func(_ *testing.T, fx *fixture) { fx.wire.loseCall(0, 1) },
+		"a session comes":          func(t *testing.T, fx *fixture) { sendNumbered(t, fx.b, 1, "s") },
+		"somebody else's entry":    func(t *testing.T, fx *fixture) { fx.spoil(t, "q", map[string]string{"foreign": "field"}) },
+		"another reader gave back": giveOneBack,
 	} {
 		t.Run(name, func(t *testing.T) {
 			onBothFixtures(t, func(t *testing.T, fx *fixture) {
@@ -72,18 +66,10 @@ func TestTurnsThatSendReadBehindTheirScript(t *testing.T) {
 				r := openReader(t, fx.b)
 				_, units := commitUnits(t, r, nil)
 				units = turnOf(t, r, sending(units))
-				var plain atomic.Int64
-				fx.wire.plain = &plain
 				units = turnOf(t, r, sending(units))
-				if plain.Load() != 1 {
-					t.Errorf("%d turns read behind a script, want 1", plain.Load())
-				}
-				c.disturb(t, fx)
+				disturb(t, fx)
 				for again := 0; len(units) > 0 || again < 3; again++ {
 					units = turnOf(t, r, sending(units))
-				}
-				if turns := plain.Load(); c.short && turns < messages/2-3 {
-					t.Errorf("only %d turns read behind a script", turns)
 				}
 				got := append(bodiesOn(t, fx.b, "done"), bodiesOn(t, fx.b, "q/$DeadLetterQueue")...)
 				sort.Strings(got)

@@ -105,7 +105,7 @@ func TestAJobWhoseMessageAnEarlierJobHasCommittedIsParked(t *testing.T) {
 		for when, happen := range beforeTheClaim {
 			t.Run(kind+" "+when, func(t *testing.T) {
 				r := newEvictingRig(t)
-				r.noteOlderRelease(time.Now().Add(-25 * time.Hour).UnixMilli())
+				r.noteOlderRelease(time.Now().Add(-time.Hour).UnixMilli())
 				start(r)
 				r.runJobAndAnother()
 				r.awaitEviction("kid")

@@ -59,8 +59,8 @@ func TestAJobWhoseEffectsAreLostDoesNotComplete(t *testing.T) {
 	}
 }
 
-// actAsOlderRelease writes what 0.4 and 0.5 do whenever they deliver a job to a reader with a database.
-func (r *rig) actAsOlderRelease() { r.noteOlderRelease(1) }
+// actAsOlderRelease writes what the migration leaves in a queue that 0.4 or 0.5 has just used with a database.
+func (r *rig) actAsOlderRelease() { r.noteOlderRelease(time.Now().Add(time.Second).UnixMilli()) }
 
 func (r *rig) noteOlderRelease(until int64) {
 	r.check(r.redis.Client(r).HSet(r.Context(), "{shop/work}:meta", "inbox", until).Err())
@@ -69,16 +69,16 @@ func (r *rig) noteOlderRelease(until int64) {
 // A sweep of 0.4 stores a job's result, and leaves the job to its next delivery.
 func TestAJobThatAnOlderReleaseHasSweptCompletes(t *testing.T) {
 	tier.Slow(t)
-	for name, result := range map[string]string{"with a result": "one", "without a result, an hour after that release's last delivery": ""} {
+	for name, result := range map[string]string{"with a result": "one", "without a result": ""} {
 		t.Run(name, func(t *testing.T) {
 			r := newJobRig(t, "")
-			if result == "" {
-				r.noteOlderRelease(time.Now().Add(-time.Hour).UnixMilli())
-			}
 			number, _, _ := strings.Cut(r.start("a", result).UID, "-")
 			r.runJob().die()
 			r.sql("DELETE FROM parley.pending")
 			r.check(r.redis.Client(t).HSet(t.Context(), "{shop/work}:job:"+number, "result", result).Err())
+			if result == "" {
+				r.actAsOlderRelease()
+			}
 			r.receive(1).claim().wantSkipped(broker.VerdictCommit).settle()
 			r.wantJob("a", "", strings.TrimSpace("completed "+result))
 		})

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"parley/broker"
+	"parley/broker/redisbroker/internal/record"
 )
 
 // TestStoredSchemaThatIsRefusedNow: a definition that an older version took does not lock everybody out of the namespace.
@@ -18,7 +19,7 @@ func TestStoredSchemaThatIsRefusedNow(t *testing.T) {
 		return string(text)
 	}
 	var d Directory
-	if err := d.fill(1, "1", map[string]string{"m///circle": entry(`{"$ref": "#"}`), "m///text": entry(`{"type": "string"}`)}); err != nil {
+	if err := d.fill(1, record.Stamp(1, ""), map[string]string{"m///circle": entry(`{"$ref": "#"}`), "m///text": entry(`{"type": "string"}`)}); err != nil {
 		t.Fatal(err)
 	}
 	for _, c := range []struct{ typ, body, code, says string }{

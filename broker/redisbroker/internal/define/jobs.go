@@ -49,6 +49,10 @@ func (df *Definer) checkJobSwitches(ctx context.Context, p *plan) error {
 		if was, exists := p.was.Queue(q.Name); !isQueue || !exists || was.Settings.Jobs.On() == q.Jobs.On() {
 			continue
 		}
+		if p.was.AwaitsMigration { // its messages cannot be counted yet
+			return broker.ErrQueueInUse.With("jobs cannot be turned %s for queue %q during an upgrade; apply that change with the earlier release, or after the upgrade",
+				broker.OnOff(q.Jobs.On()), q.Name)
+		}
 		info, err := df.retirer.queues.Queue(ctx, q.Name)
 		if err != nil && !errors.Is(err, broker.ErrUnknownEntity) { // its keys may be gone
 			return err

@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 	"strconv"
+	"strings"
 	"sync/atomic"
 
 	"github.com/redis/go-redis/v9"
@@ -52,8 +53,30 @@ func (m *Migrator) earlierSubscribers(ctx context.Context) (int64, error) {
 		pipe := node.Pipeline()
 		all, patterns := pipe.Publish(ctx, channel, ""), pipe.Publish(ctx, channel+"-unused", "")
 		_, err := pipe.Exec(ctx)
-		subscribers.Add(all.Val() - patterns.Val())
+		if count := all.Val() - patterns.Val(); count > 0 {
+			subscribers.Add(max(count-subscribersOfOtherDatabases(ctx, node), 0))
+		}
 		return err
 	})
 	return subscribers.Load(), m.conn.Fault("count the programs of earlier releases", err)
+}
+
+// subscribersOfOtherDatabases counts the connections that may be hosts of a namespace with the same name, since all databases of a server share
+// its channels. It returns 0 for a user who may not list clients.
+func subscribersOfOtherDatabases(ctx context.Context, node redis.Cmdable) (count int64) {
+	pipe := node.Pipeline()
+	own, listed := pipe.ClientInfo(ctx), pipe.Do(ctx, "client", "list", "type", "pubsub")
+	if _, err := pipe.Exec(ctx); err != nil {
+		return 0
+	}
+	text, _ := listed.Text()
+	ownDatabase := "db=" + strconv.Itoa(own.Val().DB)
+	for line := range strings.Lines(text) {
+		fields := strings.Fields(line)
+		isLikeParley := slices.Contains(fields, "sub=1") && !slices.Contains(fields, "name=") && !strings.Contains(line, " name=sentinel-")
+		if isLikeParley && !slices.Contains(fields, ownDatabase) {
+			count++
+		}
+	}
+	return count
 }

@@ -80,16 +80,18 @@ func hasGrantFindings(f *config.File) (found bool) {
 }
 
 // checkQueues only warns of a plugin's or webhook's missing queue, because another file may define it before a host starts.
+// Before a migration no file of this release can.
 func (p *applying) checkQueues(f *config.File, known *broker.Definitions) error {
 	defined := f.QueueNames()
 	for _, t := range f.Topics {
 		defined = append(defined, t.Name)
 	}
+	var missing []error
 	check := func(path string, key ...any) {
 		queue := broker.ParsePath(path).Entity
 		if !slices.Contains(defined, queue) && !slices.ContainsFunc(known.Queues, func(q broker.QueueSettings) bool { return q.Name == queue }) {
 			const text = "queue %q is neither in this file nor in the namespace, so a host would not start; %s"
-			p.warn(textOf(f.Refuse(fmt.Errorf(text, queue, near.Hint(queue, defined, "define it in the file")), key...)))
+			missing = append(missing, f.Refuse(fmt.Errorf(text, queue, near.Hint(queue, defined, "define it in the file")), key...))
 		}
 	}
 	for i := range f.Plugins {
@@ -97,6 +99,12 @@ func (p *applying) checkQueues(f *config.File, known *broker.Definitions) error 
 	}
 	for i := range f.Webhooks {
 		check(f.Webhooks[i].Queue, "webhooks", i, "queue")
+	}
+	for _, err := range missing {
+		if p.isUpgrade {
+			return err
+		}
+		p.warn(textOf(err))
 	}
 	return p.rejectWarningsIfStrict()
 }

@@ -11,12 +11,13 @@ import (
 	"parley/broker"
 	"parley/cmd/internal/cli/cmdutil"
 	"parley/host/postgres"
+	"parley/server"
 )
 
 const migrationConsequence = "cannot be undone, and earlier releases of Parley can no longer open the namespace"
 
 func (g commands) upgradeFormat() *cobra.Command {
-	p := &applying{Deps: cmdutil.Deps(g), sure: cmdutil.Confirmation{Out: g.Out}, checkPlugins: true}
+	p := &applying{Deps: cmdutil.Deps(g), sure: cmdutil.Confirmation{Out: g.Out}, checkPlugins: true, isUpgrade: true}
 	cmd := &cobra.Command{
 		Use:   "upgrade-format [-f FILE] [--dry-run] [--yes]",
 		Short: "Check an upgrade from an earlier release, or migrate its namespace to this storage format",
@@ -51,6 +52,9 @@ If it is interrupted, run it again or start a host.`,
 }
 
 func (p *applying) upgradeWithFile(cmd *cobra.Command, r *resolved) error {
+	if err := server.CheckHost(serverOptions(p.Settings, r.file, nil)); err != nil {
+		return err
+	}
 	if err := p.checkSchemas(cmd.Context(), r); err != nil {
 		return err
 	}

@@ -23,7 +23,7 @@ func TestRemoteCommandsOfTheLastRelease(t *testing.T) {
 		address := freeAddress(t)
 		defer now.serve(fmt.Sprintf("host: {api: {listen: %q}}", address))()
 		remote := now.through(address, "ops --role manage").as(release)
-		remote.apply("storage_format: 4\nqueues: [{name: mails}, {name: reports, jobs: {}}]\ntopics: [{name: news, subscriptions: [{name: all}]}]")
+		remote.apply("queues: [{name: mails}, {name: reports, jobs: {}}]\ntopics: [{name: news, subscriptions: [{name: all}]}]")
 		remoteMessages(remote, now)
 		remoteJobs(remote, now)
 		remote.run("schedule set yearly --cron @yearly --queue mails --body tick")

@@ -122,9 +122,13 @@ func TestStoredDataOnACluster(t *testing.T) {
 			old.chooseFormat4()
 		}
 		old.apply(definitions)
+		const onlyMaintains = "name: maintenance" // between nodes, messages are transmitted by hosts
+		stop := old.serve(onlyMaintains)
 		resume := store(old)
+		stop()
 		now.migrate()
 		now.run("audit")
+		defer now.serve(onlyMaintains)()
 		resume(now)
 		now.run("audit")
 	})

@@ -84,6 +84,7 @@ var commandOf = map[string][]string{
 	"psubscribe": {"subscribe"}, "evalsharo": {"evalsha"}, "xinfostream": {"xinfo|stream"}, "zrangeargs": {"zrange"}, "zrangebyscorewithscores": {"zrangebyscore"},
 	"pipelined": nil, "pipeline": nil, "process": nil, "do": nil, "close": nil, "addhook": nil, "watch": {"watch"}, "poolstats": nil,
 	"setnx": {"set"}, "zaddnx": {"zadd"}, // with a lifetime, SetNX sends SET
+	"clientinfo":   nil, // optional, and called only by a migration that finds subscribers
 	"functionlist": nil, // optional, and called only after a script has found it allowed
 }
 

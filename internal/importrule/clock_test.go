@@ -23,6 +23,7 @@ var timeOfDay = map[string]string{
 	"server/measure.go":                                  "how long a search may take",
 	"admin/cached.go":                                    "how old a cached value is",
 	"host/deploy/pinned.go":                              "how long ago this host renewed a hold",
+	"broker/redisbroker/internal/migrate/migrate.go":     "how long ago Redis stalled",
 	"client/call.go":                                     "how long a call may wait",
 	"client/jobdelivery.go":                              "how long a receive may wait",
 	"broker/redisbroker/embedded.go":                     "what the embedded server's clock shows, which is the broker's",

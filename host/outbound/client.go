@@ -85,7 +85,12 @@ func (c *Client) send(ctx context.Context, call *Call, req *host.HTTPRequest, ru
 	call.timer.adjust(func() { call.timer.limit, call.timer.isProbe = limit, probed.breakers != nil })
 	call.timer.start(func() { cancel(context.DeadlineExceeded) })
 	var connected atomic.Bool
-	trace := &httptrace.ClientTrace{GotConn: func(httptrace.GotConnInfo) { connected.Store(true) }}
+	trace := &httptrace.ClientTrace{GotConn: func(httptrace.GotConnInfo) {
+		connected.Store(true)
+		if !isRepeatable(req) {
+			call.timer.adjust(func() { call.timer.isUnsafe = true })
+		}
+	}}
 	if u := call.upload; u != nil && u.expecting.Load() {
 		trace.Got1xxResponse = u.gotInterimResponse
 	}

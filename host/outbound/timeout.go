@@ -1,8 +1,11 @@
 package outbound
 
 import (
+	"net/http"
 	"sync"
 	"time"
+
+	"parley/host"
 )
 
 // Only waiting tells a slow destination from a hung one. So a default timeout starts short, which finds an outage early, and grows with each try.
@@ -27,6 +30,11 @@ func (r *Rules) timeoutOfTry(n int) time.Duration {
 		return min(secondTryFactor*r.Limits.Time, r.MaxTime)
 	}
 	return r.MaxTime
+}
+
+// isRepeatable reports whether a second request has no further effect. One that is not gets the longest timeout as soon as it has a connection.
+func isRepeatable(req *host.HTTPRequest) bool {
+	return req.Method != http.MethodPost && req.Method != http.MethodPatch || req.Header.Get("Idempotency-Key") != ""
 }
 
 // AllowTime lengthens a default timeout to the one that the handler has set itself, up to Rules.MaxTime. Ending the call sooner would repeat a

@@ -21,9 +21,10 @@ import (
 // slowAPI is a server in memory, for a fake clock. Like a socket's buffer, it takes a whole request at once.
 type slowAPI struct {
 	*tester
-	conns   chan net.Conn
-	latency atomic.Int64
-	own     time.Duration // the handler's timeout
+	conns       chan net.Conn
+	latency     atomic.Int64
+	own         time.Duration // the handler's timeout
+	method, key string
 
 	mu    sync.Mutex
 	waits map[string][]time.Duration // of each message's requests
@@ -40,7 +41,7 @@ func (a *slowAPI) Accept() (net.Conn, error) {
 }
 
 func newSlowAPI(t *testing.T, latency, stated time.Duration) *slowAPI {
-	a := &slowAPI{conns: make(chan net.Conn), waits: map[string][]time.Duration{}}
+	a := &slowAPI{method: "PUT", conns: make(chan net.Conn), waits: map[string][]time.Duration{}}
 	a.latency.Store(int64(latency))
 	dial := func(context.Context, netip.AddrPort) (net.Conn, error) {
 		near, far := net.Pipe()
@@ -73,7 +74,10 @@ func (a *slowAPI) deliver(message, attempts, size int) (waits []time.Duration, s
 	for attempt := 1; attempt <= attempts && !succeeded; attempt++ {
 		inv := &host.Invocation{Attempt: attempt, Unit: &broker.Unit{Messages: []broker.Message{{StoredUID: uid}}}}
 		s := NewSession(a.t.Context(), a.client, &a.rules, inv, func(text string) string { return text })
-		req, _ := NewRequest("PUT", "http://127.0.0.1", make([]byte, size))
+		req, _ := NewRequest(a.method, "http://127.0.0.1", make([]byte, size))
+		if a.key != "" {
+			req.Header.Set("Idempotency-Key", a.key)
+		}
 		req.Header.Set("Uid", uid)
 		c, err := s.Start(req)
 		if err == nil {
@@ -184,4 +188,25 @@ func TestAHungDestinationThatComesBackSlowAnswersTheThirdTry(t *testing.T) {
 			t.Errorf("the tries waited %d s; succeeded: %t", got, ok)
 		}
 	})
+}
+
+func TestADefaultTimeoutDoesNotRepeatAPost(t *testing.T) {
+	for _, c := range []struct {
+		method, key string
+		stated      time.Duration
+		want        []time.Duration
+	}{
+		{"POST", "", 0, []time.Duration{45}},
+		{"PATCH", "", 0, []time.Duration{45}},
+		{"POST", "order-7", 0, []time.Duration{10, 30, 45}},
+		{"POST", "", 10 * time.Second, []time.Duration{10, 10, 10}},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			a := newSlowAPI(t, 45*time.Second, c.stated)
+			a.method, a.key = c.method, c.key
+			if got, _ := a.deliver(0, 3, 0); !slices.Equal(got, c.want) {
+				t.Errorf("%+v: the server saw requests of %d seconds", c, got)
+			}
+		})
+	}
 }

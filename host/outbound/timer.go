@@ -19,6 +19,7 @@ type callTimer struct {
 	pauses     int
 	uploadTime time.Duration // what the server may need to read the request so far
 	asked      time.Duration // the handler's own timeout
+	isUnsafe   bool          // the request may have been sent, and the server would do its work again for a repeat
 	isProbe    bool          // its breaker decides how long it may take
 }
 
@@ -39,6 +40,9 @@ func (t *callTimer) adjust(change func()) {
 }
 
 func (t *callTimer) extendedLimit() time.Duration {
+	if t.isUnsafe {
+		return max(t.limit, t.maxLimit)
+	}
 	wanted := t.limit + t.uploadTime
 	if !t.isProbe {
 		wanted = max(wanted, t.asked)

@@ -13,6 +13,8 @@
 #   RUN ["/parley", "build", "-f", "/app/parley.yaml", "--cache", "/app/cache/parley"]
 #   CMD ["serve", "-f", "/app/parley.yaml", "--log-format", "json"]
 FROM golang:1.26.8 AS build
+# Go's own zone rules are as old as its release, and the base image's may be too.
+RUN apt-get update && apt-get install -y tzdata tzdata-legacy
 WORKDIR /src
 COPY . .
 ARG VERSION=
@@ -21,6 +23,7 @@ RUN CGO_ENABLED=0 go build -ldflags "-s -w -X main.stamped=$VERSION -X main.stam
 
 FROM scratch
 COPY --from=build /etc/ssl/certs/ca-certificates.crt /etc/ssl/certs/ca-certificates.crt
+COPY --from=build /usr/share/zoneinfo /usr/share/zoneinfo
 COPY --from=build /out/parley /parley
 USER 65532:65532
 EXPOSE 9465

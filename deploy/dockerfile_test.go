@@ -51,6 +51,9 @@ func runBuild(t *testing.T, stage []instruction) string {
 		switch i.word {
 		case "FROM", "WORKDIR", "COPY", "ARG":
 		case "RUN":
+			if strings.HasPrefix(i.rest, "apt-get ") { // this machine's packages stand in
+				continue
+			}
 			cmd := exec.Command("sh", "-c", strings.ReplaceAll(i.rest, built, out+"/"))
 			cmd.Dir = tree
 			cmd.Env = append(os.Environ(), "VERSION=v0-image", "COMMIT=c0ffee", "GOFLAGS="+os.Getenv("GOFLAGS")+" -buildvcs=false")

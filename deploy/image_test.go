@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"net"
 	"net/http"
 	"os"
@@ -60,26 +61,31 @@ func image(t *testing.T) v1.Image {
 	return img
 }
 
-// addFile adds a layer with one file, which belongs to root.
+// addFile adds a layer with one file or folder, which belongs to root.
 func addFile(img v1.Image, rest, out string) (v1.Image, error) {
 	from, to, err := copied(rest, out)
 	if err != nil {
 		return nil, err
 	}
-	body, err := os.ReadFile(from)
-	if err != nil {
-		return nil, err
-	}
-	info, err := os.Stat(from)
-	if err != nil {
-		return nil, err
-	}
 	var layer bytes.Buffer
 	w := tar.NewWriter(&layer)
-	if err := w.WriteHeader(&tar.Header{Name: strings.TrimPrefix(to, "/"), Mode: int64(info.Mode().Perm()), Size: int64(len(body))}); err != nil {
-		return nil, err
-	}
-	if _, err := w.Write(body); err != nil {
+	err = filepath.WalkDir(from, func(path string, _ fs.DirEntry, err error) error {
+		info, statErr := os.Stat(path)
+		if err != nil || statErr != nil || info.IsDir() { // a link may lead nowhere
+			return err
+		}
+		body, err := os.ReadFile(path)
+		if err != nil {
+			return err
+		}
+		name := strings.TrimPrefix(to+strings.TrimPrefix(path, from), "/")
+		if err := w.WriteHeader(&tar.Header{Name: name, Mode: int64(info.Mode().Perm()), Size: int64(len(body))}); err != nil {
+			return err
+		}
+		_, err = w.Write(body)
+		return err
+	})
+	if err != nil {
 		return nil, err
 	}
 	if err := w.Close(); err != nil {

@@ -14,6 +14,7 @@ import (
 	"parley/broker"
 	"parley/broker/redisbroker"
 	"parley/client"
+	"parley/internal/hostsettings"
 )
 
 // Doctor checks whether a Redis server is suitable, and leaves it as it was. It needs no open client, because Open rejects an unsuitable server.
@@ -41,7 +42,8 @@ func namespaceFindings(ctx context.Context, opt client.Options) []api.Finding {
 			{Check: "hosts", Level: level, Value: "unknown", Advice: advice},
 		}
 	}
-	return slices.Concat(fenceFindings(&info), hostMemoryFindings(info.Hosts), differenceFindings(info.Settings), secretFindings(&info))
+	return slices.Concat(fenceFindings(&info), hostMemoryFindings(info.Hosts), differenceFindings(info.Settings), secretFindings(&info),
+		[]api.Finding{zoneFinding(hostsettings.Decode(info.Settings))}, idleDialogFindings(info.IdleDialogs))
 }
 
 // MinimumACL returns the permissions that the user of opt.URL needs for opt.Namespace. It does not connect.

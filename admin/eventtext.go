@@ -41,7 +41,12 @@ var eventTexts = map[string]func(eventFields) string{
 	"schedule_paused":    func(f eventFields) string { return "schedule " + f.text("name") + " paused" + f.by() },
 	"schedule_resumed":   func(f eventFields) string { return "schedule " + f.text("name") + " resumed" + f.by() },
 	"schedule_run":       func(f eventFields) string { return "schedule " + f.text("name") + " run" + f.by() },
-	"schedule_missed":    func(f eventFields) string { return "schedule " + f.text("name") + " missed " + f.count("runs", "run") },
+	"schedule_missed": func(f eventFields) string {
+		if handle := f.text("conversation_handle"); handle != "" {
+			return "the timer of conversation " + handle + " missed " + f.count("runs", "run")
+		}
+		return "schedule " + f.text("name") + " missed " + f.count("runs", "run")
+	},
 	"token_created": func(f eventFields) string {
 		return "token " + f.text("name") + " created with role " + f.text("role") + f.by()
 	},

@@ -50,11 +50,15 @@ func (a *Admin) poisonForecast(ctx context.Context, q *broker.QueueInfo) (string
 		m.SequenceNumber, english.Plural(failures, "more failure"), outcome), nil
 }
 
+func parksByDefault(m *broker.Message) bool {
+	return m.Conversation == "" || m.Kind == broker.KindApp && !jobview.IsWorkflowService(m.FarService) && m.Properties[broker.PropertyCall] == ""
+}
+
 func afterDeadLetter(q *broker.QueueInfo, m *broker.Message) string {
 	switch {
 	case q.Jobs.On() || m.Conversation == "" && m.SessionID == "":
 		return ""
-	case q.OnDeadLetter == "park":
+	case q.OnDeadLetter == "park", q.AfterDeadLetter() == "park" && parksByDefault(m):
 		return ", and the messages behind it wait until it is resubmitted or purged"
 	case m.Conversation == "":
 		return ", and its session goes on without it"

@@ -142,7 +142,7 @@ func NewQueue(q *broker.QueueInfo) Queue {
 		MaxDelivery:  q.MaxDelivery,
 		Retry:        RetryPolicy{q.Retry.Initial.String(), q.Retry.Max.String(), q.Retry.Multiplier, q.Retry.Jitter},
 		LockDuration: q.LockDuration.String(), MaxMessageSize: q.MaxMessageSize, MaxSize: q.MaxSize, DefaultTTL: q.DefaultTTL.String(),
-		DeadLetterTTL: q.DeadLetterTTL, OnDeadLetter: q.OnDeadLetter, AutoEnd: q.AutoEnd, Durable: q.Durable, PriorityAging: q.PriorityAging.String(), KeepDead: q.KeepDead.String(),
+		DeadLetterTTL: q.DeadLetterTTL, OnDeadLetter: q.AfterDeadLetter(), AutoEnd: q.AutoEnd, Durable: q.Durable, PriorityAging: q.PriorityAging.String(), KeepDead: q.KeepDead.String(),
 		ExpireSessions: q.ExpireSessions, Validate: q.ValidateMessages,
 		Session: q.RequiresSession, Duplicates: q.DetectDuplicates, Window: q.DuplicateWindow.String(), ForwardTo: q.ForwardTo, ForwardDeadTo: q.ForwardDeadTo,
 		Acting: FirstFailureLimit(&q.QueueSettings), Services: append([]string{}, q.Services...), Readers: q.Readers, Bytes: q.Bytes,

@@ -136,7 +136,7 @@ func CheckQueueSettings(q *QueueSettings) error {
 		errs = append(errs, bad("status is active, disabled, send_disabled or receive_disabled (off is what poison handling does), not", strconv.Quote(string(q.Said))))
 	}
 	switch q.OnDeadLetter {
-	case "continue", "park", "end":
+	case "", "continue", "park", "end":
 	default:
 		errs = append(errs, bad("on_dead_letter is continue, park or end, not", q.OnDeadLetter))
 	}

@@ -240,7 +240,7 @@ func (q *QueueSettings) CheckJobs() error {
 		{q.ForwardTo != "", "a queue with forward_to runs nothing; set jobs on the queue that it forwards to"},
 		{q.ForwardDeadTo != "", "a failed job needs its dead letter for a retry; remove forward_dead_letters_to"},
 		{q.RequiresSession, "each job is a session of its own; remove requires_session"},
-		{q.OnDeadLetter != "park", "a failed job waits for its retry, so on_dead_letter must be park"},
+		{q.AfterDeadLetter() != "park", "a failed job waits for its retry, so on_dead_letter must be park"},
 	} {
 		if rule.broken {
 			return ErrInvalid.With("queue %q: jobs: %s", q.Name, rule.problem)

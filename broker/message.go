@@ -151,6 +151,8 @@ type Outgoing struct {
 	// latest send becomes a new job that runs after it.
 	Debounce time.Duration
 	Priority int // of a job: 1 (last) to 10 (first). 0 means 5, or for a debounced start the priority that the job has
+	// IsCall marks a dialog's only request, whose sender watches for its dead letter. By default that then parks nothing.
+	IsCall bool `json:"-"`
 
 	PropertyTypes map[string]PropertyType // types of the non-string Properties; SetProperty writes both maps
 	StandardProperties

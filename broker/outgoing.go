@@ -32,6 +32,15 @@ const PropertyResubmitCount = "parley.resubmit_count"
 // PropertyPlanned is the planned time, in ms, of a schedule's run or of a cron timer.
 const PropertyPlanned = "parley.planned"
 
+// PropertyMissed is the number of a cron timer's firings that no message stands for. It is absent if there were none.
+const PropertyMissed = "parley.missed"
+
+// NoteDuplicate is the reason of an unattempted event that stands for no dead letter, but for a message that duplicate detection has dropped.
+const NoteDuplicate = "parley.duplicate"
+
+// PropertyCall marks the request of a call; see Outgoing.IsCall.
+const PropertyCall = "parley.call"
+
 // Names of the properties of a message that was forwarded (forward_to of a queue).
 const (
 	PropertyHops           = "parley.hops"                     // times forwarded, at most MaxHops

@@ -9,7 +9,7 @@ var systemReasons = []string{
 	ReasonMalformedEnvelope, ReasonEffectsRefused, ReasonForwardNotFound, ReasonForwardDisabled, ReasonForwardQuota, ReasonHops, ReasonEdited,
 	ReasonBeingEdited, ReasonNoSession, ReasonNoSubscription, ReasonRemoteUnavailable, ReasonNoConversation, ReasonCorruptBody,
 	ReasonJobNotFound, ReasonJobEnded, ReasonWorkflowFailed, ReasonFatalError, ReasonJournalMismatch, ReasonJournalLimit, ReasonOutsideStep,
-	ReasonReceiptLost, ReasonInvalidWorkflow, ReasonInvalidResult, ReasonRetried,
+	ReasonReceiptLost, ReasonInvalidWorkflow, ReasonInvalidResult, ReasonRetried, ReasonUnreadMessages, ReasonJobBeingCancelled,
 }
 
 // SystemReason reports whether reason is a built-in reason for failed attempts or dead letters. Any other comes from a handler or

@@ -10,8 +10,9 @@ const DefaultSignalWait = time.Hour
 
 // Reasons of transfer dead letters that are signals or cancels.
 const (
-	ReasonJobNotFound = "JobNotFound" // its job was not started in time
-	ReasonJobEnded    = "JobEnded"    // its job had ended
+	ReasonJobNotFound       = "JobNotFound"       // its job was not started in time
+	ReasonJobBeingCancelled = "JobBeingCancelled" // it would start a job, and the last one with its id has not yet stopped
+	ReasonJobEnded          = "JobEnded"          // its job had ended
 )
 
 // Check rejects a signal that a queue with that max_message_size would never take.

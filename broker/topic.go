@@ -103,6 +103,9 @@ func checkTopic(q *QueueSettings) error {
 	plain.DefaultTTL, plain.MaxMessageSize, plain.Durable = q.DefaultTTL, q.MaxMessageSize, q.Durable
 	plain.DetectDuplicates, plain.DuplicateWindow = q.DetectDuplicates, q.DuplicateWindow
 	plain.ValidateMessages, plain.Compression = q.ValidateMessages, q.Compression
+	if q.OnDeadLetter == "continue" { // the default of earlier releases, which stored topics have
+		plain.OnDeadLetter = q.OnDeadLetter
+	}
 	plain.RateLimit, plain.Fairness = q.RateLimit, q.Fairness // rejected by their own checks
 	if diff := Altered(plain, bare(*q)); diff != "" {
 		errs = append(errs, ErrInvalid.With("topic %q: nobody receives from it, so it has no such setting: %s; give it to the subscriptions", q.Name, diff))

@@ -45,7 +45,8 @@ const (
 // Outcome reasons of failed attempts. They prefix last_error and appear in the span.
 const (
 	ReasonHandlerError      = "HandlerError"
-	ReasonRetried           = "Retried" // by an EffectRetry, so the attempt's effects have committed
+	ReasonRetried           = "Retried"        // by an EffectRetry, so the attempt's effects have committed
+	ReasonUnreadMessages    = "UnreadMessages" // the handler returned before the last message of its unit
 	ReasonTrap              = "Trap"
 	ReasonStackOverflow     = "StackOverflow"
 	ReasonDeadlineExceeded  = "DeadlineExceeded"
@@ -222,7 +223,7 @@ type Effect struct {
 	From, To     string
 	Contract     string
 	Group        string        // "": a fresh group
-	Lifetime     time.Duration // 0: DefaultLifetime; Forever: none
+	Lifetime     time.Duration // 0 or Forever: none
 	Code         int           // 0: plain END
 	Text         string
 	Index        int    // of a message of the unit
@@ -238,9 +239,6 @@ type Effect struct {
 	Receipt      *DatabaseReceipt
 	Journal      *JournalCommit
 }
-
-// DefaultLifetime is the lifetime of a dialog that states none.
-const DefaultLifetime = 7 * 24 * time.Hour
 
 // Forever is the lifetime of a dialog that never expires.
 const Forever = time.Duration(1<<63 - 1)

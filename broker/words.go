@@ -1,6 +1,7 @@
 package broker
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"fmt"
 	"maps"
@@ -53,7 +54,7 @@ func (q QueueSettings) Words() []Setting {
 		{"default_message_time_to_live", spanText(q.DefaultTTL)},
 		{"dead_lettering_on_message_expiration", OnOff(q.DeadLetterTTL)},
 		{"expire_whole_sessions", OnOff(q.ExpireSessions)},
-		{"on_dead_letter", q.OnDeadLetter},
+		{"on_dead_letter", cmp.Or(q.OnDeadLetter, q.AfterDeadLetter()+" (default)")},
 		{"auto_end", OnOff(q.AutoEnd)},
 		{"durable", strconv.Itoa(q.Durable)},
 		{"priority_aging", spanText(q.PriorityAging)},

@@ -56,6 +56,7 @@ func (c *Client) Call(ctx context.Context, req api.CallRequest) (*api.Message, e
 
 // ask sends the request and waits for the answer. The request gets a sequence number above last.
 func (c *Client) ask(ctx context.Context, e *broker.Endpoint, req *api.CallRequest, last int64) (*api.Message, error) {
+	req.Message.IsCall = true
 	if _, err := c.dialogs.SendOn(ctx, e.Handle, req.Message); err != nil {
 		return nil, err
 	}

@@ -57,10 +57,10 @@ func newPlugin(r Runner) *plugin {
 // digestFor returns the digest of the module that should run inv.
 func (p *plugin) digestFor(inv *Invocation) string {
 	m := &inv.Unit.Messages[0]
-	if pinned := workflow.PinnedVersion(m); pinned != "" || m.Journal != nil {
+	if pinned := workflow.PinnedVersion(m); pinned != "" {
 		return pinned
 	}
-	if p.versions == nil {
+	if isRerunFromStep := m.Journal != nil; isRerunFromStep || p.versions == nil { // a rerun was planned with the stable version
 		return p.digest
 	}
 	return p.versions.Version(inv)

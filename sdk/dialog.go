@@ -58,7 +58,7 @@ type Dialog struct {
 	From, To string        // services; From must be served by the plugin's own queue
 	Contract string        // "" is DEFAULT
 	Group    string        // conversation group to join; "": a fresh one
-	Lifetime time.Duration // 0: 7 days; Forever: none
+	Lifetime time.Duration // 0 or Forever: none
 }
 
 // Forever is the lifetime of a dialog that never expires.

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"parley/broker/cronspec"
 	"parley/host/config"
 	"parley/internal/hostsettings"
 )
@@ -47,6 +48,7 @@ func (s *Server) publishSettings(ctx context.Context, f *config.File) {
 	s.place(f)
 	report := hostsettings.Of(f)
 	report.Redis, report.Templates = hostsettings.RedisID(s.opt.Redis.URL), s.describeTemplates()
+	report.ZoneRules = cronspec.Rules()
 	// That of the start, so that hosts which reload a file with new environments can be restarted into one of them, one by one.
 	report.Environment = hostsettings.EnvironmentOf(s.opt.Config)
 	s.settings.mu.Lock()

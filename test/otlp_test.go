@@ -199,3 +199,22 @@ func TestTheSpansOfExpiredMessagesOutlastAHost(t *testing.T) {
 		t.Errorf("got %d spans, want %d", r.count("dead-letter in"), messages)
 	}
 }
+
+func TestATraceShowsWhereItsSendWasDroppedAsADuplicate(t *testing.T) {
+	t.Parallel()
+	x := newTracedHosts(t)
+	x.start("queues: [{name: in}, {name: once, requires_duplicate_detection: on}]", server.Handler{
+		Queue: "in",
+		Handler: parley.HandlerFunc(func(_ context.Context, m *parley.Message) error {
+			return m.Send("once", parley.Outgoing{MessageID: "same"})
+		}),
+	})
+	const secondTrace = "4bf92f3577b34da6a3ce929d0e0e4736"
+	x.work(1, 0)
+	x.send("second", "", map[string]string{"traceparent": "00-" + secondTrace + "-00f067aa0ba902b7-01"})
+	redistest.Eventually(t, "the span", func() bool { return len(x.named("drop duplicate once")) > 0 })
+	spans := x.named("drop duplicate once")
+	if s := spans[0]; len(spans) != 1 || s.SpanContext.TraceID().String() != secondTrace || s.Status.Code != 0 || attributeOf(s, "messaging.message.id") != "same" {
+		t.Errorf("got %+v", spans)
+	}
+}

@@ -105,9 +105,12 @@ func (d *deadLetterEvent) span() *span {
 		t: d.t, res: d.t.serviceOf(d.Queue).res, name: clean("dead-letter " + d.Queue), kind: trace.SpanKindInternal, start: d.Time, end: d.Time,
 		context: contextOf(own, trace.FlagsSampled, trace.TraceState{}), parent: sender,
 		attributes: []attribute.KeyValue{
-			attr.TerminalFailure.Bool(true), attr.Destination.String(clean(d.Queue)),
-			attr.MessageID.String(d.field("message_id")), attr.ErrorType.String(d.field("reason")),
+			attr.Destination.String(clean(d.Queue)), attr.MessageID.String(d.field("message_id")),
 		},
+	}
+	isDuplicate := d.field("reason") == broker.NoteDuplicate
+	if isDuplicate {
+		s.name = clean("drop duplicate " + d.Queue)
 	}
 	if d.t.tracer != nil { // only a sampled parent sways its sampler
 		parent := s.context
@@ -116,6 +119,9 @@ func (d *deadLetterEvent) span() *span {
 		}
 		s.live = d.t.startLive(parent, s.name, s.kind, s.start)
 	}
-	s.fail(d.field("reason"))
+	if !isDuplicate {
+		s.attributes = append(s.attributes, attr.TerminalFailure.Bool(true), attr.ErrorType.String(d.field("reason")))
+		s.fail(d.field("reason"))
+	}
 	return s
 }

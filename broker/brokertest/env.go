@@ -48,6 +48,12 @@ type part struct {
 	env *env
 }
 
+// continuing gives a queue the behaviour of Service Broker and Service Bus, on which most rules build. defaultRules has Parley's own default.
+func continuing(q broker.QueueSettings) broker.QueueSettings {
+	q.OnDeadLetter = "continue"
+	return q
+}
+
 // newEnv opens a broker with the usual entities.
 func newEnv(t testing.TB, open New) *env {
 	ctx, cancel := context.WithTimeout(t.Context(), testLimit)
@@ -58,9 +64,9 @@ func newEnv(t testing.TB, open New) *env {
 	e.priority, e.retention, e.parking = priorities(p), retention(p), parking(p)
 	e.apply(broker.Definitions{
 		Queues: []broker.QueueSettings{
-			atOnce(broker.DefaultQueue(plainQueue, false)),
-			broker.DefaultQueue(workQueue, true),
-			broker.DefaultQueue(homeQueue, true),
+			continuing(atOnce(broker.DefaultQueue(plainQueue, false))),
+			continuing(broker.DefaultQueue(workQueue, true)),
+			continuing(broker.DefaultQueue(homeQueue, true)),
 			atOnce(broker.DefaultQueue(sinkQueue, false)),
 		},
 		Services: []broker.Service{

@@ -168,7 +168,7 @@ func lifetimeValues(e *env) {
 		e.wantErr("lifetime "+bad.String(), err, broker.ErrLifetime)
 	}
 	side := e.dialog.endpoint(e.dialog.begin())
-	e.equal("default", side.ExpiresAt.Sub(side.CreatedAt), broker.DefaultLifetime)
+	e.equal("no default", side.ExpiresAt.IsZero(), true)
 	side = e.dialog.endpoint(e.dialog.beginFor(broker.MaxLifetime))
 	e.equal("longest", side.ExpiresAt.Sub(side.CreatedAt), broker.MaxLifetime)
 	forever := e.dialog.beginFor(broker.Forever)

@@ -51,6 +51,7 @@ var dialogSubjects = []subject{
 	{"scheduled messages", scheduledRules},
 	{"dialogs", dialogRules},
 	{"lifetime", lifetimeRules},
+	{"defaults", defaultRules},
 	{"times to live", slices.Concat(expiryRules, sessionExpiryRules)},
 	{"ending", endingRules},
 	{"contracts", slices.Concat(contractRules, serviceRules)},

@@ -10,7 +10,7 @@ func (s Schedule) Count(planned, until time.Time) (count int64) {
 	if s.every > 0 {
 		return max(0, int64(until.Sub(planned)/s.every))
 	}
-	for after := planned; ; {
+	for after := s.ownInstant(planned); ; {
 		next, _ := s.Next(after)
 		if next.IsZero() || next.After(until) {
 			return count

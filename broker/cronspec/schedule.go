@@ -62,6 +62,9 @@ func (s Schedule) Following(planned, now time.Time) time.Time {
 			return next.UTC()
 		}
 	}
+	if own := s.ownInstant(planned); !planned.After(now) && own.After(now) {
+		now = own
+	}
 	next, _ := s.Next(now)
 	return next
 }

@@ -227,9 +227,14 @@ func (x *rig) wantCorruptDeadLetter(queue string, raw []byte) {
 	x.audit()
 }
 
+func withZstdAndNoParking(q *broker.QueueSettings) {
+	withZstd(q)
+	q.OnDeadLetter = "continue"
+}
+
 func TestCorruptBodyIsDeadLettered(t *testing.T) {
 	x := newRig(t, nil)
-	x.configure("q", withZstd)
+	x.configure("q", withZstdAndNoParking)
 	for _, session := range []string{"", "s"} { // the fast path, and a unit of three
 		x.send("q", 1, broker.Outgoing{MessageID: "before", SessionID: session, Body: compressible})
 		raw := x.sendCorrupt("q", session)

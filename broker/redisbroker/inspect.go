@@ -45,6 +45,7 @@ type NamespaceInfo struct {
 	Settings map[string]string // see Broker.HostSettings
 
 	TemplatePlugins []broker.Deployment
+	IdleDialogs     IdleDialogs
 }
 
 // InspectNamespace reads what package admin diagnoses.
@@ -61,6 +62,9 @@ func InspectNamespace(ctx context.Context, opt Options) (info NamespaceInfo, err
 		return info, err
 	}
 	if info.TemplatePlugins, err = b.TemplatePlugins().All(ctx); err != nil {
+		return info, err
+	}
+	if info.IdleDialogs, err = b.idleDialogs(ctx); err != nil {
 		return info, err
 	}
 	info.Settings, err = b.HostSettings(ctx)

@@ -167,7 +167,7 @@ func TestRateLimitedQueuesHaveNoRuns(t *testing.T) {
 
 func TestACorruptBodyInARunIsDeadLetteredAlone(t *testing.T) {
 	x := &runRig{rig: newRig(t, nil)}
-	x.configure("q", withZstd)
+	x.configure("q", withZstdAndNoParking)
 	x.send("q", 3, broker.Outgoing{SessionID: "s"})
 	raw := x.sendCorrupt("q", "s")
 	x.send("q", 1, broker.Outgoing{SessionID: "s", MessageID: "after"})

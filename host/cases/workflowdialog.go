@@ -105,8 +105,8 @@ func (j *workflowJob) noteDialogCall(e broker.Effect) broker.Effect {
 	}
 	if e.Conversation = dialogLabel(e.Key); e.Kind != broker.EffectBegin {
 		e.To, e.Contract = "", ""
-	} else if e.Lifetime != broker.Forever {
-		j.expiries[e.Key] = j.world.now.Add(cmp.Or(e.Lifetime, broker.DefaultLifetime))
+	} else if e.Lifetime != 0 && e.Lifetime != broker.Forever {
+		j.expiries[e.Key] = j.world.now.Add(e.Lifetime)
 	}
 	return e
 }

@@ -23,6 +23,7 @@ func TestSampleIsAccepted(t *testing.T) {
 	}
 	// The sample states the defaults, so it must come out as if it stated none.
 	want := []broker.QueueSettings{broker.DefaultQueue("inventory", true), broker.DefaultQueue("hooks", true), broker.DefaultQueue("notify", false), broker.DefaultQueue("reports", false)}
+	want[0].OnDeadLetter = "park" // the default has exceptions, and so no value of its own
 	want[3].Jobs, want[3].OnDeadLetter = broker.DefaultJobs(), "park"
 	want[3].Jobs.History = broker.JobHistory{Database: "shop", Keep: broker.DefaultJobHistoryKeep} // its database has no default
 	if diff := cmp.Diff(want, d.Queues[:len(want)]); diff != "" {

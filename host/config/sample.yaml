@@ -144,8 +144,9 @@ queues:
     dead_lettering_on_message_expiration: off   # Dead-letter expired messages instead of dropping them. Default: off.
     expire_whole_sessions: off     # When one message of a session expires, expire them all. Default: off.
     # What happens to a conversation or session when one of its messages is dead-lettered. continue: delivery goes on. park: delivery
-    # stops until the dead letter is resubmitted or purged. end: the conversation ends with error 127. Default: continue; park with jobs.
-    on_dead_letter: continue
+    # stops until the dead letter is resubmitted or purged. end: the conversation ends with error 127.
+    # Default: park, but not for a system message, a call, a workflow's dialog, or with forward_dead_letters_to.
+    on_dead_letter: park
     auto_end: on                   # End this side of a conversation when the handler commits the other side's end message. Default: on.
     # Replicas that must acknowledge each send and commit within 1 s. An unacknowledged send fails with UnknownWhetherStored. Default: 0.
     durable: 0

@@ -169,7 +169,7 @@ func (a *args) span() time.Duration {
 	return time.Duration(ms) * time.Millisecond
 }
 
-// lifetime reads a lifetime in milliseconds: 0 is the default, −1 is for ever.
+// lifetime reads a lifetime in milliseconds: 0 and −1 are for ever.
 func (a *args) lifetime() time.Duration {
 	if int64(a.rest[0]) == -1 {
 		a.rest = a.rest[1:]

@@ -11,7 +11,7 @@ type Dialog struct {
 	From, To string        // services; From must be on the handler's own queue
 	Contract string        // "": DEFAULT
 	Group    string        // conversation group to join; "": a new one
-	Lifetime time.Duration // 0: 7 days; broker.Forever: none
+	Lifetime time.Duration // 0 or broker.Forever: none
 }
 
 // Begin stages a new dialog. The handler can send on it at once.

@@ -407,7 +407,7 @@ PARLEY_CHECKED int32_t parley_message_json_offset(uint32_t index) {
 // to: the service it is to; it need not exist yet
 // contract: the contract; empty is DEFAULT
 // group: the conversation group to join, a UUID; empty is a new one
-// lifetime_ms: how long it lives; 0 is 7 days, -1 for ever
+// lifetime_ms: how long it lives; 0 or -1 is until it is ended
 static inline parley_bytes parley_dialog_begin(parley_bytes from, parley_bytes to, parley_bytes contract, parley_bytes group, int64_t lifetime_ms) {
 	PARLEY_READ(parley_v1_dialog_begin(from.at, from.len, to.at, to.len, contract.at, contract.len, group.at, group.len, lifetime_ms, buf, buf_len));
 }

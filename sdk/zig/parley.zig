@@ -434,7 +434,7 @@ pub fn messageJsonOffset(index: usize) Error!u32 {
 /// to: the service it is to; it need not exist yet
 /// contract: the contract; empty is DEFAULT
 /// group: the conversation group to join, a UUID; empty is a new one
-/// lifetime_ms: how long it lives; 0 is 7 days, -1 for ever
+/// lifetime_ms: how long it lives; 0 or -1 is until it is ended
 pub fn dialogBegin(from: []const u8, to: []const u8, contract: []const u8, group: []const u8, lifetime_ms: i64) Error![]const u8 {
     const n = try check(host.dialog_begin(at(from), from.len, at(to), to.len, at(contract), contract.len, at(group), group.len, lifetime_ms, &scratch, scratch.len));
     if (n <= scratch.len) return try allocator.dupe(u8, scratch[0..n]);

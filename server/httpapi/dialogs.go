@@ -22,7 +22,7 @@ type beginDialogRequest struct {
 	To       string         `json:"to" minLength:"1" doc:"The target service"`
 	Contract string         `json:"contract,omitempty" doc:"Default DEFAULT"`
 	Group    string         `json:"conversation_group_id,omitempty" doc:"Join or create this conversation group, a UUID"`
-	Lifetime param.Duration `json:"lifetime,omitzero" doc:"Default 7d"`
+	Lifetime param.Duration `json:"lifetime,omitzero" doc:"By default it lives until it is ended"`
 }
 
 type endDialogRequest struct {

@@ -129,6 +129,8 @@ func (w *world) explain(q *entity, m *broker.Message) string {
 		isExplained = w.operates(target, "recreate")
 	case broker.ReasonForwardQuota:
 		isExplained = w.hasTinyQuota(target) && (q == target || !w.alwaysWaits(q))
+	case broker.ReasonJobBeingCancelled:
+		isExplained = w.has["cancel"] || w.has["cancel-effects"]
 	case broker.ReasonJobEnded:
 		isExplained = isForJob(m)
 	case broker.ReasonNoConversation:
@@ -138,6 +140,10 @@ func (w *world) explain(q *entity, m *broker.Message) string {
 	}
 	if !isExplained {
 		return "has a reason that nothing in the plan gives"
+	}
+	_, isSet := q.initial["on_dead_letter"]
+	if q.is(messageQueue) && !isSet && m.SessionID != "" && m.Dead.Reason == rejectedReason && !m.Dead.Parks && len(w.every(lostWrites)) == 0 {
+		return "does not park its session"
 	}
 	if m.Dead.At.IsZero() || m.Dead.Source == "" {
 		return "lacks its time or source"

@@ -223,7 +223,7 @@ func drawOnDeadLetter(_ *plan, d dice, e *entity) any {
 	if e.service == "" && d.chance(20) {
 		return "end" // a session continues
 	}
-	return "park"
+	return pick(d, "park", "continue")
 }
 
 func drawMorgue(p *plan, d dice, e *entity) any {

@@ -47,7 +47,7 @@ func TestUnansweredConversationsAreListedOldestFirst(t *testing.T) {
 func TestASkippedMessageIsAnnouncedAndLeavesAGap(t *testing.T) {
 	t.Parallel()
 	s := newCLI(t)
-	s.apply(strings.Replace(dialogEntities, "{name: inventory}", "{name: inventory, max_delivery_count: 11, retry: {initial: 0s}}", 1))
+	s.apply(strings.Replace(dialogEntities, "{name: inventory}", "{name: inventory, on_dead_letter: continue, max_delivery_count: 11, retry: {initial: 0s}}", 1))
 	handle := askInventory(s, "poison", "next")
 	fail := func(times int) {
 		for range times {

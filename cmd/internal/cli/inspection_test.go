@@ -38,7 +38,7 @@ func (s cli) table(args ...string) string {
 // submit begins a dialog with the office and returns the handles of both sides after the first message was sent.
 func (s cli) submit(typ, body string) (near, far string) {
 	s.t.Helper()
-	near = s.must("dialog", "begin", "--from", "//expense/Web", "--to", "//expense/Office", "--contract", "//expense/Submit").object(s.t)["conversation_handle"].(string)
+	near = s.must("dialog", "begin", "--from", "//expense/Web", "--to", "//expense/Office", "--contract", "//expense/Submit", "--lifetime", "7d").object(s.t)["conversation_handle"].(string)
 	s.must("dialog", "send", near, "--type", typ, "--body", body)
 	side := s.must("dialog", "show", near).object(s.t)["far_side"].(map[string]any)
 	return near, side["conversation_handle"].(string)

@@ -603,7 +603,7 @@ export function messageJsonOffset(index: u32): i32 {
  * to: the service it is to; it need not exist yet
  * contract: the contract; empty is DEFAULT
  * group: the conversation group to join, a UUID; empty is a new one
- * lifetime_ms: how long it lives; 0 is 7 days, -1 for ever
+ * lifetime_ms: how long it lives; 0 or -1 is until it is ended
  */
 export function dialogBegin(from: string, to: string, contract: string, group: string, lifetime_ms: i64): string {
   const from_ = bytes(from);

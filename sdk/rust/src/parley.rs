@@ -484,7 +484,7 @@ pub fn message_json_offset(index: u32) -> Result<u32> {
 /// to: the service it is to; it need not exist yet
 /// contract: the contract; empty is DEFAULT
 /// group: the conversation group to join, a UUID; empty is a new one
-/// lifetime_ms: how long it lives; 0 is 7 days, -1 for ever
+/// lifetime_ms: how long it lives; 0 or -1 is until it is ended
 pub fn dialog_begin(from: &str, to: &str, contract: &str, group: &str, lifetime_ms: i64) -> Result<String> {
     value(|buf, buf_len| unsafe { host::dialog_begin(from.as_ptr(), from.len(), to.as_ptr(), to.len(), contract.as_ptr(), contract.len(), group.as_ptr(), group.len(), lifetime_ms, buf, buf_len) }).map(text)
 }

@@ -24,7 +24,10 @@ func onDeadLetterField(q *broker.QueueSettings) string {
 	if q.Jobs.On() {
 		return "continue"
 	}
-	return q.OnDeadLetter
+	if q.OnDeadLetter == "" && q.AfterDeadLetter() == "park" {
+		return "default" // see parks in lazy/transmit.lua
+	}
+	return q.AfterDeadLetter()
 }
 
 // checkJobQueues rejects definitions that would route messages to a job queue that cannot be jobs. serving maps each queue to one of its services.

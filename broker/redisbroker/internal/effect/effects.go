@@ -160,9 +160,13 @@ func (en *Encoder) encodeEffect(ctx context.Context, prefix string, e *broker.Ef
 		if endpoint != nil && len(body.Bytes) >= record.MinCompressed {
 			body = known.StoredBody(known.QueueServing(endpoint.FarService), body.Bytes)
 		}
-		return []any{"S", e.Conversation, body.Mark(record.WithUID(record.RestOf(&e.Message, e.Message.MessageID), ids.next(e).uid)), body.Bytes, code, text}, nil
+		rest := record.RestOf(&e.Message, e.Message.MessageID)
+		if e.Message.IsCall {
+			rest = record.WithJobOptions(rest, &e.Message, "")
+		}
+		return []any{"S", e.Conversation, body.Mark(record.WithUID(rest, ids.next(e).uid)), body.Bytes, code, text}, nil
 	case broker.EffectSendTo:
-		return en.encodeSendTo(e, ids.next(en.identifying(e))), nil
+		return en.encodeSendTo(e, ids.next(en.identifying(e)), en.isSentBack(e, ids)), nil
 	case broker.EffectBegin:
 		return encodeBegin(e), nil
 	case broker.EffectEnd:
@@ -255,10 +259,13 @@ func checkSingle(unit *broker.Unit, e *broker.Effect) error {
 	return nil
 }
 
-func (en *Encoder) encodeSendTo(e *broker.Effect, id identity) []any {
+func (en *Encoder) encodeSendTo(e *broker.Effect, id identity, isSentBack bool) []any {
 	m := &e.Message
 	body := en.dir.Now().StoredBody(e.Queue, m.Body)
 	rest := body.Mark(record.WithUID(record.WithJobOptions(en.rest(m, id.messageID, e.Queue), m, ""), id.uid))
+	if isSentBack {
+		rest = record.Unnamed(rest)
+	}
 	owner := ""
 	if m.SessionID != "" {
 		owner = record.SessionGroup(m.SessionID)
@@ -293,15 +300,15 @@ func encodeBegin(e *broker.Effect) []any {
 	if contract == "" {
 		contract = broker.ContractDefault
 	}
-	life := e.Lifetime
-	if life == 0 {
-		life = broker.DefaultLifetime
+	return []any{"B", e.Conversation, record.Escape(e.From), record.Escape(e.To), record.Escape(contract), record.DialogGroup(group), lifetimeOf(e), ""}
+}
+
+// lifetimeOf returns the lifetime of a new dialog in ms, or "" for none.
+func lifetimeOf(begin *broker.Effect) string {
+	if begin.Lifetime == 0 || begin.Lifetime == broker.Forever {
+		return ""
 	}
-	ms := ""
-	if life != broker.Forever {
-		ms = strconv.FormatInt(life.Milliseconds(), 10)
-	}
-	return []any{"B", e.Conversation, record.Escape(e.From), record.Escape(e.To), record.Escape(contract), record.DialogGroup(group), ms, ""}
+	return record.Duration(begin.Lifetime)
 }
 
 // encodeTimer encodes a delay as +ms, which the script adds to Redis's clock, and a cron spec as in scripts/lazy/instant.lua.

@@ -53,11 +53,7 @@ func (en *Encoder) encodeDialogCall(ctx context.Context, queue string, job *brok
 	var body record.Body
 	switch e.Kind {
 	case broker.EffectBegin:
-		lifetime := ""
-		if e.Lifetime != broker.Forever {
-			lifetime = record.Duration(cmp.Or(e.Lifetime, broker.DefaultLifetime))
-		}
-		verb, own = "begin", []string{record.WorkflowService + queue, e.To, e.Contract, lifetime}
+		verb, own = "begin", []string{record.WorkflowService + queue, e.To, e.Contract, lifetimeOf(e)}
 	case broker.EffectSend:
 		known := en.dir.Now()
 		code, text, err := known.Arrival(ctx, &record.Endpoint{Role: "I"}, &e.Message)

@@ -64,7 +64,7 @@ func (pr *Promoter) rearm(ctx context.Context, prefix string, now time.Time, fir
 	for timer := range slices.Chunk(fired, 4) {
 		name, f := timer[1], firing{timer[0], timer[2], timer[3]}
 		if next[f] == "" {
-			next[f] = pr.nextRun(now, name, f.spec, f.planned, f.kind != "tm")
+			next[f] = pr.nextRun(now, name, f.spec, f.planned)
 		}
 		args = append(args, f.kind, name, f.planned, next[f])
 	}
@@ -73,11 +73,11 @@ func (pr *Promoter) rearm(ctx context.Context, prefix string, now time.Time, fir
 	return pr.conn.Fault("arm a repeating timer", err)
 }
 
-// nextRun is when a timer fires after the run that was planned, in ms; "" for never. For a schedule that has missed runs, their number follows.
-func (pr *Promoter) nextRun(now time.Time, name, spec, planned string, isSchedule bool) string {
+// nextRun is when a timer fires after the run that was planned, in ms; "" for never. If it has missed runs, their number follows.
+func (pr *Promoter) nextRun(now time.Time, name, spec, planned string) string {
 	s, err := cronOf(spec, now)
 	if err == nil {
-		at := record.Time(strings.TrimPrefix(planned, "="))
+		at := record.Time(strings.Trim(planned, "=!"))
 		next := s.Following(at, now)
 		// arm_cron stores when it was set, if the client's first instant had passed. Its first run follows that, however late this call is.
 		if hasNotRun := s.Interval() == 0 && at.Nanosecond() != 0 && at.Before(now); hasNotRun {
@@ -85,7 +85,7 @@ func (pr *Promoter) nextRun(now time.Time, name, spec, planned string, isSchedul
 		}
 		if !next.IsZero() {
 			missed := ""
-			if hasFired := at.Nanosecond() == 0 && !strings.HasPrefix(planned, "="); isSchedule && hasFired {
+			if hasFired := at.Nanosecond() == 0 && !strings.HasPrefix(planned, "="); hasFired {
 				if count := s.Count(at, now); count > 0 {
 					missed = " " + strconv.FormatInt(count, 10)
 				}

@@ -9,13 +9,16 @@ import (
 	"parley/broker/redisbroker/internal/layout"
 )
 
-// WithJobOptions appends the sender's options for start_job of job/jobstart.lua to the rest of a header. The caller must append the uid next.
+// WithJobOptions appends the sender's options, most of which are for start_job of job/jobstart.lua, to the rest of a header. The caller must append the uid next.
 func WithJobOptions(rest string, m *broker.Outgoing, owner string) string {
 	add := func(name, value string) {
 		if rest[len(rest)-1] != '|' {
 			rest += "&"
 		}
 		rest += name + "=" + value
+	}
+	if m.IsCall {
+		add(broker.PropertyCall, "1")
 	}
 	if m.Priority != 0 {
 		add(layout.PropertyPriority, strconv.Itoa(m.Priority))

@@ -1,6 +1,6 @@
 -- due: end what has expired; delete dead letters that are kept no longer; promote what is due: retries, timers, scheduled messages, lifetimes, closed endpoints; clean up ended conversations; call for a reader where that is due
 -- (external activation); name the readers whose lease ended.
--- lib: names base history entry lock stored foreign waits notify park attempt dead giveback lists dialog transmit instant lapse gate scheduled forget reach cleanup fairlimits fairrepair runtimeschedule configschedule jobcancel jobdialogcalls fullredis
+-- lib: names base history entry lock stored foreign waits notify park attempt dead giveback lists dialog transmit instant lapse gate scheduled forget reach cleanup fairlimits fairrepair runtimeschedule configschedule crontimer jobcancel jobdialogcalls fullredis
 -- KEYS 1: meta of the queue.
 -- ARGV 1: now in ms, '' for the server's  2: flags (d direct writes)  3: how many of each kind at most
 -- RETURNS next due ms (0: none), number promoted, 1 when more of it is due (2 when only run-time schedules are), number of expired readers, now, 1 when the clock was set
@@ -110,9 +110,13 @@ if can_send(c) then
     local waits = cron and call('HGET', P .. 'tmn', h)
     call('ZREM', P .. 'tm', h)
     local conv = conv_get(c, h)
-    if conv and not waits then
-      local planned = cron and 'parley.planned=' .. at .. (context and '&' or '') or ''
-      append_system(c, now, h, conv, 'T', with_due(with_uid(T_TIMER .. planned .. (context or ''), derive_uid(h, at)), at), '')
+    if conv and cron and not waits and is_late_firing(now, at) then
+      waits = at .. '!'
+    elseif conv and cron and not waits then
+      fire_cron_timer(c, now, h, conv, at, 0)
+      promoted = promoted + 1
+    elseif conv and not waits then
+      append_system(c, now, h, conv, 'T', with_due(with_uid(T_TIMER .. (context or ''), derive_uid(h, at)), at), '')
       promoted = promoted + 1
     end
     if context and not cron then call('HDEL', P .. 'tmc', '+' .. h) end

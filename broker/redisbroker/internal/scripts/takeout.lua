@@ -63,7 +63,7 @@ local function refused(m)
   end
   local holder = lock_parse(lock_get(c, m.g))
   local may_end_dialog = m.dialog and (c.odl == 'end' or serves_workflow(c, m.owner))
-  if buries and holder ~= '' and (c.odl == 'park' or may_end_dialog) then return held(holder) end
+  if buries and holder ~= '' and (may_end_dialog or parks(c, m.h)) then return held(holder) end
 end
 
 -- take_out removes m, which waits, and its counts.
@@ -145,7 +145,7 @@ local id = string.match(fields(m.h)[7] or '', '^[^,]*')
 if buries then
   bury(c, now, m.ref, with_changes(m.h, changes), m.b, ARGV[6], ARGV[7], d, p, last, m.g)
   if m.dialog then after_bury(c, now, m.owner, m.h, ARGV[6], m.ref) end
-  if m.g ~= '' and c.odl == 'park' then park().hold(c, now, m.g, m.owner, m.ref) end
+  if m.g ~= '' and parks(c, m.h) then park().hold(c, now, m.g, m.owner, m.ref) end
   note_unattempted(queue, ARGV[6], id, m.h)
   event(queue, now, 'message_dead_lettered', 'sequence_number', number, 'message_id', id, 'reason', ARGV[6], 'client', ARGV[9])
 else

@@ -3,7 +3,6 @@ package dialogcmd
 import (
 	"context"
 	"fmt"
-	"strconv"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -55,7 +54,7 @@ func (g commands) begin() *cobra.Command {
 	f.StringVar(&d.To, "to", "", "target service; it need not exist yet")
 	f.StringVar(&d.Contract, "contract", "", "contract (default "+broker.ContractDefault+")")
 	f.Var(cmdutil.HandleFlag{To: &d.Group}, "group", "conversation group to join, a UUID (default: a new one)")
-	f.StringVar(&lifetime, "lifetime", "", "maximum lifetime, such as 1h, 7d or forever (default "+strconv.Itoa(int(broker.DefaultLifetime.Hours())/24)+"d)")
+	f.StringVar(&lifetime, "lifetime", "", "maximum lifetime, such as 1h or 7d (default forever)")
 	return cmd
 }
 

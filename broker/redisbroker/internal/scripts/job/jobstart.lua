@@ -43,6 +43,13 @@ local function has_run_before(c, id, rest)
   return c.jobs.has_used and is_used_start(c, id, rest)
 end
 
+-- is_held_by_cancelled_job reports whether a start that is dropped for its id would leave no job to do its work.
+function is_held_by_cancelled_job(c, rest)
+  local id = id_in(rest)
+  local job = id and unfinished(job_with_id(c, id))
+  return job and job.cancel and not has_run_before(c, id, rest)
+end
+
 -- mark_repeated_jobs sets dropped[i] if rests[i] has the id of an unfinished job and may not debounce it, or has run already. It only reads.
 function mark_repeated_jobs(c, rests, dropped)
   local owners = {} -- of the unfinished jobs, by id

@@ -160,7 +160,7 @@ function check.D(c, X, own, ref, reason, desc)
   local h, b = read(c, ref)
   if not h or X.dead and X.dead[ref] then return end
   local owner = owner_of(h)
-  if c.odl == 'park' and owner ~= '' and byte(owner, 2) ~= 58 then
+  if byte(owner, 2) ~= 58 and parks(c, h) then
     local s = shadow(X, c, owner)
     if s and s.g ~= own then return 'ConversationParked' end
     X.parks = X.parks or {}
@@ -386,7 +386,7 @@ function apply.E(c, X, h, code, text, cleanup, context)
 end
 function apply.T(c, X, h, due, cron, context)
   local at = first_instant(X.now, due)
-  call('HDEL', c.P .. 'tmc', h, '+' .. h)
+  call('HDEL', c.P .. 'tmc', h, '+' .. h, '#' .. h)
   if context ~= '' then call('HSET', c.P .. 'tmc', '+' .. h, context) end
   if cron ~= '' then
     arm_cron(c, 'tm', h, at)
@@ -416,7 +416,7 @@ end
 function apply.X(c, X, h)
   withdraw_firing(c, h)
   call('ZREM', c.P .. 'tm', h)
-  call('HDEL', c.P .. 'tmc', h, '+' .. h)
+  call('HDEL', c.P .. 'tmc', h, '+' .. h, '#' .. h)
   call('HDEL', c.P .. 'tmn', h)
   c.dirty = true
 end

@@ -65,7 +65,9 @@ local function delete_timers_and_counts(prefix, handles)
   hdel(prefix .. 'dc', both_fields, #both_fields)
   if call('EXISTS', prefix .. 'tm', prefix .. 'tmc', prefix .. 'tmn') == 0 then return end
   call_chunked('ZREM', prefix .. 'tm', handles, 1, #handles)
-  hdel(prefix .. 'tmc', both_fields, #both_fields)
+  local timer_fields = both_fields
+  for _, handle in ipairs(handles) do timer_fields[#timer_fields + 1] = '#' .. handle end
+  hdel(prefix .. 'tmc', timer_fields, #timer_fields)
   hdel(prefix .. 'tmn', handles, #handles)
 end
 

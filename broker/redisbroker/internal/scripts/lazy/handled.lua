@@ -189,14 +189,14 @@ end
 local function dead_letter_message(c, message)
   local conv = message.handle ~= '' and conv_get(c, message.handle)
   local is_of_session = message.handle == '' and message.consumed_from ~= ''
-  local parks = (conv or is_of_session) and c.odl == 'park'
-  local group = parks and conv and conv.g or message.consumed_from
+  local is_parking = (conv or is_of_session) and parks(c, message.header)
+  local group = is_parking and conv and conv.g or message.consumed_from
   local deliveries, rollbacks, _, changes = att_parse(message.counts, c.epoch)
   local header = with_changes(message.header, changes)
   local attempts = buried(message.errors or '', the_time, '|' .. message.host, message.reason)
   bury(c, the_time, message.ref, header, message.body, message.reason, message.description, deliveries, rollbacks, attempts, group)
   if message.handle ~= '' then after_bury(c, the_time, message.handle, header, message.reason, message.ref) end
-  if parks then
+  if is_parking then
     park().hold(c, the_time, group, owner_of(header), message.ref)
     resume_group(c, group, false)
   end

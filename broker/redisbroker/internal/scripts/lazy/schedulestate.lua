@@ -34,9 +34,9 @@ function forget_runs(queue, kind, name)
   end_skips(queue, kind, name)
 end
 
--- count_unsent counts runs for the schedule and for its queue. reason is skipped or missed.
+-- count_unsent counts runs for the schedule and for its queue. reason is skipped or missed. A conversation's timer, of kind tm, has no count.
 function count_unsent(queue, kind, name, reason, runs)
-  call('HINCRBY', queue.P .. kind .. 's', name .. '|' .. reason, runs)
+  if kind ~= 'tm' then call('HINCRBY', queue.P .. kind .. 's', name .. '|' .. reason, runs) end
   call('HINCRBY', queue.P .. 'meta', 'runs_' .. reason, runs)
   if reason ~= 'skipped' then return end
   local key, member = queue.P .. 'skips', kind .. '|' .. name
@@ -49,5 +49,5 @@ function report_missed(queue, now, kind, name, runs)
   local events = tonumber(string.match(call('HGET', queue.P .. 'meta', 'missed_events') or '', '^' .. minute .. '|(%d+)$') or 0)
   if events >= MISSED_EVENTS_PER_MINUTE then return end
   call('HSET', queue.P .. 'meta', 'missed_events', minute .. '|' .. int(events + 1))
-  event(queue, now, 'schedule_missed', 'name', name, 'runs', runs)
+  event(queue, now, 'schedule_missed', kind == 'tm' and 'conversation_handle' or 'name', name, 'runs', runs)
 end

@@ -96,6 +96,8 @@ local function archive_ending(c, now, h, conv, code, text, cleanup)
   charge(SINGLY, 0)
 end
 
+local UNANSWERED_END_MS = 7 * 24 * 60 * 60 * 1000
+
 -- end_conversation is END CONVERSATION of the local side (EC). code '' is plain; text is the description; context is the trace context that the
 -- far side gets with it, as properties, or ''. With keeps_sent, an Error follows the messages in transmission instead of discarding them.
 function end_conversation(c, now, ns, direct, h, conv, code, text, cleanup, context, keeps_sent)
@@ -125,10 +127,9 @@ function end_conversation(c, now, ns, direct, h, conv, code, text, cleanup, cont
       close_endpoint(c, now, h, ep)
     else
       stage_field(c, 'ed', h, 'DO|' .. int(now))
-      if ep.expires ~= '' then -- the far side may never answer
-        stage_field(c, 'cl', h, ep.expires)
-        setdue(c, tonumber(ep.expires))
-      end
+      local closes_at = tonumber(ep.expires) or now + UNANSWERED_END_MS -- the far side may never answer
+      stage_field(c, 'cl', h, int(closes_at))
+      setdue(c, closes_at)
     end
   elseif st == 'SO' then
     leave(c, h, conv)
@@ -159,13 +160,24 @@ local function dead_letter_fate(reason)
   return 'dead-lettered' .. (reason ~= '' and ': ' .. reason or '')
 end
 
+-- parks reports whether the dead letter of a message with that header blocks its session or conversation. By default that of a system message
+-- does not, since it has no place in the order. Nor does that of a call or of a workflow's message, whose sender gets an error at once.
+function parks(queue, header)
+  if queue.odl ~= 'park' and queue.odl ~= 'default' then return false end
+  local owner = owner_of(header)
+  if owner == '' or sub(owner, 1, 2) == 's:' then return owner ~= '' end
+  if not conv_get(queue, owner) then return false end
+  if queue.odl == 'park' then return true end
+  return fields(header)[6] == 'S' and not serves_workflow(queue, owner) and not find(header, '[|&]parley%.call=')
+end
+
 -- after_bury does what the queue says about a conversation h whose message ref, with that header, was dead-lettered. One that
 -- is_malformed cannot be resubmitted, so it parks nothing.
 function after_bury(c, now, h, header, reason, ref, is_malformed)
   local kind = fields(header)[6]
   if kind == 'S' then count_skipped(c, h, 1) end
   local conv = conv_get(c, h)
-  if not conv or c.odl == 'park' and not is_malformed then return end
+  if not conv or not is_malformed and parks(c, header) then return end
   local of_workflow = serves_workflow(c, h)
   if of_workflow and conv.st == 'CO' then return fail_both_sides(c, h, conv, fate_text(c, seq_of(ref), dead_letter_fate(reason)), header) end
   if of_workflow and kind ~= 'E' and has_unhandled_error(conv) then return end

@@ -43,7 +43,7 @@ local function follow_dead_letter(settlement, group, ref, header, reason)
   if owner == '' or group == '' then return end -- a deferred message has left its group
   local of_dialog = sub(owner, 1, 2) ~= 's:'
   if of_dialog then after_bury(queue, settlement.now, owner, header, reason, ref) end
-  if queue.odl == 'park' and (not of_dialog or conv_get(queue, owner)) then park().hold(queue, settlement.now, group, owner, ref) end
+  if parks(queue, header) then park().hold(queue, settlement.now, group, owner, ref) end
 end
 
 -- dead_letter_singles dead-letters the messages that committed units named in an effect D.

@@ -39,7 +39,7 @@ type attempts struct {
 // of returns the function that runs the units of rd. retired is closed when rd stops receiving.
 func (a *attempts) of(rd broker.Reader, slots int, retired <-chan struct{}) runUnit {
 	slot := attemptSlot{inv: a.template, reader: rd.Name(), currentName: rd.Name, outages: rd, retired: retired}
-	slot.inv.IsLastAttempt = rd.IsLastAttempt
+	slot.inv.IsLastAttempt, slot.inv.ReportsCommits = rd.IsLastAttempt, true
 	if rd.HasMemoryShare() {
 		slot.share = rd
 	}
@@ -148,7 +148,7 @@ func (a *attempts) attempt(ctx context.Context, own *attemptSlot, u *broker.Unit
 		a.recorder.Ended(inv, res)
 	}
 	f := finished{settlement: res.Settlement, span: span, recovered: recovered, digest: inv.Digest, logs: res.Logs, inHandler: res.Elapsed}
-	f.job, f.start = jobEvidence{res.Workflow, p.trial}, inv.Start
+	f.job, f.start, f.onCommit = jobEvidence{res.Workflow, p.trial}, inv.Start, res.OnCommit
 	*res = Result{}
 	return f
 }

@@ -58,6 +58,9 @@ func (r *reporter) settled(rd broker.Reader, f *finished, res *broker.SettleResu
 	}
 	switch res.Consequence {
 	case broker.Committed:
+		if f.onCommit != nil {
+			f.onCommit.Committed(&f.settlement)
+		}
 		r.logDeadLetters(&f.settlement)
 		if res.Retried != broker.Committed {
 			r.logRetries(&f.settlement, res.Retried)

@@ -53,6 +53,9 @@ type Invocation struct {
 	// IsLastAttempt reports whether a rollback of the unit could dead-letter a message or turn the queue OFF. nil: it always could.
 	IsLastAttempt func(context.Context, *broker.Unit) bool
 
+	// ReportsCommits says that the caller honours Result.OnCommit. Otherwise the verdict is final.
+	ReportsCommits bool
+
 	// Draining is closed when the reader stops receiving. A Database then releases a unit that still waits for a connection. It may be nil.
 	Draining <-chan struct{}
 }
@@ -128,9 +131,17 @@ type Result struct {
 	Outage *Outage
 	// InstanceLost means that the attempt's instance was discarded. A Spared runner then prepares a replacement.
 	InstanceLost bool
+	// OnCommit, unless it is nil, must be told once the broker has committed the unit.
+	OnCommit CommitListener
 	// Fault is set if the attempt failed for a reason unrelated to the message. It wraps ErrNotStarted or ErrNoAnswer. The
 	// verdict is then VerdictRelease, and the host suspends the plugin for a while, since the next attempt would fail too.
 	Fault error
+}
+
+// CommitListener learns that an attempt has committed, which may be long after Run has returned.
+type CommitListener interface {
+	// Committed gets the settlement that the broker has accepted.
+	Committed(s *broker.Settlement)
 }
 
 // Faults of attempts. None counts as a failure of the message.

@@ -61,6 +61,7 @@ type finished struct {
 	start      time.Time     // of the attempt
 	inHandler  time.Duration // 0 if the runner does not say
 	job        jobEvidence
+	onCommit   CommitListener // may be nil
 }
 
 // condition says when the slots signal the loop.

@@ -18,6 +18,7 @@ type attempt struct {
 	starting   bool             // the instance is starting: there is no unit yet, although inv may be set for its clock
 	frozenTime time.Time        // see freezeTime
 	hostCalls  int
+	touched    int // 1 + the highest index of a message that the handler has read or settled
 
 	outputRedactor *redact.Stream // of the job's output; nil without output or secrets
 
@@ -55,7 +56,7 @@ type attempt struct {
 
 // reset clears the previous attempt. It goes field by field, since assigning the whole struct costs more than a short guest call.
 func (t *attempt) reset(inv *host.Invocation) {
-	t.inv, t.hostCalls, t.outputRedactor = inv, 0, nil
+	t.inv, t.hostCalls, t.touched, t.outputRedactor = inv, 0, 0, nil
 	t.effects, t.effectBytes, t.written, t.singles = nil, 0, nil, nil
 	t.reason, t.description, t.failText, t.said, t.unanswered = "", "", "", "", ""
 	t.pause, t.denied, t.seen, t.next, t.refusal.call = -1, "", nil, nil, ""

@@ -20,6 +20,7 @@ func (t *attempt) message(a *args) seen {
 	messages, i := t.messages(), a.u32()
 	switch {
 	case uint64(i) < uint64(len(messages)):
+		t.touch(i)
 		return seen{Message: &messages[i], queue: t.inv.Queue, status: broker.StatusLocked, retained: retainedReady, delivery: messages[i].Delivery()}
 	case i >= abi.FirstSeen && uint64(i-abi.FirstSeen) < uint64(len(t.seen)):
 		return t.seen[i-abi.FirstSeen]

@@ -73,6 +73,7 @@ func messageRetry(in *instance, mem api.Memory, stack []uint64) int64 {
 
 // single stages a dead-letter, retry or defer for one message of the unit, replacing any earlier one.
 func (in *instance) single(index uint32, e broker.Effect) int64 {
+	in.touch(index)
 	if i, again := in.singles[index]; again {
 		return in.restage(i, e)
 	}

@@ -57,6 +57,7 @@ type instance struct {
 	discard        bool // the guest asked not to be reused
 	hasFailed      bool // its handler has returned an error; see warm.go
 	failuresInRow  int
+	uncommitted    uncommitted // empty in a Warm plugin
 
 	workflows    *workflow.Functions // the guest's suspended workflows; nil: none yet
 	shedAtMemory int64               // the size of memory beyond which it drops some; 0: not set yet
@@ -263,6 +264,8 @@ func (in *instance) run(ctx context.Context, inv *host.Invocation, res *host.Res
 	} else {
 		in.plugin.pool.dismissWaiters(in.workflows)
 	}
+	remembers := in.plugin.opts.Instances != Warm
+	isFull := remembers && !in.uncommitted.add(inv.Unit)
 	in.reset(inv)
 	in.freezeTime()
 	in.catchUpTicks()
@@ -277,6 +280,9 @@ func (in *instance) run(ctx context.Context, inv *host.Invocation, res *host.Res
 		in.settleError(res, err)
 	} else {
 		keep = in.settle(res, int32(in.stack[0]))
+	}
+	if in.rejectUnread(&res.Settlement) && !remembers { // its variables say that it has handled some of the messages
+		keep = false
 	}
 	in.plugin.startCost.running.Add(int64(res.Elapsed))
 	mayBeCrowded := wasWorn && res.Settlement.FailReason == broker.ReasonMemoryLimit
@@ -303,7 +309,12 @@ func (in *instance) run(ctx context.Context, inv *host.Invocation, res *host.Res
 	in.files.Reset()
 	in.freeBuffers()
 	in.inv, in.effects = nil, nil // they belong to the caller again
-	return keep && !in.discard && !in.leaksFiles() && !in.hasDeepStack()
+	if remembers && inv.ReportsCommits {
+		res.OnCommit = &in.uncommitted
+	} else if remembers && res.Settlement.Verdict == broker.VerdictCommit {
+		in.uncommitted.Committed(&res.Settlement)
+	}
+	return keep && !isFull && !in.discard && !in.leaksFiles() && !in.hasDeepStack()
 }
 
 // giveUp returns the result of an attempt whose instance failed to start. Its unit is released uncounted, since the handler

@@ -103,9 +103,9 @@ func (p *Plugin) runOnInstance(ctx context.Context, inv *host.Invocation) (res h
 			return in.giveUp(inv, err)
 		}
 	}
-	if in.hasFailed && p.needsUnfailedInstance(ctx, inv) {
+	if in.hasFailed && p.needsUnfailedInstance(ctx, inv) || in.uncommitted.hasAnyOf(inv.Unit) {
 		var err error
-		if in, err = p.exchangeFailed(ctx, inv, in); err != nil {
+		if in, err = p.exchange(ctx, inv, in); err != nil {
 			return in.giveUp(inv, err)
 		} else if in == nil {
 			return p.runOnInstance(ctx, inv)

@@ -44,8 +44,10 @@ func TestInstanceReuse(t *testing.T) {
 // TestDeadLetterKeepsInstance: a dead letter that the handler asked for drops what was staged, and not the instance.
 func TestDeadLetterKeepsInstance(t *testing.T) {
 	p := load(t, wat(t, "trouble"), Options{})
-	for range 2 {
-		if r := attemptOf(t, p, "d"); r.Settlement.Verdict != broker.VerdictDeadLetter || len(r.Settlement.Effects) > 0 {
+	for number := range int64(2) {
+		m := plain("d")
+		m.SequenceNumber = number
+		if r := p.Run(t.Context(), invocation(m)); r.Settlement.Verdict != broker.VerdictDeadLetter || len(r.Settlement.Effects) > 0 {
 			t.Fatalf("%+v", r.Settlement)
 		}
 		if n := p.Idle(); n != 1 {

@@ -80,10 +80,14 @@ func (p *Plugin) askSecondOpinion(inv *host.Invocation) {
 	}
 }
 
-// exchangeFailed gives up an instance for one that has never failed. It returns nil if the budget has no room for one more.
-func (p *Plugin) exchangeFailed(ctx context.Context, inv *host.Invocation, failed *instance) (*instance, error) {
+// exchange gives up an instance for one that has never failed, and has not run the unit. It returns nil if the budget has no room for one more.
+func (p *Plugin) exchange(ctx context.Context, inv *host.Invocation, failed *instance) (*instance, error) {
 	p.pool.dismissWaiters(failed.workflows)
-	if in := p.pool.takeUnfailed(p.opts.Secrets.current()); in != nil {
+	secrets := p.opts.Secrets.current()
+	isClean := func(in *instance) bool {
+		return !in.hasFailed && in.secrets == secrets && !in.uncommitted.hasAnyOf(inv.Unit)
+	}
+	if in := p.pool.takeLast(isClean); in != nil {
 		p.pool.put(failed)
 		return in, nil
 	}
@@ -105,9 +109,4 @@ func (p *Plugin) exchangeFailed(ctx context.Context, inv *host.Invocation, faile
 	in.awaitStart(&starters)
 	defer in.endStart()
 	return in, in.start(ctx, inv, p.deadline())
-}
-
-// takeUnfailed returns an idle instance with those secrets that has never failed, or nil.
-func (p *pool) takeUnfailed(secrets *secretSet) *instance {
-	return p.takeLast(func(in *instance) bool { return !in.hasFailed && in.secrets == secrets })
 }

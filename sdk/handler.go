@@ -99,11 +99,20 @@ func invoke(u *Unit, h Handler) error {
 		attempt.Announce(u)
 	}
 	if attempt.Begin == nil {
-		return h(u)
+		return runToEnd(u, h)
 	}
 	end := attempt.Begin(u)
-	err := h(u)
+	err := runToEnd(u, h)
 	end()
+	return err
+}
+
+func runToEnd(u *Unit, h Handler) error {
+	beginWork()
+	err := h(u)
+	if err == nil {
+		finishWork()
+	}
 	return err
 }
 

@@ -24,12 +24,12 @@ type failer interface {
 	Errorf(format string, args ...any)
 }
 
-// sameAsUnmarshal decodes a body into each target by Message.JSON and by json.Unmarshal.
+// sameAsUnmarshal decodes a body into each target by Message.JSON and, without a projection, by DecodeJSON.
 func sameAsUnmarshal(t failer, body []byte, targets ...string) {
 	t.Helper()
 	for _, name := range targets {
 		got, want := jsonTargets[name](), jsonTargets[name]()
-		wantErr := json.Unmarshal(body, want)
+		wantErr := DecodeJSON(body, want)
 		var gotErr error
 		f := Fake{Messages: []FakeMessage{{Body: body}}}
 		f.Run(func(u *Unit) error {

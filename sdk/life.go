@@ -29,3 +29,7 @@ func (l *life) end() {
 
 // hasWorkLeft is false outside a plugin, where there is no instance to replace.
 func hasWorkLeft() bool { return false }
+
+// A test's goroutines are not the handler's, so outside a plugin nothing waits for them.
+func beginWork()  {}
+func finishWork() {}

@@ -9,7 +9,7 @@ import (
 
 // Unit is one unit of work: the messages of one conversation group, one plain message, or with batch_wait several.
 //
-// A Unit is valid until its handler returns. After that (in a leftover goroutine, for example), its methods and those of its
+// A Unit is valid until its handler, and the goroutines that it has left at work, have returned. After that (in a leftover goroutine, for example), its methods and those of its
 // messages and conversations return ErrUnitDone or zero values, so they cannot affect a later attempt. Now and Random keep
 // working.
 type Unit struct {
@@ -60,9 +60,14 @@ func (u *Unit) Len() int { return int(max(u.call(host.messageCount), 0)) }
 func (u *Unit) Message(i int) Message { return Message{u, uint32(i)} }
 
 // Messages is all messages in receive order: timers, then errors, then the rest by their place in the conversation.
+// If the handler commits after it has left the loop early, the attempt fails as UnreadMessages, and each message comes again alone.
 func (u *Unit) Messages() iter.Seq[Message] {
 	return func(yield func(Message) bool) {
-		for i := range u.Len() {
+		count := u.Len()
+		for i := range count {
+			if count > 1 && (i == 0 || i == count-1) {
+				u.Message(i).Sequence() // shows the host how far the loop has come, even if its body reads nothing
+			}
 			if !yield(u.Message(i)) {
 				return
 			}

@@ -1,7 +1,6 @@
 package native
 
 import (
-	"encoding/json"
 	"sync"
 
 	"parley/host/guest/projection"
@@ -11,15 +10,15 @@ import (
 // projections has one entry for each Go type that handlers decode into.
 var projections sync.Map // spec -> *projection.Projection
 
-// JSON decodes the body like json.Unmarshal, with the same errors; only the Offset of an UnmarshalTypeError may differ. It is several times faster on a
+// JSON decodes the body like sdk.DecodeJSON, with the same errors; only the Offset of an UnmarshalTypeError may differ. It is several times faster on a
 // large body of which v needs little.
 func (m *Message) JSON(v any) error {
 	if p := projectionFor(v); p != nil {
 		if wanted, err := p.Append(make([]byte, 0, 256), m.Body); err == nil {
-			return json.Unmarshal(wanted, v)
+			return sdk.DecodeJSON(wanted, v)
 		}
 	}
-	return json.Unmarshal(m.Body, v)
+	return sdk.DecodeJSON(m.Body, v)
 }
 
 // projectionFor returns nil if v needs the whole document.

@@ -132,9 +132,12 @@ func readModFile(name string) ([]byte, error) {
 // overlay is a go build -overlay map, from the paths that the compiler sees to the files that hold their content.
 type overlay map[string]string
 
-// add gives the file at path that content. It stores it in temp, under the same base name.
+// add gives the file at path that content. It stores it in temp, under the same base name, in a folder named after its own.
 func (o overlay) add(temp, path, content string) error {
-	o[path] = filepath.Join(temp, filepath.Base(path))
+	o[path] = filepath.Join(temp, "overlay", filepath.Base(filepath.Dir(path)), filepath.Base(path))
+	if err := os.MkdirAll(filepath.Dir(o[path]), 0o700); err != nil {
+		return err
+	}
 	return os.WriteFile(o[path], []byte(content), 0o600)
 }
 

@@ -138,7 +138,7 @@ func (p patch) apply(goroot, temp string, shown overlay) error {
 	for _, m := range p.methods {
 		receiver := ""
 		if m.receiver != "" {
-			receiver = `\(\w+ \*` + m.receiver + `\) `
+			receiver = `\((?:\w+ )?\*?` + m.receiver + `\) `
 		}
 		declaration := regexp.MustCompile(`(?m)^(func ` + receiver + `)(` + m.name + `\()`)
 		if !declaration.Match(source) {

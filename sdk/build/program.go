@@ -33,21 +33,24 @@ type listedPackage struct {
 
 // inspect leaves errors in the source to the compiler.
 func (c *compiler) inspect(ctx context.Context) (program, error) {
-	const sdkHTTP = sdkModule + "/sdk/http"
-	listed, err := c.runWithOverlay(ctx, "list", "-e", "-json=ImportPath,GoFiles,Deps,Module", ".", sdkHTTP)
+	const sdkHTTP, sdkFlow = sdkModule + "/sdk/http", sdkModule + "/sdk/flow"
+	listed, err := c.runWithOverlay(ctx, "list", "-e", "-json=ImportPath,GoFiles,Deps,Module", ".", sdkHTTP, sdkFlow)
 	if err != nil {
 		return program{}, err
 	}
 	var main listedPackage
-	sdkHasHook := false
+	sdkHasHook, sdkHasTimeline := false, false
 	for decoder := json.NewDecoder(bytes.NewReader(listed)); decoder.More(); {
 		var p listedPackage
 		if err := decoder.Decode(&p); err != nil {
 			return program{}, err
 		}
-		if p.ImportPath == sdkHTTP {
+		switch p.ImportPath {
+		case sdkHTTP:
 			sdkHasHook = slices.Contains(p.GoFiles, "hook.go")
-		} else {
+		case sdkFlow:
+			sdkHasTimeline = slices.Contains(p.GoFiles, timelineFile)
+		default:
 			main = p
 		}
 	}
@@ -63,6 +66,9 @@ func (c *compiler) inspect(ctx context.Context) (program, error) {
 		if slices.Contains(main.Deps, path.Dir(candidate.file)) {
 			p.patches = append(p.patches, candidate)
 		}
+	}
+	if sdkHasTimeline && slices.Contains(main.Deps, sdkFlow) {
+		p.patches = append(p.patches, timelinePatches...)
 	}
 	hasUnits := importsSDK || p.isCommand
 	p.needsHTTPImport = p.importsNetHTTP && hasUnits && sdkHasHook && !slices.Contains(main.Deps, sdkHTTP)

@@ -5,10 +5,12 @@ import (
 	"fmt"
 	"log"
 	"reflect"
+	"strings"
 	"sync"
 	"time"
 	"unicode/utf8"
 
+	"parley/sdk/internal/attempt"
 	"parley/sdk/internal/cause"
 )
 
@@ -20,7 +22,7 @@ func checkRoundTrip(value any, data []byte, into any) error {
 	if err := decode(data, into); err != nil {
 		return fmt.Errorf("it cannot be read back (%w); use a concrete type, or give it an UnmarshalJSON method", err)
 	}
-	var c comparison
+	c := comparison{rejectsUnexported: true}
 	err := c.check(value, reflect.ValueOf(into).Elem())
 	if err == nil && c.lostZone != "" {
 		if _, hasWarned := warnedTypes.LoadOrStore(reflect.TypeOf(value), true); !hasWarned {
@@ -35,7 +37,16 @@ func checkRoundTrip(value any, data []byte, into any) error {
 var warnedTypes sync.Map
 
 // comparison notes the first time whose arithmetic changes, because JSON has only its offset.
-type comparison struct{ lostZone, lostZonePath string }
+type comparison struct {
+	lostZone, lostZonePath string
+	rejectsUnexported      bool // only a step's result is encoded once; a replay must get past the inputs that it has got past before
+}
+
+// isLostField reports whether an unexported field of one of the program's own types has data. Locks and protobuf's caches are none.
+func isLostField(field reflect.StructField, value reflect.Value) bool {
+	isMachinery := field.Type.PkgPath() == "sync" || strings.HasPrefix(field.Type.PkgPath(), "google.golang.org/protobuf/") || field.Name == "sizeCache"
+	return !value.IsZero() && !isMachinery && attempt.IsOwn(field.PkgPath+".")
+}
 
 func (c *comparison) check(value any, got reflect.Value) error {
 	if path, problem := c.findChanged(reflect.ValueOf(value), got); problem != "" {
@@ -100,7 +111,11 @@ func (c *comparison) findChanged(sent, got reflect.Value) (path, problem string)
 		for i := range sent.NumField() {
 			field := sent.Type().Field(i)
 			isVisible := field.IsExported() || field.Anonymous && cause.Indirect(field.Type).Kind() == reflect.Struct
-			if !isVisible || field.Tag.Get("json") == "-" {
+			isOmitted := field.Tag.Get("json") == "-"
+			if !isVisible && !isOmitted && c.rejectsUnexported && isLostField(field, sent.Field(i)) {
+				return "." + field.Name, "is not exported, so it would arrive empty; export it, or tag it `json:\"-\"` if the workflow does not need it"
+			}
+			if !isVisible || isOmitted {
 				continue
 			}
 			of := func(v reflect.Value) reflect.Value { return v.Field(i) }

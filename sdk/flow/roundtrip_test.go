@@ -64,7 +64,7 @@ func TestAStepResultIsCheckedBeforeItCommits(t *testing.T) {
 		Note    *string
 		Extra   map[string]any
 		Skipped int `json:"-"`
-		cached  int
+		cached  int `json:"-"`
 		Total   json.Number
 	}
 	stated := order{ID: 1, At: time.Now(), Items: []string{}, Note: new(string), Extra: map[string]any{"n": 1, "c": customer{2}}, Skipped: 3, cached: 4}

@@ -4,13 +4,13 @@ import (
 	"bytes"
 	"encoding"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"reflect"
 	"strconv"
 	"strings"
 	"unicode/utf8"
 
+	"parley/sdk"
 	"parley/sdk/abi"
 )
 
@@ -128,15 +128,12 @@ func decode(data []byte, into any) error {
 	if len(data) == 0 {
 		return nil
 	}
-	err := json.Unmarshal(data, into)
-	if err == nil && !utf8.Valid(data) {
-		// A json.RawMessage keeps the bytes, and a struct may lack the field that has them.
-		if again, _ := json.Marshal(into); bytes.ContainsRune(bytes.ToValidUTF8(again, nil), utf8.RuneError) {
-			return errors.New("it is JSON, but not in UTF-8; have its sender encode it as UTF-8")
-		}
-	}
+	err := sdk.DecodeJSON(data, into)
 	if err == nil {
 		return keepLargeIntegers(data, into)
+	}
+	if !utf8.Valid(data) && json.Valid(data) {
+		return err
 	}
 	if text, isText := into.(*string); isText {
 		*text = string(data)
@@ -161,7 +158,7 @@ func keepLargeIntegers(data []byte, into any) error {
 		} else if digits > exactDigits {
 			target := reflect.ValueOf(into).Elem()
 			target.SetZero()
-			decoder := json.NewDecoder(bytes.NewReader(data))
+			decoder := json.NewDecoder(bytes.NewReader(bytes.TrimPrefix(data, []byte("\uFEFF"))))
 			decoder.UseNumber()
 			err := decoder.Decode(into)
 			restoreFloats(target)

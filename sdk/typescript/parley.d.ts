@@ -27,7 +27,7 @@ declare module "parley" {
   export function workflow<Input = unknown>(definition: (w: Workflow, input: Input) => unknown): Handler;
 
   /** What a value becomes by a round trip through JSON, as far as types can tell. */
-  export type Journaled<T> = T extends { toJSON(): infer Json } ? Json : T extends object ? { [Key in keyof T]: Journaled<T[Key]> } : T;
+  export type Journaled<T> = T extends Date ? Date : T extends { toJSON(): infer Json } ? Journaled<Json> : T extends object ? { [Key in keyof T]: Journaled<T[Key]> } : T;
 
   /** A failed step or child rejects with an Error named StepFailed, ChildFailed or ChildCancelled. Only the text of the cause survives. */
   export interface Workflow {

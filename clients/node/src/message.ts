@@ -3,24 +3,38 @@ import { DeadLetter, errorText } from "./errors.js";
 import { parse } from "./json.js";
 import type { Lock } from "./locks.js";
 import type { Properties } from "./outgoing.js";
+import { misencodedJson } from "./shared/calls.js";
 import type * as wire from "./wire.js";
 
 const jsonType = /^application\/([^;]*\+)?json\s*(;|$)/i;
 
-function decodeBody({ body, body_base64, content_type }: wire.Message): unknown {
-  if (jsonType.test(content_type)) {
-    try {
-      return parse(body ?? "");
-    } catch (error) {
-      throw new DeadLetter("MalformedBody", `the content type is ${content_type}, but the body is not JSON: ${errorText(error)}`);
-    }
+const looksLikeJson = /^\s*[[{]/;
+
+/** As bytes, its fields would read as undefined. */
+function rejectMisencodedJson(bytes: Uint8Array): void {
+  const text = looksLikeJson.test(String.fromCharCode(...bytes.subarray(0, 16))) && new TextDecoder().decode(bytes);
+  try {
+    JSON.parse(text || "");
+  } catch {
+    return;
   }
-  if (body === undefined || /^application\/octet-stream/i.test(content_type)) return fromBase64(body_base64);
+  throw new DeadLetter("MalformedBody", misencodedJson("the body").message);
+}
+
+function decodeBody({ body, body_base64, content_type }: wire.Message): unknown {
+  const isJson = jsonType.test(content_type);
+  if (/^application\/octet-stream/i.test(content_type)) return fromBase64(body_base64);
+  if (body === undefined) {
+    const bytes = fromBase64(body_base64);
+    if (isJson || content_type === "") rejectMisencodedJson(bytes);
+    if (!isJson) return bytes;
+  }
   if (/^text\//i.test(content_type)) return body;
   try {
-    return parse(body); // the command line, plugins and schedules set no content type
-  } catch {
-    return body;
+    return parse((body ?? "").replace(/^\ufeff/, "")); // the command line, plugins and schedules set no content type
+  } catch (error) {
+    if (!isJson) return body;
+    throw new DeadLetter("MalformedBody", `the content type is ${content_type}, but the body is not JSON: ${errorText(error)}`);
   }
 }
 

@@ -375,23 +375,14 @@ describe("fidelity", { concurrency: 4, timeout: 120_000 }, () => {
       }
       await w.step("pay", () => new Paid());
       await w.step("gas", () => ({ fees: [{ gas: 21000n }, { gas: 1n }] }));
-      return Date === real;
+      return (await w.step("real", () => Date === real)) && Date.now() === w.now();
     });`;
-  const warnings = [
-    "js:3: .*w.uuid",
-    "js:4: .*w.uuid",
-    "js:5: .*w.now",
-    "js:6: .*w.now",
-    "js:7: .*w.random",
-    "js:11: .*w.undo",
-    'step "pay": its Paid',
-    'step "gas": .*value.fees.0..gas.*string.*BigInt',
-  ];
+  const warnings = ["js:3: .*w.uuid", "js:11: .*w.undo", 'step "pay": its Paid', 'step "gas": .*value.fees.0..gas.*string.*BigInt'];
   for (const PARLEY_DEV of ["1", ""]) {
-    test(`with PARLEY_DEV=${PARLEY_DEV}, careless code ${PARLEY_DEV ? "gets warnings" : "has the real globals"}`, async (t) => {
+    test(`with PARLEY_DEV=${PARLEY_DEV}, careless code ${PARLEY_DEV ? "gets warnings" : "gets none"}`, async (t) => {
       const x = await start(t, undefined);
       const program = launch(t, deploy(t, careless), { QUEUE: x.queue, PARLEY_DEV });
-      assert.equal(await x.job.result(), !PARLEY_DEV);
+      assert.equal(await x.job.result(), true);
       await program.stop();
       assert.match(program.printed, new RegExp(`^${PARLEY_DEV && warnings.map((each) => `parley: .*${each}.*\n`).join("")}$`));
     });

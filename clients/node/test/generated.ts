@@ -36,7 +36,7 @@ const { value } = fc.letrec<{ value: Case }>((tie) => ({
     fc.oneof(fc.string({ unit: "binary" }), fc.boolean(), fc.constantFrom(null, "\ud800", "9007199254740993", 2 ** 60)).map(same),
     number,
     fc.bigInt().map((n) => accepted(n, Number.isSafeInteger(Number(n)) ? Number(n) : n)),
-    fc.date({ noInvalidDate: true }).map((date) => accepted(date, date.toISOString())),
+    fc.date({ noInvalidDate: true }).map((date) => accepted(date, new Date(date))),
     fc.constantFrom(...lossy).map((sent) => ({ sent, isRejected: true })),
     tie("value").map((x) => ({ ...x, sent: new Point(x.sent), expected: { x: x.expected } })),
     fc.array(tie("value"), { maxLength: 3 }).map((items) => ({

@@ -3,6 +3,7 @@
 package clients
 
 import (
+	"encoding/base64"
 	"fmt"
 	"io"
 	"net/http"
@@ -31,6 +32,7 @@ var scenarios = []struct {
 	{name: "attempt span", run: attemptSpan},
 	{name: "settlements", run: settlements},
 	{name: "batches of locks", run: lockBatches},
+	{name: "encoded JSON", run: encodedJSON},
 	{name: "session order", run: sessionOrder},
 	{name: "jobs", run: jobs},
 	{name: "job output", run: jobOutput},
@@ -245,6 +247,18 @@ func settlements(s *session) {
 	s.contains("the properties of a dead letter", s.stored("deadletters", "properties"), `"field":"größe","line":7`)
 	s.contains("dead letters", dead, "mislabel Hopeless why (its properties were not set: ReservedProperty")
 	s.equal("reported errors", len(s.await(4, "error")), 4) // a worker may report one after it has settled
+}
+
+// encodedJSON has bodies without a content type, as the command line and plugins send them.
+func encodedJSON(s *session) {
+	s.define("max_delivery_count: 1")
+	for id, body := range map[string]string{"marked": "\uFEFF{\"name\": \"é\"}", "windows": "{\"name\": \"caf\xe9\"}"} {
+		s.do("send", object{"body": object{"$bytes": base64.StdEncoding.EncodeToString([]byte(body))}, "options": object{"id": id, "content_type": ""}})
+	}
+	s.work(1)
+	s.awaitEmpty()
+	s.equal("the body after a byte order mark", s.await(1, "started")[0].Body, `{"name":"é"}`)
+	s.contains("dead letters", s.stored("deadletters", "message_id", "description"), "windows the body is JSON, but not in UTF-8")
 }
 
 func sessionOrder(s *session) {

@@ -199,5 +199,5 @@ func TestTypeScriptTimersAreObjects(t *testing.T) {
 	}
 	r := run(t, load(t, wasm, guest.Options{}), plain("", ""))
 	wantSent(t, r, "again,again")
-	wantLogged(t, r, "the sleep at handler.js:11 outlasted")
+	wantLogged(t, r)
 }

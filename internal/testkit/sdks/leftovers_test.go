@@ -64,7 +64,7 @@ func TestTypeScriptLeftovers(t *testing.T) {
 		do("sendLater")
 		r := do("readLater")
 		wantSent(t, r, "expired")
-		wantLogged(t, r, "HostError at handler.ts:34")
+		wantLogged(t, r, "HostError at handler.ts:33")
 	})
 	scenario("a timer makes no call in another attempt", func(t *testing.T) {
 		do("fetchLater")
@@ -75,10 +75,9 @@ func TestTypeScriptLeftovers(t *testing.T) {
 		wantSent(t, do("throttled"), "/throttled")
 		wantSent(t, do("attempts"), "3")
 	})
-	scenario("a missing await is named", func(t *testing.T) {
-		wantLogged(t, do("forEachFetch"), "the fetch at handler.ts:11 outlasted")
-		wantLogged(t, do("forEachSleep"), "the sleep at handler.ts:10 outlasted")
-		wantLogged(t, do("readLater"), "handler.ts:33", "handler.ts:33")
+	scenario("work that is not awaited is finished", func(t *testing.T) {
+		wantSent(t, do("forEachSleep"), "aundefined|bundefined")
+		wantLogged(t, do("readLater"))
 	})
 	scenario("an aborted call costs nothing", func(t *testing.T) {
 		wantLogged(t, do("abort"))

@@ -35,6 +35,7 @@ func TestTypeScriptValuesAndErrors(t *testing.T) {
 	for id, want := range map[string]string{
 		"strings":  `["string 9400111899223197428490","string null","string ","object 1","number 7"]`,
 		"integers": `["bigint 9223372036854775807","number 100000000000000000000","number 1152921504606847000"]`,
+		"dates":    `[true,"string","string",1577836800000,2020,"bigint","2020-01-01T00:00:00.000Z"]`,
 		"lossy":    "completed: []",
 		"hidden":   `[[1],true,true,0,false,["name"]]`,
 		"ownTest":  `[true,true,true,false]`,

@@ -15,3 +15,9 @@ var Command any
 
 // Dormant counts the goroutines that are known to hold no work of a failed attempt: one for each workflow's function, and one for each sql.DB.
 var Dormant atomic.Int32
+
+// Waiting counts the goroutines that wait for an HTTP call.
+var Waiting atomic.Int32
+
+// FinishWork returns when the goroutines that the handler or step has started are done or idle. It is nil outside a plugin.
+var FinishWork func()

@@ -244,6 +244,10 @@
 
 (func $native.addressOf (param i32 i64 i32) (param $argv i32) (result i64) (call $integer (call $bytesOf (i64.load (local.get $argv)))))
 
+;; For runtime/continuations.ts.
+(func $native.pointerOf (param i32 i64 i32) (param $argv i32) (result i64) (call $integer (i32.load (local.get $argv))))
+(func $native.peek (param i32 i64 i32) (param $argv i32) (result i64) (call $integer (i32.load (i32.load (local.get $argv)))))
+
 ;; wasi.mjs generates $callWasi.
 (func $native.wasi (param i32 i64 i32) (param $argv i32) (result i64)
   (call $integer (call $callWasi (i32.load (local.get $argv)) (call $bytesOf (i64.load offset=8 (local.get $argv))))))

@@ -95,6 +95,9 @@ interface Host {
   memoryPages(): number;
   collectAbove(heapBytes: number): number;
   addressOf(bytes: Uint8Array): number;
+  /** See continuations.ts. */
+  pointerOf(value: object): number;
+  peek(address: number): number;
   /** See web/wasi.ts. */
   wasi(number: number, args: Uint8Array): number;
   trap(): never;

@@ -12,6 +12,10 @@ export interface Timer {
   due: number;
   readonly interval: number | undefined;
   readonly run: () => void;
+  readonly callback: object;
+  readonly isYield: boolean;
+  /** No attempt waits for it, or for what it starts. See finish.ts. */
+  isBackground: boolean;
   /** Where it was set, if it is a sleep. */
   readonly origin: Error | undefined;
   /** Only the timeout of a signal has this. It reports whether nothing listens to that signal. */

@@ -1,6 +1,7 @@
 // The event loop: timers, and HTTP calls in flight.
 import { isDetached } from "./attempt";
 import { bound } from "./context";
+import { resolvesPromise } from "./continuations";
 import { host, LEVEL_WARN } from "./host";
 import { addLeftover, clearLeftover, leftovers, runLeftover, type Timer } from "./leftovers";
 import { runCallback, runJobs } from "./ticks";
@@ -23,6 +24,9 @@ export interface Call {
   dropIfUnreachable(): boolean;
   /** Reports whether a promise waits for its headers or its body. */
   isAwaited(): boolean;
+  /** Reports whether it is awaited, and has not lost a race. */
+  isWanted(): boolean;
+  isBackground?: boolean;
   /** The file and line that made it. */
   place(): string;
 }
@@ -43,11 +47,12 @@ export const afterNextWait: (() => void)[] = [];
 export const held: Call[] = [];
 let lastReportedHeld: Call | undefined;
 
-/** A promise's resolve function has neither a name nor a source file. */
-const isResolver = (callback: { name: string; length: number; fileName?: string }) => callback.length === 1 && callback.name === "" && callback.fileName === undefined;
+/** Set while the code that runs was started by a background timer. */
+let isInBackground = false;
 
 export function addCall(call: Call): void {
   hasHadEvents = true;
+  call.isBackground = isInBackground;
   if (isDetached()) held.push(call);
   else call.start();
 }
@@ -61,7 +66,10 @@ function addTimer(repeats: boolean, callback: unknown, delay: unknown, args: unk
     due: performance.now() + ms,
     interval: repeats ? Math.max(ms, 1) : undefined,
     run: bound(() => runCallback(() => callback(...args))),
-    origin: args.length === 0 && isResolver(callback) ? new Error() : undefined,
+    callback,
+    isYield: !repeats && ms === 0,
+    isBackground: isInBackground,
+    origin: resolvesPromise(callback) ? new Error() : undefined,
     isUnheard: Reflect.get(callback, "isUnheard"),
   };
   hasHadEvents = true;
@@ -76,6 +84,10 @@ export const setImmediate = (callback: unknown, ...args: unknown[]) => addTimer(
 
 export function clearTimeout(id: number): void {
   if (!timers.delete(Number(id))) clearLeftover(Number(id));
+}
+
+export function leaveBackground(): void {
+  isInBackground = false;
 }
 
 export const hasTimers = (): boolean => timers.size > 0;
@@ -111,6 +123,7 @@ function advanceCalls(wait: number): void {
 
 /** Waits for the next timer or response and runs its callback. Returns false if there is nothing to wait for. */
 export function runNextEvent(): boolean {
+  isInBackground = false;
   if (held.length > 0 && calls.size === 0) {
     if (timers.size === 0) {
       for (const call of held.splice(0)) call.start();
@@ -140,6 +153,7 @@ export function runNextEvent(): boolean {
   }
   if (timer.interval === undefined) timers.delete(timer.id);
   else timer.due = performance.now() + timer.interval;
+  isInBackground = timer.isBackground;
   timer.run();
   return true;
 }

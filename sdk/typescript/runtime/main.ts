@@ -105,7 +105,7 @@ function packagePrefix(thrown: unknown): string {
 function start(): void {
   for (const run of bridge.deferredToStart.splice(0)) run();
   replacePerformance();
-  const ending = settle((async () => host.evaluatePart(PART_PLUGIN))());
+  const ending = settle((async () => host.evaluatePart(PART_PLUGIN))(), false);
   if (ending.state === "rejected") crash(packagePrefix(ending.reason), ending.reason);
   if (ending.state === "stuck") refuseToStart("a top-level await never settles");
   if ((typeof plugin.default === "function") === (typeof plugin.batch === "function")) {
@@ -122,8 +122,10 @@ function refuseToStart(text: string): never {
 }
 
 async function dispatch(unit: Unit): Promise<void> {
-  if (plugin.batch) storeResult(await plugin.batch(unit));
-  else for (let i = 0; i < unit.messages.length; i++) storeResult(await plugin.default?.(unit.messages[i], unit));
+  if (plugin.batch) return storeResult(await plugin.batch(unit));
+  const count = unit.messages.length;
+  for (let i = 0; i < count; i++) storeResult(await plugin.default?.(unit.messages[i], unit));
+  if (count > 1) void unit.messages[count - 1].sequenceNumber; // shows the host that the loop has not stopped short
 }
 
 function resultOf(ending: Ending): number {

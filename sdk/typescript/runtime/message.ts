@@ -1,12 +1,14 @@
 // Messages and their conversations. parley.d.ts documents the members.
 import type * as api from "parley";
 import { integer, milliseconds, optionalText, PROPERTY_BOOLEAN, PROPERTY_FLOAT, PROPERTY_INTEGER, PROPERTY_TIME } from "../../../clients/node/src/shared/arguments";
+import { misencodedJson } from "../../../clients/node/src/shared/calls";
 import { hostFor } from "./attempt";
+import { withoutByteOrderMark } from "./bom";
 import { decode, decodeStrictly, unpackPairs } from "./bytes";
 import { checked, ERR_FORMAT, ERR_INDEX, ERR_NOT_AVAILABLE, HostError, optional, RetryAfter, required } from "./errors";
-import type { Bytes } from "./host";
+import { type Bytes, host } from "./host";
 import { summaryOf } from "./outcome";
-import { encodeBody, STANDARD_FIELDS, stageProperties } from "./outgoing";
+import { checkOptionNames, encodeBody, MESSAGE_OPTIONS, STANDARD_FIELDS, stageProperties } from "./outgoing";
 
 const KINDS: Record<string, api.Message["kind"]> = { S: "application", D: "end", E: "error", T: "timer" };
 const FIRST_PEEKED = 0x40000000;
@@ -109,11 +111,19 @@ export class Message implements api.Message {
   }
 
   json<Result>(fields?: string): Result {
-    if (fields === undefined) return JSON.parse(this.text());
+    if (fields === undefined) return this.#parse(this.text());
     const projected = this.#host.message_json(this.#index, fields);
-    if (typeof projected === "string") return JSON.parse(projected);
+    if (typeof projected === "string") return this.#parse(projected);
+    if (projected === ERR_FORMAT && this.text().startsWith("\ufeff")) return this.json();
     if (projected === ERR_FORMAT) throw new SyntaxError(`the body is not valid JSON at byte ${this.#host.message_json_offset(this.#index)}`);
     throw new HostError(projected, `read the fields ${fields}`);
+  }
+
+  #parse<Result>(text: string): Result {
+    const value = JSON.parse(withoutByteOrderMark(text));
+    const mayBeMisencoded = host.contains(text, "\ufffd") || !text.isWellFormed();
+    if (mayBeMisencoded && decodeStrictly(this.bytes()) === undefined) throw new SyntaxError(misencodedJson("the body").message);
+    return value;
   }
 
   key(label: string) {
@@ -157,6 +167,7 @@ export class Conversation implements api.Conversation {
 
   send(body?: api.Body, options?: api.MessageOptions) {
     const host = hostFor(this.#attempt);
+    if (options !== undefined) checkOptionNames(options, "a send on a conversation", MESSAGE_OPTIONS);
     const encoded = encodeBody(body);
     const type = optionalText(options?.type, "type");
     checked(host.dialog_send(this.handle, type, options && stageProperties(options), encoded), "send on the conversation");

@@ -1,5 +1,6 @@
 // Runs the event loop for one piece of work: a plugin's start, a handler, or the body of a workflow's step.
-import { runNextEvent } from "./loop";
+import { finishWork } from "./finish";
+import { hasHadEvents, runNextEvent } from "./loop";
 import { crash } from "./outcome";
 import { runJobs } from "./ticks";
 
@@ -7,9 +8,9 @@ export type Ending = { state: "fulfilled"; value: unknown } | { state: "stuck" }
 
 const STUCK: Ending = { state: "stuck" };
 
-/** Runs the event loop until work has settled. No job is left in the queue afterwards. */
-export function settle(work: Promise<unknown>): Ending {
-  let ending = STUCK;
+/** Runs the event loop until work has settled. With `finishes`, a success also waits for what work has left running. No job is left in the queue afterwards. */
+export function settle(work: Promise<unknown>, finishes = true): Ending {
+  let ending = STUCK as Ending;
   work.then(
     (value) => {
       ending = { state: "fulfilled", value };
@@ -21,6 +22,7 @@ export function settle(work: Promise<unknown>): Ending {
   try {
     do runJobs();
     while (ending === STUCK && runNextEvent());
+    if (finishes && hasHadEvents && ending.state === "fulfilled") finishWork();
   } catch (error) {
     crash("uncaught exception in a callback: ", error);
   }

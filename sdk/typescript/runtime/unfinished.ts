@@ -1,44 +1,28 @@
-// Deals with the timers and calls that a handler or step has not waited for.
+// Deals with the timers and calls that a handler or step has left behind: after a success, those that finish.ts takes for no work.
 import { host, LEVEL_WARN } from "./host";
-import { addLeftover, dropLeftovers, leftovers, leftoversCostTooMuch, type Timer } from "./leftovers";
-import { afterNextWait, type Call, calls, held, paused, timers, waiting } from "./loop";
-import { placeOf } from "./stack";
+import { addLeftover, dropLeftovers, leftovers, leftoversCostTooMuch } from "./leftovers";
+import { afterNextWait, calls, held, paused, timers, waiting } from "./loop";
 
 const DISCARD_INSTANCE = "\0discard";
-const AWAIT_IT = "await it (forEach does not wait; use for...of or Promise.all)";
 
 /** Code waits for a call that was cancelled, or for nothing at all. A module-level variable may hold its promise, which would block every later attempt. */
 let hasDeadPromise = false;
 
-/** The stack traces of the sleeps that were reported. */
-const reportedSleeps = new Set<string | undefined>();
-
-function keepTimer(timer: Timer, succeeded: boolean): void {
-  addLeftover(timer);
-  if (!succeeded || !timer.origin || reportedSleeps.has(timer.origin.stack)) return;
-  reportedSleeps.add(timer.origin.stack);
-  const place = placeOf(timer.origin);
-  if (!place || place.includes("node_modules/")) return;
-  host.log(LEVEL_WARN, `the sleep at ${place} outlasted its handler or step, so the code after it cannot use the unit: ${AWAIT_IT}, or clear its timer`);
-}
-
 /** The host cancels the calls. */
 function dropCalls(succeeded: boolean): void {
-  const abandon = (list: Call[], explanation: string) => {
-    for (const place of new Set(list.filter((call) => call.isAwaited()).map((call) => call.place()))) {
-      hasDeadPromise = true;
-      if (succeeded) host.log(LEVEL_WARN, `the fetch at ${place} ${explanation}`);
-    }
-  };
-  abandon([...calls.values(), ...waiting.splice(0)], `outlasted its handler or step and was cancelled, so the code after it never runs: ${AWAIT_IT}, or abort it`);
-  abandon(held.splice(0), "was not sent, because a timer made it outside its own attempt: call it from the handler, and await it");
+  const unsent = held.splice(0).filter((call) => call.isAwaited());
+  hasDeadPromise ||= unsent.length > 0 || [...calls.values(), ...waiting].some((call) => call.isAwaited());
+  for (const place of new Set(succeeded ? unsent.map((call) => call.place()) : [])) {
+    host.log(LEVEL_WARN, `the fetch at ${place} was not sent, because a timer made it outside its own attempt: call it from the handler, and await it`);
+  }
+  waiting.length = 0;
   calls.clear();
 }
 
 /** Ends a handler or step. It warns only after a success, because a failure usually leaves work behind. */
 export function endWork(succeeded: boolean): void {
   if (timers.size > 0) {
-    timers.forEach((timer) => void keepTimer(timer, succeeded));
+    timers.forEach((timer) => void addLeftover(timer));
     timers.clear();
   }
   afterNextWait.length = 0;

@@ -1,13 +1,14 @@
 // The unit of work and its state. parley.d.ts documents the members.
 import type * as api from "parley";
 import { integer, milliseconds, optionalText } from "../../../clients/node/src/shared/arguments";
+import { checkNoOptions } from "../../../clients/node/src/shared/calls";
 import { currentAttempt, hostFor } from "./attempt";
 import { toJson, viewOf } from "./bytes";
 import { checked, DeadLetter, HostError, optional, required } from "./errors";
 import { host } from "./host";
 import { NotJson, parse, stringify } from "./json";
 import { Conversation, Message, peekedMessages } from "./message";
-import { encodeBody, STANDARD_FIELDS, stageProperties } from "./outgoing";
+import { checkOptionNames, DIALOG_OPTIONS, encodeBody, PEEK_OPTIONS, SEND_OPTIONS, STANDARD_FIELDS, stageProperties } from "./outgoing";
 import { runInSpan } from "./spans";
 import { runStatement, templateText } from "./sql";
 import { asIO } from "./ticks";
@@ -26,7 +27,8 @@ class State implements api.State {
     return json === undefined ? undefined : (parse(json) as Value);
   }
 
-  set(key: string, value: unknown) {
+  set(key: string, value: unknown, extra?: unknown) {
+    checkNoOptions(extra, "state.set");
     this.setBytes(key, stringify(value));
   }
 
@@ -93,6 +95,7 @@ export class Unit implements api.Unit {
     const encoded = encodeBody(body);
     let result: number;
     if (options) {
+      checkOptionNames(options, "send", SEND_OPTIONS);
       const type = optionalText(options.type, "type");
       const id = optionalText(options.id, "id");
       const session = optionalText(options.sessionId, "sessionId");
@@ -121,18 +124,22 @@ export class Unit implements api.Unit {
     checked(hostFor(this.#attempt).job_output(data), "append to the job's output");
   }
 
-  signal(queue: string, id: string, name: string, value?: unknown) {
+  signal(queue: string, id: string, name: string, value?: unknown, extra?: unknown) {
+    checkNoOptions(extra, "signal");
     const [to, job] = [optionalText(queue, "the queue"), optionalText(id, "the job id")];
     const json = value === undefined ? undefined : stringify(value, "a signal");
     checked(hostFor(this.#attempt).job_signal(to, job, optionalText(name, "the signal name"), json), `signal job ${job} of ${to}`);
   }
 
-  cancel(queue: string, id: string) {
+  cancel(queue: string, id: string, extra?: unknown) {
+    checkNoOptions(extra, "cancel");
     const [to, job] = [optionalText(queue, "the queue"), optionalText(id, "the job id")];
     checked(hostFor(this.#attempt).job_cancel(to, job), `cancel job ${job} of ${to}`);
   }
 
-  beginDialog({ from, to, contract, group, lifetime = 0 }: api.DialogOptions) {
+  beginDialog(options: api.DialogOptions) {
+    checkOptionNames(options, "beginDialog", DIALOG_OPTIONS);
+    const { from, to, contract, group, lifetime = 0 } = options;
     const handle = hostFor(this.#attempt).dialog_begin(from, to, contract, group, lifetime === Infinity ? FOREVER : milliseconds(lifetime));
     return this.conversation(required(handle, `begin a dialog from ${from} to ${to}`));
   }
@@ -148,7 +155,9 @@ export class Unit implements api.Unit {
     return runInSpan(name, work);
   }
 
-  peekQueue(queue: string, { from = 0, max = 100 } = {}) {
+  peekQueue(queue: string, options: { from?: number; max?: number } = {}) {
+    checkOptionNames(options, "peekQueue", PEEK_OPTIONS);
+    const { from = 0, max = 100 } = options;
     const count = hostFor(this.#attempt).queue_peek(queue, integer(from, "from", Number.MAX_SAFE_INTEGER), integer(max, "max"));
     return peekedMessages(this.#attempt, checked(count, `peek at ${queue}`));
   }

@@ -1,5 +1,6 @@
 // How values and errors travel through a workflow's journal.
 import { lineageIn, lineages, wasInstance } from "../../../clients/node/src/shared/classes";
+import { markDates } from "../../../clients/node/src/shared/dates";
 import { console } from "./console";
 import { DeadLetter, HostError, Postpone, RetryAfter } from "./errors";
 import { host } from "./host";
@@ -35,7 +36,8 @@ const OF_ROWS = ["count", "columns"];
 /** Most steps that return the rows of s.sql only run a statement. So the warning waits for a read of what the rows lose: see watchRows. */
 export function encodeResult(result: unknown, step: string): string | undefined {
   const isRows = Array.isArray(result) && OF_ROWS.every((key) => Object.hasOwn(result, key));
-  return encodeValue(isRows ? [...result] : result, `step "${step}"`);
+  const json = encodeValue(isRows ? [...result] : result, `step "${step}"`);
+  return json && host.contains(json, 'Z"') ? markDates(json, result) : json;
 }
 
 export function watchRows(result: unknown, step: string): unknown {

@@ -31,39 +31,23 @@ export function warnCaller(advice: string): void {
   warnOnce(place ? `${place.file}:${place.line}` : "a workflow", advice);
 }
 
-/** Until the returned function is called, warns of the values that differ in a replay. */
+/** Until the returned function is called, warns of the randomUUID of node:crypto, which is too slow to replace in production. */
 export function watchUnrepeatable(): () => void {
-  const restorers: (() => void)[] = [];
   const { syncBuiltinESMExports } = process.getBuiltinModule("node:module");
-  const watch = (owner: object, key: string, what: string, remedy: string) => {
-    const original = Reflect.get(owner, key);
-    const warn = (trap: (...args: never[]) => unknown) => {
-      const callers = callersOf(trap);
-      // Loggers read the time for themselves, whereas a package's random id is for its caller.
-      const place = remedy.includes("w.now") ? callers[0] : callers.find(Boolean);
-      if (place)
-        warnOnce(`${place.file}:${place.line}`, `${what} outside a step differs in a replay; use ${remedy}, or move it into a step`);
-    };
-    const apply: ProxyHandler<typeof original>["apply"] & object = (target, self, args) => {
-      warn(apply);
-      return Reflect.apply(target, self, args);
-    };
-    const construct: ProxyHandler<typeof original>["construct"] & object = (target, args, subclass) => {
-      if (args.length === 0) warn(construct);
-      return Reflect.construct(target, args, subclass);
-    };
-    Reflect.set(owner, key, new Proxy(original, { apply, construct }));
-    restorers.push(() => Reflect.set(owner, key, original));
+  const owner = process.getBuiltinModule("node:crypto");
+  const original = owner.randomUUID;
+  const watched: typeof original = (options) => {
+    const place = callersOf(watched).find(Boolean);
+    if (place)
+      warnOnce(`${place.file}:${place.line}`, "randomUUID() outside a step differs in a replay; use w.uuid(), or move it into a step");
+    return original(options);
   };
-  watch(Date, "now", "Date.now()", "w.now()");
-  watch(globalThis, "Date", "new Date()", "new Date(w.now())");
-  watch(Math, "random", "Math.random()", "w.random()");
-  for (const owner of [crypto, process.getBuiltinModule("node:crypto")]) watch(owner, "randomUUID", "randomUUID()", "w.uuid()");
-  syncBuiltinESMExports();
-  return () => {
-    for (const restore of restorers) restore();
+  const install = (randomUUID: typeof original) => {
+    Reflect.set(owner, "randomUUID", randomUUID);
     syncBuiltinESMExports();
   };
+  install(watched);
+  return () => install(original);
 }
 
 function sourceBefore({ file, line, column }: Place): string {

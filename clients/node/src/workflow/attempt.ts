@@ -2,6 +2,7 @@ import { ParleyError } from "../errors.js";
 import { asBatchItem, outgoing } from "../outgoing.js";
 import type { OutputWriter } from "../output.js";
 import { optionalText } from "../shared/arguments.js";
+import { markDates } from "../shared/dates.js";
 import { after, now } from "../time.js";
 import { inTraceOf, traceHeaders } from "../trace.js";
 import type * as wire from "../wire.js";
@@ -52,7 +53,7 @@ export class Attempt {
       const runBody = () => run(this.#methods());
       const result = await (traceparent ? inTraceOf(traceHeaders(), traceparent, runBody) : runBody());
       hasReturned = true;
-      const data = encodeValue(result, `step "${this.body.name}"`) ?? "";
+      const data = markDates(encodeValue(result, `step "${this.body.name}"`) ?? "", result);
       if (!isUndo && isAdvising()) adviseOnResult(this.body.name, result);
       await this.#end({ data, effects: this.#effects });
     } catch (thrown) {

@@ -3,6 +3,7 @@ import { errorText } from "../errors.js";
 import { parse } from "../json.js";
 import { withCallersStores } from "../scope.js";
 import * as calls from "../shared/calls.js";
+import { reviveDates } from "../shared/dates.js";
 import { type DialogRuntime, type Dialogs, dialogsOf } from "../shared/dialog.js";
 import type { Interest } from "../shared/interest.js";
 import { seededRandom, uuidFrom } from "../shared/random.js";
@@ -10,6 +11,7 @@ import { activeTrace } from "../trace.js";
 import type * as wire from "../wire.js";
 import { adviseOnBigint, adviseOnStep, isAdvising, watchUnrepeatable } from "./advice.js";
 import { interestIn, sourcePromise, untilBlocked } from "./promises.js";
+import { enterTimeline } from "./replayable.js";
 import type { Step, StepOptions, Workflow, WorkflowFunction } from "./types.js";
 import {
   bytesIn,
@@ -85,6 +87,8 @@ export class Run {
   #issued = 0;
   #fed = 0;
   #now = 0;
+  /** For Math.random. It is not the stream of w.random, which a library's draws must not shift. */
+  #globalRandom = Math.random;
   #isOwnTurn = false;
   #hasEnded = false;
   #hasFailures = false;
@@ -145,10 +149,13 @@ export class Run {
     this.#hasFailures ||= event.cause !== undefined;
     this.weight += 200 + (event.data?.length ?? 0);
     const matchesFailures = this.#hasFailures && !Object.hasOwn(Error, Symbol.hasInstance);
+    if (event.type === "start") this.#globalRandom = seededRandom([...(event.seed ?? "")].reverse().join(""));
     let stopWatching: (() => void) | undefined;
+    let leaveTimeline: (() => void) | undefined;
     const begin = () => {
       this.#isOwnTurn = true;
       if (matchesFailures) Reflect.defineProperty(Error, Symbol.hasInstance, { value: this.#hasInstance(), configurable: true });
+      leaveTimeline = enterTimeline({ now: () => this.#now, random: this.#globalRandom });
       if (this.#isAdvising) stopWatching = watchUnrepeatable();
       if (event.type === "start") void this.#start(event);
       else this.#conclude(event);
@@ -156,6 +163,7 @@ export class Run {
     return untilBlocked(begin, () => {
       if (matchesFailures) Reflect.deleteProperty(Error, Symbol.hasInstance);
       stopWatching?.();
+      leaveTimeline?.();
       this.#reopenWaits();
       this.#isOwnTurn = false;
     });
@@ -203,6 +211,7 @@ export class Run {
     const bytes = bytesIn(event);
     if (bytes && decodeValue(data) !== data) pending.reject(calls.misencodedJson(`the value of ${describe(pending)}`));
     else if (bytes) pending.resolve(bytes);
+    else if (type === "resolved" && pending.kind === "step") pending.resolve(reviveDates(data, decodeValue(data)));
     else if (type === "resolved") pending.resolve(data === "" && pending.kind === "signal" ? true : decodeValue(data));
     else if (reason === "Timeout") pending.resolve(undefined);
     else if (reason === "Lost") this.#closed.set(pending, Number(data));

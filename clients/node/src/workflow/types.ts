@@ -5,7 +5,13 @@ import type { Dialog, WorkflowDialogOptions } from "../shared/dialog.js";
 export type { ChildOptions, StepOptions };
 
 /** What a value becomes by a round trip through JSON, as far as types can tell. */
-export type Journaled<T> = T extends { toJSON(): infer Json } ? Json : T extends object ? { [Key in keyof T]: Journaled<T[Key]> } : T;
+export type Journaled<T> = T extends Date
+  ? Date
+  : T extends { toJSON(): infer Json }
+    ? Journaled<Json>
+    : T extends object
+      ? { [Key in keyof T]: Journaled<T[Key]> }
+      : T;
 
 /** It is run again whenever a worker does not have it in memory, so outside its steps it may depend only on its input and on `w`. */
 // biome-ignore lint/suspicious/noExplicitAny: each function declares its own input

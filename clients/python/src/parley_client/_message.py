@@ -18,15 +18,28 @@ _MAX_PROGRESS_BYTES = 1024
 _JSON_TYPE = re.compile(r"application/([^;]*\+)?json\s*(;|$)")
 
 
+def _reject_misencoded_json(body: bytes) -> None:
+    if not body[:16].lstrip().startswith((b"{", b"[")):
+        return
+    try:
+        json.loads(body.decode(errors="replace"))
+    except (ValueError, RecursionError):
+        return
+    raise DeadLetter("MalformedBody", "the body is JSON, but not in UTF-8; have its sender encode it as UTF-8")
+
+
 def _decode(raw: _wire.Message) -> Any:
     content_type, text = raw["content_type"].lower(), raw.get("body")
     is_json = _JSON_TYPE.match(content_type)
+    if text is None and (is_json or not content_type):
+        _reject_misencoded_json(base64.b64decode(raw["body_base64"]))
     if not is_json and (text is None or content_type.startswith("application/octet-stream")):
         return base64.b64decode(raw["body_base64"])
     if content_type.startswith("text/"):
         return text
     try:
-        return json.loads(text or "", parse_constant=reject_constant)  # the command line, plugins and schedules set no content type
+        # The command line, plugins and schedules set no content type.
+        return json.loads((text or "").removeprefix("\ufeff"), parse_constant=reject_constant)
     except (ValueError, RecursionError) as error:
         if is_json:
             raise DeadLetter("MalformedBody", f"the content type is {content_type}, but the body is not JSON: {error}") from error

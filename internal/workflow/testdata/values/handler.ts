@@ -72,6 +72,12 @@ const typed = (value: unknown) => `${typeof value} ${value}`;
 const scenarios: Record<string, (w: Workflow, input: unknown) => Promise<unknown>> = {
   input: async (_, input) => typed(input),
   strings: async (w) => (await Promise.all(["9400111899223197428490", "null", "", "[1]", 7].map((text) => w.child("plain", "kids", text)))).map(typed),
+  async dates(w) {
+    const text = "2020-01-01T00:00:00.000Z";
+    const got = await w.step("dates", () => ({ [text]: text, due: new Date(text), quoted: `"${text}`, rows: [{ toJSON: () => ({ at: new Date(text) }) }], id: 2n ** 63n }));
+    const alone = await w.step("date", () => new Date(text));
+    return [got.due < new Date(), typeof got[text], typeof got.quoted, got.rows[0].at.getTime(), alone.getUTCFullYear(), typeof got.id, got.due];
+  },
   integers: async (w) => (await w.step("ids", () => [2n ** 63n - 1n, 1e20, 2 ** 60])).map(typed),
   async lossy(w) {
     const passed = [];

@@ -29,7 +29,6 @@ const verbs: Record<string, (api: string, unit: Unit) => unknown> = {
   clear: () => clearTimeout(timer),
   read: () => cached ?? "expired",
   readLater: () => sleep(60).then(() => cached ?? "expired"),
-  forEachFetch: (api, unit) => ["a", "b"].forEach(async (item) => void unit.send("own", item + (await get(api)))),
   forEachSleep: (_, unit) => ["a", "b"].forEach(async (item) => void unit.send("own", item + (await sleep(30)))),
   sendLater: (_, unit) => void setInterval(() => unit.send("own", "late"), 10),
   fetchLater: (api) => void setTimeout(() => get(`${api}/late`), 30),

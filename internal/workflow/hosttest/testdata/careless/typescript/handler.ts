@@ -1,0 +1,49 @@
+// The handlers of careless_test.go. A message's type names one, and its property api is the URL of a mock.
+import { setTimeout as pause } from "node:timers/promises";
+import type { Message, Unit } from "parley";
+
+const seen = new Set<string>();
+const sleep = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
+const sleepInClosure = async (ms: number) => void (await new Promise<void>((resolve) => setTimeout(() => resolve(), ms)));
+const hour = 3_600_000;
+
+async function get(message: Message, path: string): Promise<string> {
+  const response = await fetch(message.property("api") + path);
+  if (!response.ok) throw new Error(`status ${response.status}`);
+  return response.text();
+}
+
+const handlers: Record<string, (message: Message, done: (suffix?: unknown) => void, unit: Unit) => unknown> = {
+  unawaitedCalls: (message, done) => [1, 2, 3].forEach(async (i) => void done((await get(message, "/ok")) && i)),
+  unawaitedSleeps: (_, done) => [sleep, sleepInClosure, pause].forEach(async (wait, i) => void done((await wait(20)) ?? i + 1)),
+  unawaitedFailure: (message, done) => [1].forEach(async (i) => void done((await get(message, "/broken")) && i)),
+  async lostRace(message, done) {
+    const early = sleepInClosure(hour);
+    await get(message, "/ok");
+    await Promise.race([get(message, "/ok"), early, sleep(hour).then(() => done("late")), Promise.all([get(message, "/hang"), pause(hour)])]);
+    done();
+  },
+  idleTask(_, done) {
+    setInterval(() => {}, 5);
+    void sleep(hour).then(() => seen.clear());
+    done();
+  },
+  async leftovers(message, done) {
+    if (seen.has(message.id)) return;
+    seen.add(message.id);
+    await get(message, "/unavailable-once");
+    done();
+  },
+  selfRetry: (message, done, unit) => (message.text() === "copy" ? done() : unit.send("once", "copy", { id: message.id, type: message.type, delay: 1 })),
+  unknownOption: (_, __, unit) => unit.send("out", "", { scheduledTime: new Date() } as object),
+  json: (message, done) => done(message.json<{ name: string }>().name),
+};
+
+export async function batch(unit: Unit) {
+  for (const message of unit.messages) {
+    const done = (suffix: unknown = "") => unit.send("out", "", { id: message.id + suffix });
+    if (message.type !== "stopsEarly") await handlers[message.type](message, done, unit);
+    else done();
+    if (message.id === "c") break;
+  }
+}

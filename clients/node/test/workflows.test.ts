@@ -200,7 +200,7 @@ describe("workflows", { concurrency: 4, timeout: 120_000 }, () => {
       async (w, out) => {
         for (let i = 0; i < 3; i++) {
           await w.step("s", (s) => s.send(out, ++runs, { id: w.uuid() }));
-          drawn.add(`${w.now()} ${w.random()} ${w.uuid()} ${Date.now()} ${+new Date()} ${Math.random()} ${crypto.randomUUID()}`);
+          drawn.add(`${w.now()} ${w.random()} ${w.uuid()} ${Date.now()} ${new Date().toISOString()} ${Math.random()} ${crypto.randomUUID()}`);
         }
       },
       { client },

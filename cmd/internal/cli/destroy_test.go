@@ -33,6 +33,7 @@ func TestNothingIsDestroyedUnconfirmed(t *testing.T) {
 	for _, line := range []string{"queue purge hooks", "queue purge hooks/$DeadLetterQueue", "deadletter purge hooks", "queue delete hooks"} {
 		s.refused(2, words(line), "permanently", "pass --yes")
 	}
+	s.refused(4, words("deadletter purge hooks 1 --yes"), `no queue "1"`, "nothing was purged")
 	s.wantCount("hooks", "total", 3)
 	s.must("queue", "purge", "hooks", "--yes")
 	s.must("deadletter", "purge", "hooks", "--yes")

@@ -52,6 +52,12 @@ To prevent that, first run parley queue disable QUEUE --what receive.`,
 					c.WarnOfSubscriptions(cmd.Context(), d.Out, args[i])
 				}
 			}
+			// A wrong argument, such as a sequence number, shows that the others may not mean whole queues.
+			for _, path := range args[1:] {
+				if _, err := c.Admin.PlanPurge(cmd.Context(), api.PurgeRequest{Path: path, Filter: filter}); err != nil {
+					return fmt.Errorf("%w; nothing was purged, and parley message delete PATH SEQ deletes one message", err)
+				}
+			}
 			return d.Out.Each(cmd, term.Tally{Noun: "queue", Verb: "purged"}, "path", "purged", args, func(path string) (any, any, error) {
 				purged, err := purge(cmd.Context(), c, &sure, api.PurgeRequest{Path: path, Filter: filter})
 				purged.Queue, purged.Path = broker.ParsePath(path).Entity, path // as the user spelled it

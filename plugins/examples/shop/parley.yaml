@@ -38,16 +38,13 @@ queues:
 plugins:
   - name: digest
     source: digest
-    instances: warm
     queue: digest
   - name: stock
     source: stock
-    instances: warm
     queue: stock
     capabilities: ["database:shop"]
   - name: worker
     source: worker
-    instances: warm # an error does not start its libraries again
     queue: shop
     capabilities:
       - clock

@@ -13,7 +13,6 @@ queues:
 plugins:
   - name: worker
     source: worker
-    instances: warm # an error does not start its libraries again
     queue: shop
     capabilities: [clock, random, "queue:shop", "http:https://api.example.com"]
     config: {shipping_url: "https://api.example.com"}

@@ -1,4 +1,4 @@
 queues:
   - {name: newplugin, jobs: {}, max_size: 256MiB, on_full_target: wait}
 plugins:
-  - {name: newplugin, source: ., queue: newplugin, instances: warm}
+  - {name: newplugin, source: ., queue: newplugin}

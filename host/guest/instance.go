@@ -309,6 +309,9 @@ func (in *instance) run(ctx context.Context, inv *host.Invocation, res *host.Res
 	in.files.Reset()
 	in.freeBuffers()
 	in.inv, in.effects = nil, nil // they belong to the caller again
+	if remembers {
+		in.uncommitted.addDeadLetters(inv.Unit, &res.Settlement)
+	}
 	if remembers && inv.ReportsCommits {
 		res.OnCommit = &in.uncommitted
 	} else if remembers && res.Settlement.Verdict == broker.VerdictCommit {

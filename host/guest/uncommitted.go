@@ -18,6 +18,9 @@ var messageIDSeed = maphash.MakeSeed()
 type uncommitted struct {
 	mu  sync.Mutex
 	ids map[int64]uint64 // sequence number -> hash of the message id
+
+	// deadIDs has the hashed ids of those that it has dead-lettered. A plugin may send one back as a new message.
+	deadIDs map[uint64]bool
 }
 
 // add notes that the instance runs u, and reports whether it can remember more.
@@ -25,13 +28,31 @@ func (r *uncommitted) add(u *broker.Unit) (hasRoom bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.ids == nil {
-		r.ids = map[int64]uint64{}
+		r.ids, r.deadIDs = map[int64]uint64{}, map[uint64]bool{}
 	}
 	hasRoom = len(r.ids) < maxUncommitted
 	for i := range u.Messages {
 		r.ids[u.Messages[i].SequenceNumber] = maphash.String(messageIDSeed, u.Messages[i].MessageID)
 	}
 	return hasRoom
+}
+
+func (r *uncommitted) addDeadLetters(u *broker.Unit, s *broker.Settlement) {
+	add := func(i int) {
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		r.deadIDs[maphash.String(messageIDSeed, u.Messages[i].MessageID)] = true
+	}
+	if s.Verdict == broker.VerdictDeadLetter {
+		for i := range u.Messages {
+			add(i)
+		}
+	}
+	for i := range s.Effects {
+		if s.Effects[i].Kind == broker.EffectDeadLetter {
+			add(s.Effects[i].Index)
+		}
+	}
 }
 
 // Committed implements host.CommitListener.
@@ -59,6 +80,9 @@ func (r *uncommitted) hasAnyOf(u *broker.Unit) bool {
 	for i := range u.Messages {
 		m := &u.Messages[i]
 		if _, hasRun := r.ids[m.SequenceNumber]; hasRun || m.ResubmitCount > 0 && r.hasID(m.MessageID) {
+			return true
+		}
+		if len(r.deadIDs) > 0 && r.deadIDs[maphash.String(messageIDSeed, m.MessageID)] {
 			return true
 		}
 	}

@@ -50,3 +50,19 @@ func TestAnOutageCostsOneStartForEachRound(t *testing.T) {
 		t.Errorf("%d instances were replaced in %d rounds, and %d are idle", starts, rounds, p.Idle())
 	}
 }
+
+func TestAnInstanceNeverGetsItsDeadLetterBackAsANewMessage(t *testing.T) {
+	for _, settlement := range []broker.Settlement{
+		{Verdict: broker.VerdictDeadLetter},
+		{Verdict: broker.VerdictCommit, Effects: []broker.Effect{{Kind: broker.EffectDeadLetter}}},
+	} {
+		var ran uncommitted
+		unit := invocation(plain("a")).Unit
+		ran.add(unit)
+		ran.addDeadLetters(unit, &settlement)
+		unit.Messages[0].SequenceNumber++
+		if !ran.hasAnyOf(unit) {
+			t.Errorf("it is not recognised after %+v", settlement)
+		}
+	}
+}

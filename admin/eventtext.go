@@ -42,8 +42,8 @@ var eventTexts = map[string]func(eventFields) string{
 	"schedule_resumed":   func(f eventFields) string { return "schedule " + f.text("name") + " resumed" + f.by() },
 	"schedule_run":       func(f eventFields) string { return "schedule " + f.text("name") + " run" + f.by() },
 	"schedule_missed": func(f eventFields) string {
-		if handle := f.text("conversation_handle"); handle != "" {
-			return "the timer of conversation " + handle + " missed " + f.count("runs", "run")
+		if f.has("conversation_handle") {
+			return "the timer of " + f.owner() + " missed " + f.count("runs", "run")
 		}
 		return "schedule " + f.text("name") + " missed " + f.count("runs", "run")
 	},

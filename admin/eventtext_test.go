@@ -108,3 +108,13 @@ func TestAnEventShowsNumbersThatItHasAsText(t *testing.T) {
 		t.Errorf("got %q", text)
 	}
 }
+
+func TestMissedRunsNameTheirScheduleOrTimer(t *testing.T) {
+	for field, want := range map[string]string{"name": "schedule x missed 4 runs", "conversation_handle": "the timer of conversation x missed 4 runs"} {
+		f := eventFields{new(broker.Event)}
+		f.Fields = map[string]any{field: "x", "runs": "4"}
+		if text := eventTexts["schedule_missed"](f); text != want {
+			t.Errorf("got %q, want %q", text, want)
+		}
+	}
+}

@@ -156,6 +156,7 @@ func delays(q *api.Queue, found *evidence) (list incidentList) {
 	case held.Limit == bottleneck.Suspects:
 		list.add(api.HealthLagging, runbookNotConsumed, q.Name+" recovers from a crash", limit, "let it end by itself; "+remedy)
 	case held.Limit == bottleneck.Readers && q.Counts.Retrying > 0 && failingAttempts(q, found, "") != nil: // more readers would only fail more
+	case limit == "" && q.ParkedGroups > 0: // their messages are the old ones
 	case age >= lagThreshold:
 		section := runbookNotConsumed
 		if held.Limit == bottleneck.Rate {

@@ -190,6 +190,17 @@ func TestTheMostHarmfulDifferenceBetweenHostsComesFirst(t *testing.T) {
 	}
 }
 
+func TestMessagesBehindADeadLetterAreNoLag(t *testing.T) {
+	t.Parallel()
+	now := time.Now()
+	q := api.Queue{Info: &broker.QueueInfo{Status: broker.QueueActive, At: now, WaitingSince: now.Add(-time.Hour)}, QueueState: &api.QueueState{}}
+	withoutParked := len(delays(&q, &evidence{}))
+	q.ParkedGroups = 1
+	if withParked := delays(&q, &evidence{}); withoutParked != 1 || len(withParked) != 0 {
+		t.Errorf("%d incidents without a parked group, and with one %v", withoutParked, withParked)
+	}
+}
+
 func TestAnUnresponsiveWorkerIsNamed(t *testing.T) {
 	t.Parallel()
 	q := api.Queue{Info: &broker.QueueInfo{Status: broker.QueueActive}, Counts: api.Counts{Ready: 1}, QueueState: &api.QueueState{HeldBack: &api.HeldBack{Limit: bottleneck.NoConsumer}}}

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"bytes"
 	"encoding/json"
 
 	"parley/broker"
@@ -48,6 +49,7 @@ const maxStepResult = 1 << 10
 func (s *JobStep) SetResult(data []byte) {
 	if len(data) > 0 && len(data) <= maxStepResult {
 		s.Result, _ = jobData(data)
+		s.Result = bytes.ReplaceAll(s.Result, []byte("\r\r"), nil) // white space that marks a Date for JavaScript
 	}
 }
 

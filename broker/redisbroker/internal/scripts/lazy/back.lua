@@ -125,7 +125,7 @@ end
 -- keep_edited keeps the dead letter for which the message new stands.
 function keep_edited(d, h, b, new)
   local f = dead_fields(h)
-  local before = f[13] ~= 'MessageBeingEdited' and '; before it was ' .. f[13] .. ': ' .. f[14] or ''
+  local before = f[13] ~= 'MessageBeingEdited' and f[13] .. f[14] ~= '' and '; before it was ' .. f[13] .. ': ' .. f[14] or ''
   f[13], f[14] = 'MessageEdited', 'message ' .. new .. ' stands for it' .. before
   local id = put(d, '5', table.concat(f, '|'), b)
   list_dead(d, f[12], id .. '-0', f[13])

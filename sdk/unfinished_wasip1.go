@@ -15,9 +15,8 @@ const (
 )
 
 var (
-	goroutinesBefore int  // when the attempt began
-	newestKnown      int  // the highest id of a goroutine that an earlier attempt, or the start, has left
-	knowsStart       bool // newestKnown covers the goroutines of the start
+	newestKnown int  // the highest id of a goroutine that an earlier attempt, or the start, may have left
+	knowsStart  bool // newestKnown covers the goroutines of the start
 )
 
 func init() { attempt.FinishWork = finishWork }
@@ -26,9 +25,8 @@ func liveGoroutines() int { return runtime.NumGoroutine() - int(attempt.Dormant.
 
 // beginWork precedes a handler.
 func beginWork() {
-	goroutinesBefore = liveGoroutines()
-	if !knowsStart && goroutinesBefore > 1 {
-		_, newestKnown = inspectGoroutines()
+	if !knowsStart && liveGoroutines() > 1 {
+		newestKnown = nextGoroutineID()
 	}
 	knowsStart = true
 }
@@ -37,18 +35,18 @@ func beginWork() {
 // sleep in the plugin's own code. One that waits on a channel is idle, as a pool's worker is.
 func finishWork() {
 	for pause := time.Millisecond; ; pause = min(2*pause, longestWorkPoll) {
-		if goroutinesBefore > 1 || liveGoroutines() > 1 {
+		if liveGoroutines() > 1 {
 			runtime.Gosched() // for those that only have to return, or have just been given a task
 		}
 		if attempt.Waiting.Load() > 0 || kept.inStatement {
 			time.Sleep(time.Millisecond)
 			continue
 		}
-		if liveGoroutines() <= goroutinesBefore {
+		if liveGoroutines() <= 1 {
 			return
 		}
-		isAtWork, newest := inspectGoroutines()
-		if !isAtWork {
+		newest := nextGoroutineID()
+		if hasStartedNone := newest == newestKnown+1; hasStartedNone || !hasGoroutineAtWork() {
 			newestKnown = newest
 			return
 		}
@@ -56,8 +54,25 @@ func finishWork() {
 	}
 }
 
-// inspectGoroutines reads the runtime's dump, which has the only list of goroutines.
-func inspectGoroutines() (isAtWork bool, newest int) {
+// nextGoroutineID uses up an id. With one thread they are consecutive, so it shows cheaply whether any goroutine has been started.
+func nextGoroutineID() int {
+	found := make(chan int, 1)
+	go func() {
+		var head [32]byte
+		id, _ := parseGoroutine(string(head[:runtime.Stack(head[:], false)]))
+		found <- id
+	}()
+	return <-found
+}
+
+func parseGoroutine(stack string) (id int, state string) {
+	number, state, _ := strings.Cut(strings.TrimPrefix(stack, "goroutine "), " [")
+	id, _ = strconv.Atoi(number)
+	return id, state
+}
+
+// hasGoroutineAtWork reads the runtime's dump, which has the only list of goroutines.
+func hasGoroutineAtWork() bool {
 	dump := make([]byte, 16<<10)
 	length := runtime.Stack(dump, true)
 	for length == len(dump) && length < maxGoroutineDump {
@@ -65,14 +80,12 @@ func inspectGoroutines() (isAtWork bool, newest int) {
 		length = runtime.Stack(dump, true)
 	}
 	for stack := range strings.SplitSeq(string(dump[:length]), "\n\n") {
-		number, state, _ := strings.Cut(strings.TrimPrefix(stack, "goroutine "), " [")
-		id, _ := strconv.Atoi(number)
-		newest = max(newest, id)
+		id, state := parseGoroutine(stack)
 		if id > newestKnown && (strings.HasPrefix(state, "runnable") || strings.HasPrefix(state, "sleep") && hasOwnFrame(stack)) {
-			isAtWork = true
+			return true
 		}
 	}
-	return isAtWork, newest
+	return false
 }
 
 func hasOwnFrame(stack string) bool {

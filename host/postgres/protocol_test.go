@@ -274,6 +274,7 @@ func TestACommittedReplyLeavesAQueueWithRetentionThatWasDisabledMeanwhile(t *tes
 func TestAMovedConversationStillWaitsForItsReceipt(t *testing.T) {
 	tier.Slow(t)
 	r := newRig(t)
+	r.apply("queues: [{name: in, on_dead_letter: continue}]")
 	initiator := r.dialog("a")
 	first := r.receive(1).claim()
 	handle := first.unit.Messages[0].Conversation

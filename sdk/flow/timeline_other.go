@@ -2,5 +2,7 @@
 
 package flow
 
+type timeline struct{}
+
 // enterTimeline does nothing in a native program, whose clock and random numbers other goroutines share.
-func (*Workflow) enterTimeline() {}
+func (timeline) enterTimeline() {}

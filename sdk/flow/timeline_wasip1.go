@@ -18,6 +18,10 @@ type (
 	}
 )
 
+type timeline struct {
+	globalRandom rand.Source // stands in for that of package rand
+}
+
 // onTimeline is the function that runs, or ran last. A plugin has one thread.
 var onTimeline *Workflow
 

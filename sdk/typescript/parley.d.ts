@@ -29,7 +29,7 @@ declare module "parley" {
   /** What a value becomes by a round trip through JSON, as far as types can tell. */
   export type Journaled<T> = T extends Date ? Date : T extends { toJSON(): infer Json } ? Journaled<Json> : T extends object ? { [Key in keyof T]: Journaled<T[Key]> } : T;
 
-  /** A failed step or child rejects with an Error named StepFailed, ChildFailed or ChildCancelled. Only the text of the cause survives. */
+  /** A failed step or child rejects with an Error named StepFailed, ChildFailed or ChildCancelled. Its cause has the original's code and details. */
   export interface Workflow {
     /** The job's id. */
     readonly id: string;
@@ -254,7 +254,7 @@ declare module "parley" {
     contract?: string;
     /** The conversation group to join; a new one if omitted. */
     group?: string;
-    /** Seven days if omitted. Infinity is allowed. */
+    /** Without one, the dialog lives until it is ended. */
     lifetime?: number;
   }
 

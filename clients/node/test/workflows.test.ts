@@ -200,7 +200,9 @@ describe("workflows", { concurrency: 4, timeout: 120_000 }, () => {
       async (w, out) => {
         for (let i = 0; i < 3; i++) {
           await w.step("s", (s) => s.send(out, ++runs, { id: w.uuid() }));
-          drawn.add(`${w.now()} ${w.random()} ${w.uuid()} ${Date.now()} ${new Date().toISOString()} ${Math.random()} ${crypto.randomUUID()}`);
+          drawn.add(
+            `${w.now()} ${w.random()} ${w.uuid()} ${Date.now()} ${new Date().toISOString()} ${Math.random()} ${crypto.randomUUID()}`,
+          );
         }
       },
       { client },
@@ -267,6 +269,15 @@ describe("workflows", { concurrency: 4, timeout: 120_000 }, () => {
     [() => delay(1), /InvalidWorkflow.*no step/],
     [(w) => w.step("outer", () => w.step("inner", () => 1)), /InvalidWorkflow.*step "inner" was called inside a step/],
     [(w) => void w.step("mail", () => 1), /InvalidWorkflow.*without awaiting step "mail"/],
+    [() => void Promise.reject(new Error("at once")), /InvalidWorkflow.*nothing has handled.*at once/],
+    [
+      async (w) => {
+        void (async () => Promise.reject(new Error(await w.step("a", () => "in a branch"))))();
+        await w.step("b", () => 1);
+        await w.step("c", () => 1);
+      },
+      /InvalidWorkflow.*nothing has handled.*in a branch/,
+    ],
     [(w) => w.step("s", () => new Set([1])), /InvalidResult.*Set/],
     [(w) => w.step("s", () => "x".repeat(300_000)), /InvalidResult.*max_message_size/],
     [(w) => w.step("s", () => "x".repeat(5_000_000)), /InvalidResult.*larger/],

@@ -403,6 +403,15 @@ async def hides_its_io(w: Workflow) -> None:
         await httpx.AsyncClient(verify=False).get(api.base_url)
 
 
+async def ignores_an_error(w: Workflow) -> None:
+    async def branch() -> None:
+        raise RuntimeError(await w.step("a", lambda: "in a branch"))
+
+    task = asyncio.create_task(branch())
+    while not task.done():
+        await w.sleep("pause", 0.001)
+
+
 async def fails_in_the_background(w: Workflow) -> None:
     async def divide() -> float:
         return 1 / 0
@@ -441,6 +450,7 @@ def test_mistakes_are_named() -> None:
         "bytes": lambda w: w.step("a", lambda: "a" * (2 << 20)),
         "MaxDeliveryCount.*nowhere": lambda w: w.step("a", lambda s: s.send("nowhere", 1)),
         "missing": lambda w: w.child("a", "missing"),
+        "InvalidWorkflow.*nothing has handled.*in a branch": ignores_an_error,
         "MaxDeliveryCount.*ZeroDivisionError": fails_in_the_background,
         "MaxDeliveryCount.*SystemExit": lambda w: sys.exit(1),
         "MaxDeliveryCount.*annotate": lambda w, input: input.name,

@@ -5,6 +5,7 @@ package hosttest
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"net/http"
@@ -15,6 +16,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/fstest"
 
 	"parley"
 	"parley/broker"
@@ -32,6 +34,8 @@ const (
 	plainFields   = "a BatchFunc reads fields, which the host cannot see; any other handler is called for each message"
 )
 
+var onlyPromises = map[string]string{"c": noConcurrency, "native": sharedProcess, "go": "it has only time.Sleep, which unawaitedSleeps covers"}
+
 var carelessHandlers = []struct {
 	handler, queue string
 	ids            string // of the messages
@@ -42,6 +46,11 @@ var carelessHandlers = []struct {
 }{
 	{handler: "unawaitedCalls", sent: "a1 a2 a3", cannot: map[string]string{"c": noConcurrency, "native": sharedProcess}},
 	{handler: "unawaitedSleeps", sent: "a1 a2 a3", cannot: map[string]string{"c": noConcurrency, "native": sharedProcess}},
+	{handler: "timers", sent: "a1 a2 a3", cannot: map[string]string{"c": noConcurrency, "native": sharedProcess, "go": "time.AfterFunc has no goroutine until it fires"}},
+	{handler: "packageSleep", sent: "a1 a2", cannot: onlyPromises},
+	{handler: "indirectSleeps", sent: "a1 a2", cannot: onlyPromises},
+	{handler: "sleepWithoutUnit", failure: "status 500", cannot: onlyPromises},
+	{handler: "swapsGoroutines", ids: "a b d", session: "s", sent: "a b d", cannot: map[string]string{"c": noConcurrency, "native": sharedProcess, "typescript": "it has no goroutines"}},
 	{handler: "unawaitedFailure", failure: "status 500", cannot: map[string]string{"c": noConcurrency, "native": sharedProcess, "go": "a goroutine returns no error"}},
 	{handler: "lostRace", sent: "a", cannot: map[string]string{"c": noConcurrency, "native": sharedProcess}},
 	{handler: "idleTask", sent: "a", cannot: map[string]string{"c": noConcurrency}},
@@ -67,15 +76,26 @@ func carelessNative(_ context.Context, m *parley.Message) error {
 	return m.Send("out", broker.Outgoing{MessageID: m.MessageID + body.Name})
 }
 
+func language(runtime string) string { return strings.Replace(runtime, "spans", "typescript", 1) }
+
+func carelessScripts(call string) fstest.MapFS {
+	return fstest.MapFS{
+		"within.js": {Data: []byte("export const within = (unit, run) => " + call)},
+		"node_modules/delay/index.js": {Data: []byte(`export const delay = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
+export async function poll(task) { for (;;) task(await delay(5)); }`)},
+	}
+}
+
 func carelessModule(t *testing.T, runtime string) string {
-	source := filepath.Join("testdata/careless", runtime)
-	if runtime == "c" {
-		copied := t.TempDir()
-		header, err := os.ReadFile("../../../sdk/c/parley.h")
-		if err != nil || os.CopyFS(copied, os.DirFS(source)) != nil || os.WriteFile(filepath.Join(copied, "parley.h"), header, 0o600) != nil {
-			t.Fatal("the C handler cannot be copied")
-		}
-		source = copied
+	source := t.TempDir()
+	header, err := os.ReadFile("../../../sdk/c/parley.h")
+	added := map[string]fstest.MapFS{
+		"c":          {"parley.h": {Data: header}},
+		"typescript": carelessScripts("run()"),
+		"spans":      carelessScripts(`unit.span("handle", run)`), // the build rewrites the awaits of such a plugin
+	}
+	if err := errors.Join(err, os.CopyFS(source, os.DirFS("testdata/careless/"+language(runtime))), os.CopyFS(source, added[runtime])); err != nil {
+		t.Fatal(err)
 	}
 	wasm, err := pluginbuild.Compile(t.Context(), source)
 	if err != nil {
@@ -133,13 +153,13 @@ queues:
 
 // TestCarelessHandlers: each message is fully handled, or fails where an operator sees it.
 func TestCarelessHandlers(t *testing.T) {
-	for _, runtime := range []string{"typescript", "go", "c", "native"} {
+	for _, runtime := range []string{"typescript", "spans", "go", "c", "native"} {
 		t.Run(runtime, func(t *testing.T) {
 			api := carelessAPI(t)
 			x := newRig(t)
 			x.hostCareless(t, runtime, api)
 			for _, row := range carelessHandlers {
-				if row.cannot[runtime] != "" {
+				if row.cannot[language(runtime)] != "" {
 					continue
 				}
 				queue, ids := cmp.Or(row.queue, "plain"), strings.Fields(cmp.Or(row.ids, "a"))

@@ -33,6 +33,9 @@ func TestTypeScriptWorkflows(t *testing.T) {
 		"outside":    `EffectOutsideStep: the workflow made a send outside a step, after step "keep"; a replay would repeat it, so move it into a step`,
 		"elapsed":    "true",
 		"unawaited":  `InvalidWorkflow: the workflow ended without awaiting step "mail", which would never run`,
+		"orphan":     `InvalidWorkflow: the workflow ended without awaiting child "ship"`,
+		"ignored":    "the workflow ended with an error that nothing has handled (Error at handler.ts:60: in a branch)",
+		"caughtLate": `"caught"`,
 		"fetch":      "EffectOutsideStep: the workflow made an HTTP call outside a step, before its first step",
 		"timer":      "a timer was set outside a step, where a replay cannot repeat it; use w.sleep",
 		"leftTimer":  "unharmed",
@@ -58,7 +61,7 @@ func TestTypeScriptWorkflows(t *testing.T) {
 		"classes":    `["Declined",true,true,false]`,
 		"headers":    `{"retry-after":"3"}`,
 		"allFail":    `child "a" failed: thrown; child "b" failed: thrown`,
-		"date":       "a Date becomes a string",
+		"date":       "a Date that no step has returned is a string",
 		"noSupport":  "integrity is not supported in plugins",
 		"bug":        `outside a step, after step "empty": TypeError at handler.ts:`,
 	} {

@@ -246,6 +246,9 @@
 
 ;; For runtime/continuations.ts.
 (func $native.pointerOf (param i32 i64 i32) (param $argv i32) (result i64) (call $integer (i32.load (local.get $argv))))
+(func $native.callWithObjectAt (param i32 i64 i32) (param $argv i32) (result i64)
+  (i64.store (global.get $cell) (i64.or (i64.const 0xffffffff00000000) (i64.load32_u offset=8 (local.get $argv))))
+  (call $callWith (i64.load (local.get $argv)) (i32.const 1)))
 (func $native.peek (param i32 i64 i32) (param $argv i32) (result i64) (call $integer (i32.load (i32.load (local.get $argv)))))
 
 ;; wasi.mjs generates $callWasi.

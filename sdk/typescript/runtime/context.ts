@@ -1,4 +1,5 @@
 // Carries the active span across awaits, callbacks and timers, as AsyncLocalStorage does on Node.
+import { passesOn } from "./continuations";
 import { EnginePromise, runAsync, wrapThen } from "./promises";
 
 /** A span by the host's number, which means nothing in another attempt. */
@@ -32,7 +33,7 @@ export function within<Result>(inner: Scope | undefined, work: () => Result): Re
 /** Returns a callback that runs in the current scope. */
 export function bound<Callback>(callback: Callback): Callback {
   const captured = scope;
-  if (!captured || typeof callback !== "function") return callback;
+  if (!captured || typeof callback !== "function" || passesOn(callback)) return callback;
   return ((...args: unknown[]) => within(captured, () => boundThenable(callback(...args)))) as Callback;
 }
 
@@ -54,7 +55,7 @@ export const runAsyncInScope: typeof runAsync = (self, args, body) => {
       const { done, value } = generator[method](input);
       return { done, value: boundThenable(value) };
     });
-  return runAsync(self, args, () => ({ next: resume("next"), throw: resume("throw") }) as Generator);
+  return runAsync(self, args, () => ({ next: resume("next"), throw: resume("throw") }) as Generator, body);
 };
 
 let isCarrying = false;

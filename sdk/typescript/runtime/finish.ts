@@ -1,31 +1,27 @@
 // Runs the work that a handler or step has started and not awaited, so that its commit has all of it.
-import { AWAITED, interestIn } from "./continuations";
+import { AWAITED, interestIn, LOST, OWN } from "./continuations";
 import type { Timer } from "./leftovers";
 import { type Call, calls, leaveBackground, runNextEvent, timers, waiting } from "./loop";
-import { framesOf } from "./stack";
 import { runJobs } from "./ticks";
 
-const isAwaitedSleep = (timer: Timer) => timer.origin !== undefined && interestIn(timer.callback) === AWAITED;
-
-function isOfPackage({ origin }: Timer): boolean {
-  const innermost = origin && framesOf(origin).find((frame) => !/parley-\w+:/.test(frame));
-  return innermost?.includes("node_modules/") === true;
+/** An interval has no end to wait for, unless it is to resolve a promise. */
+function interestOf({ callback, args, interval, origin }: Timer, unit: object): number {
+  if (interval !== undefined && !origin) return LOST;
+  return args.includes(unit) ? OWN : interestIn(callback, unit);
 }
-
-/** A timer without a delay only yields, as streams do. */
-const isWork = (timer: Timer) => !timer.isBackground && (timer.isYield || isAwaitedSleep(timer));
 
 const isWanted = (call: Call) => !call.isBackground && call.isWanted();
 
-const hasWork = () => [...calls.values()].some(isWanted) || waiting.some(isWanted) || [...timers.values()].some(isWork);
-
 /**
- * Work is a call that has not lost a race, and a sleep that the plugin's own code awaits. Other timers are timeouts or a library's background
- * tasks. They still fire meanwhile, but what they start is no work either.
+ * Work is a call that has not lost a race, and a timer that leads to an await of the plugin's own code, or to code with the unit. Other timers
+ * are timeouts or a library's background tasks. They still fire meanwhile, but what they start is no work either.
  */
-export function finishWork(): void {
+export function finishWork(unit: object): void {
   if (timers.size === 0 && calls.size === 0) return;
-  for (const timer of timers.values()) timer.isBackground = !isAwaitedSleep(timer) || isOfPackage(timer);
+  for (const timer of timers.values()) timer.isBackground = interestOf(timer, unit) < OWN;
+  // A timer without a delay only yields, as streams do.
+  const isWork = (timer: Timer) => !timer.isBackground && (timer.isYield || interestOf(timer, unit) >= AWAITED);
+  const hasWork = () => [...calls.values()].some(isWanted) || waiting.some(isWanted) || [...timers.values()].some(isWork);
   while (hasWork() && runNextEvent()) runJobs();
   leaveBackground();
 }

@@ -97,6 +97,7 @@ interface Host {
   addressOf(bytes: Uint8Array): number;
   /** See continuations.ts. */
   pointerOf(value: object): number;
+  callWithObjectAt(callback: (object: object) => object, pointer: number): object;
   peek(address: number): number;
   /** See web/wasi.ts. */
   wasi(number: number, args: Uint8Array): number;

@@ -13,6 +13,7 @@ export interface Timer {
   readonly interval: number | undefined;
   readonly run: () => void;
   readonly callback: object;
+  readonly args: unknown[];
   readonly isYield: boolean;
   /** No attempt waits for it, or for what it starts. See finish.ts. */
   isBackground: boolean;

@@ -67,6 +67,7 @@ function addTimer(repeats: boolean, callback: unknown, delay: unknown, args: unk
     interval: repeats ? Math.max(ms, 1) : undefined,
     run: bound(() => runCallback(() => callback(...args))),
     callback,
+    args,
     isYield: !repeats && ms === 0,
     isBackground: isInBackground,
     origin: resolvesPromise(callback) ? new Error() : undefined,

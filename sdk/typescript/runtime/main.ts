@@ -105,7 +105,7 @@ function packagePrefix(thrown: unknown): string {
 function start(): void {
   for (const run of bridge.deferredToStart.splice(0)) run();
   replacePerformance();
-  const ending = settle((async () => host.evaluatePart(PART_PLUGIN))(), false);
+  const ending = settle((async () => host.evaluatePart(PART_PLUGIN))());
   if (ending.state === "rejected") crash(packagePrefix(ending.reason), ending.reason);
   if (ending.state === "stuck") refuseToStart("a top-level await never settles");
   if ((typeof plugin.default === "function") === (typeof plugin.batch === "function")) {
@@ -139,7 +139,8 @@ function resultOf(ending: Ending): number {
 function handle(): number {
   collectGarbage();
   if (leftovers.length > 0) runOverdue();
-  const ending = settle(dispatch(new Unit()));
+  const unit = new Unit();
+  const ending = settle(dispatch(unit), unit);
   if (ending.state === "stuck") noteDeadPromise();
   if (hasHadEvents) endWork(ending.state === "fulfilled");
   discardIfUnfit(ending.state !== "fulfilled" || unhandled.size > 0);

@@ -123,11 +123,12 @@ function trackCombinator(name: "all" | "allSettled" | "any" | "race"): void {
 }
 
 /** Runs an async function that the build has turned into a generator, because the engine's own await cannot be observed. */
-export function runAsync(self: unknown, args: unknown[] | null, body: AsyncBody): Promise<unknown> {
-  return observer ? runTracked(self, args, body) : runUntracked(self, args, body);
+export function runAsync(self: unknown, args: unknown[] | null, body: AsyncBody, original = body): Promise<unknown> {
+  return observer ? runTracked(self, args, body) : runUntracked(self, args, body, original);
 }
 
-async function runUntracked(self: unknown, args: unknown[] | null, body: AsyncBody): Promise<unknown> {
+/** continuations.ts reads the last argument. */
+async function runUntracked(self: unknown, args: unknown[] | null, body: AsyncBody, _original: AsyncBody): Promise<unknown> {
   const generator = body.apply(self, args ?? []);
   let next = generator.next();
   while (!next.done) {

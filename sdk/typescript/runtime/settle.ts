@@ -8,8 +8,8 @@ export type Ending = { state: "fulfilled"; value: unknown } | { state: "stuck" }
 
 const STUCK: Ending = { state: "stuck" };
 
-/** Runs the event loop until work has settled. With `finishes`, a success also waits for what work has left running. No job is left in the queue afterwards. */
-export function settle(work: Promise<unknown>, finishes = true): Ending {
+/** Runs the event loop until work has settled. With a unit, a success also waits for what work has left running. No job is left in the queue afterwards. */
+export function settle(work: Promise<unknown>, unit?: object): Ending {
   let ending = STUCK as Ending;
   work.then(
     (value) => {
@@ -22,7 +22,7 @@ export function settle(work: Promise<unknown>, finishes = true): Ending {
   try {
     do runJobs();
     while (ending === STUCK && runNextEvent());
-    if (finishes && hasHadEvents && ending.state === "fulfilled") finishWork();
+    if (unit && hasHadEvents && ending.state === "fulfilled") finishWork(unit);
   } catch (error) {
     crash("uncaught exception in a callback: ", error);
   }

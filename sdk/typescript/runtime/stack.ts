@@ -99,3 +99,8 @@ export function placeOf(error: Error): string | undefined {
   const frames = framesOf(error);
   return placeIn(frames.find((text) => !text.includes("node_modules/"))) ?? placeInPackage(error) ?? placeIn(frames[0]);
 }
+
+/** Reports whether a function is in the plugin's own files, and not in a package or the toolchain. */
+export function isOwnFunction({ fileName, lineNumber, columnNumber }: { fileName?: string; lineNumber?: number; columnNumber?: number }): boolean {
+  return fileName === BUNDLE && !/node_modules\/|parley(?:-\w+:|:entry|\/web\/)/.test(mapPositions(`${BUNDLE}:${lineNumber}:${columnNumber}`));
+}

@@ -161,3 +161,6 @@ export function decodeInput(body: string, bytes: Uint8Array | undefined, decodeV
     warnOfChange("a workflow's input", "it is not UTF-8, so it arrives as a Uint8Array; send UTF-8, or decode it with a TextDecoder");
   return bytes ?? data;
 }
+
+export const unhandledAtEnd = (error: string): string =>
+  `the workflow ended with an error that nothing has handled (${error}); await its promise, or catch it`;

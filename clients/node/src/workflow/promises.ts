@@ -7,12 +7,16 @@ type Executor = (resolve: Callback, reject: Callback) => unknown;
 
 const EnginePromise = (async () => {})().constructor as PromiseConstructor;
 const engineThen = EnginePromise.prototype.then;
-const ignore = () => {};
 
 const interests = new WeakMap<object, Interest>();
 /** The promise of the async function that an await continues, by the promise that V8 makes for the await. */
 const suspended = new WeakMap<object, object>();
 const asyncResults = new WeakSet<object>();
+const subscribed = new WeakSet<object>();
+
+export const hasHandler = (promise: object): boolean => subscribed.has(promise);
+
+type RejectionListener = (promise: object, thrown: unknown) => void;
 
 /** The async functions that run now, innermost last, with what each has interrupted. */
 let frames: { result: object; constructing: Interest | undefined; computing: Interest | undefined }[] = [];
@@ -52,6 +56,7 @@ const hooks = {
   init(promise: Promise<unknown>, awaited: Promise<unknown> | undefined): void {
     const running = frames.at(-1)?.result;
     if (isExpected || !awaited) created.push(promise);
+    if (awaited && awaited !== running) subscribed.add(awaited);
     if (isExpected) {
       isExpected = false;
     } else if (!awaited) {
@@ -185,7 +190,7 @@ export function checkRuntime(): void {
 }
 
 /** Returns the function that ends it. */
-function track(): () => void {
+function track(onRejected: RejectionListener): () => void {
   const [globalPromise, globalThen] = [globalThis.Promise, EnginePromise.prototype.then];
   [frames, constructing, computing, isExpected, isTracking] = [[], undefined, undefined, false, true];
   const stopHooks = process.getBuiltinModule("node:v8").promiseHooks.createHook(hooks);
@@ -197,7 +202,7 @@ function track(): () => void {
     Reflect.set(EnginePromise.prototype, "then", globalThen);
     globalThis.Promise = globalPromise;
     // A rejection may be awaited days later, and must not end the process meanwhile.
-    for (const promise of created) engineThen.call(promise, undefined, ignore);
+    for (const promise of created) if (!hasHandler(promise)) engineThen.call(promise, undefined, (thrown) => onRejected(promise, thrown));
     created = [];
   };
 }
@@ -206,7 +211,7 @@ function track(): () => void {
  * Calls begin, runs all the promise callbacks that follow from it, and calls end. The microtask queue is empty when an immediate begins,
  * and a tick that a microtask has queued runs once it is empty again. So no other code runs in between.
  */
-export function untilBlocked(begin: () => void, end: () => void): Promise<void> {
+export function untilBlocked(begin: () => void, end: () => void, onRejected: RejectionListener): Promise<void> {
   return new EnginePromise((resolve) => {
     setImmediate(() => {
       const finish = () => {
@@ -215,7 +220,7 @@ export function untilBlocked(begin: () => void, end: () => void): Promise<void> 
         resolve();
       };
       engineThen.call(EnginePromise.resolve(), () => process.nextTick(finish));
-      const stopTracking = track();
+      const stopTracking = track(onRejected);
       begin();
     });
   });

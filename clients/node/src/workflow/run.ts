@@ -10,7 +10,7 @@ import { seededRandom, uuidFrom } from "../shared/random.js";
 import { activeTrace } from "../trace.js";
 import type * as wire from "../wire.js";
 import { adviseOnBigint, adviseOnStep, isAdvising, watchUnrepeatable } from "./advice.js";
-import { interestIn, sourcePromise, untilBlocked } from "./promises.js";
+import { hasHandler, interestIn, sourcePromise, untilBlocked } from "./promises.js";
 import { enterTimeline } from "./replayable.js";
 import type { Step, StepOptions, Workflow, WorkflowFunction } from "./types.js";
 import {
@@ -84,13 +84,15 @@ export class Run {
   readonly #closed = new Map<Pending, number>();
   /** The kinds and names of the calls among the events that are being fed. */
   readonly #recorded = new Map<number, wire.TaskEvent>();
+  /** Those that had no handler when the function blocked. */
+  readonly #rejections = new Map<object, unknown>();
   #issued = 0;
   #fed = 0;
   #now = 0;
   /** For Math.random. It is not the stream of w.random, which a library's draws must not shift. */
   #globalRandom = Math.random;
   #isOwnTurn = false;
-  #hasEnded = false;
+  #ending: Kind | undefined;
   #hasFailures = false;
   #traceAtStart: unknown;
   readonly #isAdvising = isAdvising();
@@ -143,7 +145,7 @@ export class Run {
   }
 
   /** Runs the function until it blocks. */
-  feed(event: wire.TaskEvent): Promise<void> {
+  async feed(event: wire.TaskEvent): Promise<void> {
     this.#now = Math.max(this.#now, event.time ?? 0);
     this.#fed = event.call ?? 0;
     this.#hasFailures ||= event.cause !== undefined;
@@ -160,13 +162,18 @@ export class Run {
       if (event.type === "start") void this.#start(event);
       else this.#conclude(event);
     };
-    return untilBlocked(begin, () => {
+    const end = () => {
       if (matchesFailures) Reflect.deleteProperty(Error, Symbol.hasInstance);
       stopWatching?.();
       leaveTimeline?.();
       this.#reopenWaits();
       this.#isOwnTurn = false;
-    });
+    };
+    await untilBlocked(begin, end, (promise, thrown) => this.#rejections.set(promise, thrown));
+    if (!this.#ending || this.#ending === "throw") return;
+    for (const [promise, thrown] of this.#rejections) {
+      if (!hasHandler(promise)) this.#fail({ kind: "invalid", message: calls.unhandledAtEnd(errorText(thrown)) }, thrown);
+    }
   }
 
   /** If instanceof has no answer, the job is left to the workers of the build that threw the error. */
@@ -254,8 +261,8 @@ export class Run {
     });
     const call = { kind, name: name.toWellFormed(), after: this.#fed, ...parts } as wire.TaskCall;
     const recorded = this.#recorded.get(this.#issued + 1);
-    if (this.#hasEnded || (kind === "changed" && recorded && describe(recorded) !== describe(call))) return 0;
-    this.#hasEnded = kind === "return" || kind === "throw" || kind === "restart";
+    if (this.#ending || (kind === "changed" && recorded && describe(recorded) !== describe(call))) return 0;
+    if (kind === "return" || kind === "throw" || kind === "restart") this.#ending = kind;
     this.#unconfirmed.set(++this.#issued, call);
     return this.#issued;
   }

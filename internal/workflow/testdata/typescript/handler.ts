@@ -53,6 +53,20 @@ const scenarios: Record<string, (w: Workflow) => Promise<unknown>> = {
     await w.step("first", () => 1);
     w.step("mail", () => 2);
   },
+  async orphan(w) {
+    w.child("ship", "in", 1);
+  },
+  async ignored(w) {
+    [1].forEach(async () => Promise.reject(new Error(await w.step("a", () => "in a branch"))));
+    await w.step("b", () => 1);
+    await w.step("c", () => 1);
+  },
+  async caughtLate(w) {
+    const failing = w.step("a", () => Promise.reject(new Error("no")), { attempts: 1 });
+    await w.step("b", () => 1);
+    await w.step("c", () => 1);
+    return failing.catch(() => "caught");
+  },
   async review(w) {
     const next = async (name: string) => `${name} ${await w.signal(name)}`;
     const heard: string[] = [];
@@ -109,7 +123,7 @@ const scenarios: Record<string, (w: Workflow) => Promise<unknown>> = {
     return w.step("s", () => Promise.reject(error), { attempts: 1 }).catch((failure) => failure.headers);
   },
   allFail: (w) => Promise.any(["a", "b"].map((name) => w.child(name, "in", "throw"))),
-  date: async (w) => ((await w.step("s", () => new Date())) as unknown as Date).getTime(),
+  date: async (w) => ((await w.step("s", () => new Date().toISOString())) as unknown as Date).getTime(),
   timeout: (w) => w.step("slow", () => pause(20_000), { timeout: 30, attempts: 2 }),
   async until(w) {
     const date = new Date(now() + 30);
@@ -124,7 +138,7 @@ const scenarios: Record<string, (w: Workflow) => Promise<unknown>> = {
   shared: (w) => heldByAnother.then(() => w.step("s", () => 1)),
   fetch: () => fetch("http://127.0.0.1:1/"),
   async leftTimer(w) {
-    await w.step("leave", (s) => void setTimeout(() => s.send("out", "", { id: "late" }), 5));
+    await w.step("leave", (s) => void setInterval(() => s.send("out", "", { id: "late" }), 5));
     return w.step("outlast", () => pause(20).then(() => "unharmed"));
   },
   async leftFetch(w) {

@@ -2,9 +2,9 @@
 package main
 
 import (
+	"crypto/rand"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"runtime"
 	"strconv"
 	"strings"
@@ -175,7 +175,7 @@ func run(w *flow.Workflow, input string) (string, error) {
 	}
 	switch input {
 	case "random":
-		return fmt.Sprint(rand.Int()), nil
+		return rand.Text(), nil
 	case "assigned":
 		return fmt.Sprint(assigned), nil
 	case "children":

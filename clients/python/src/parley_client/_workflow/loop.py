@@ -34,6 +34,11 @@ async def _awaiting(future: Awaitable[Any]) -> Any:
     return await future
 
 
+def _unretrieved(future: "asyncio.Future[Any]") -> BaseException | None:
+    """Reads the private fields, because exception() would count as retrieving it."""
+    return future._exception if future._log_traceback else None
+
+
 def _set_starter(frame: FrameType | None) -> FrameType | None:
     while frame and frame.f_globals.get("__name__") == "asyncio.tasks":
         if frame.f_code.co_name in ("as_completed", "wait"):
@@ -46,6 +51,7 @@ class WorkflowLoop(asyncio.AbstractEventLoop):
     def __init__(self, owner: Owner, job_id: str) -> None:
         self.serials = itertools.count(zlib.crc32(job_id.encode()))  # asyncio keeps the tasks of all jobs in one set
         self.polled: set[object] = set()  # pending futures whose done or result the function has called since it last blocked
+        self.failed: list[asyncio.Future[Any]] = []  # tasks and calls whose error the function may not have seen
         self.is_closing = False
         self._unstarted: deque[object] = deque()  # coroutines of the current as_completed
         self._owner = owner
@@ -71,9 +77,13 @@ class WorkflowLoop(asyncio.AbstractEventLoop):
         finally:
             asyncio._set_running_loop(None)
         for task in self._ended:
-            if task._log_traceback and (unretrieved := task.exception()):
+            if unretrieved := _unretrieved(task):
+                self.failed.append(task)
                 self._owner.unhandled(unretrieved)
         self._ended.clear()
+
+    def ignored_error(self) -> BaseException | None:
+        return next(filter(None, map(_unretrieved, self.failed)), None)
 
     def close(self) -> None:
         """Unwinds the tasks now. The garbage collector would run their finally blocks in the middle of some other job."""

@@ -106,6 +106,7 @@ class Run:
         self._made = 0
         self._fed = 0
         self._has_ended = False
+        self._has_succeeded = False
         self._recorded: dict[int, _wire.TaskEvent] = {}
         self._pending: dict[int, Pending] = {}
         self._signals: dict[int, Pending] = {}
@@ -131,6 +132,8 @@ class Run:
         self._loop.run_until_blocked(lambda: self._begin(event) if event["type"] == "start" else self._conclude(event))
         self._reopen_waits()
         self._reject_polls()
+        if self._has_succeeded and (ignored := self._loop.ignored_error()):
+            self.invalid(f"the workflow ended with an error that nothing has handled ({ignored!r}); await its task, or catch it")
 
     def lost(self) -> list[int]:
         known: dict[object, bool] = {}
@@ -210,7 +213,7 @@ class Run:
         return TypeError(message)
 
     def unhandled(self, error: BaseException) -> None:
-        """An error that nothing awaits yet may be awaited days later, so only bugs count."""
+        """An error that nothing awaits yet may be awaited days later, so until the end only bugs count."""
         for leaf in leaves(error):
             if type(leaf).__name__ == "SynchronousOnlyOperation":
                 self.invalid("Django's ORM was used outside a step; move it into w.step", "EffectOutsideStep")
@@ -248,6 +251,7 @@ class Run:
             return
         self._made += 1
         kind = pending.call["kind"]
+        self._has_succeeded = kind in ("return", "restart")
         self.unconfirmed[self._made] = {**pending.call, "after": self._fed}
         self._has_ended = kind in ("return", "throw", "restart")
         if body:
@@ -319,6 +323,7 @@ class Run:
             pending.outcome.set_result(None)
         else:
             pending.outcome.set_exception(recorded_failure(describe(pending.call), event))
+            self._loop.failed.append(pending.outcome)
 
     def _resolve(self, pending: Pending, event: _wire.TaskEvent) -> None:
         data, is_signal = event.get("data", ""), pending.call["kind"] == "signal"

@@ -10,7 +10,10 @@ import (
 	"parley/sdk"
 )
 
-var seen = map[string]bool{}
+var (
+	seen     = map[string]bool{}
+	stopIdle = make(chan struct{})
+)
 
 func init() { sdk.Handle(handleAll) }
 
@@ -52,6 +55,18 @@ func handle(u *sdk.Unit, m sdk.Message) error {
 		return nil
 	case "unawaitedSleeps":
 		inThree(func() { time.Sleep(20 * time.Millisecond) })
+		return nil
+	case "swapsGoroutines": // one ends as another begins, so that their number stays
+		close(stopIdle)
+		stopIdle = make(chan struct{})
+		if id != "b" {
+			go func(stop <-chan struct{}) { <-stop }(stopIdle)
+			break
+		}
+		go func() {
+			time.Sleep(20 * time.Millisecond)
+			_ = done("")
+		}()
 		return nil
 	case "lostRace":
 		ctx, cancel := context.WithCancel(context.Background())

@@ -29,7 +29,7 @@ func (d historyDesk) finish(ids ...string) (last api.JobRef) {
 	return last
 }
 
-// evictAsOlderHost deletes the oldest completed jobs as the last release does, which knows nothing of the mark.
+// evictAsOlderHost deletes the oldest completed jobs as release 0.5 did, which knew nothing of the mark. Stored data can still be like that.
 func (d historyDesk) evictAsOlderHost(count int) {
 	redis := d.server.Client(d)
 	list := must(redis.Keys(d.ctx, "*jobs:finished").Result())[0]
@@ -67,30 +67,13 @@ func TestJobHistoryFaults(t *testing.T) {
 		})
 	}
 
-	run("what an older host evicts before the copy is a gap", withHistory, func(d historyDesk) {
+	run("a mark that 0.5 has left out of place skips no job", withHistory, func(d historyDesk) {
 		d.finish("a", "b")
 		d.copyPage(func() {})
 		d.finish("c", "d", "e")
-		d.evictAsOlderHost(4)
-		d.equal("copied", d.copyPage(func() {}), 1)
-		d.says("the list", d.missed(), "lacks 2 jobs")
-		d.finish("f")
-		d.evictAsOlderHost(2)
-		d.equal("copied from an empty list", d.copyPage(func() {}), 0)
-		d.says("the list", d.missed(), "lacks 3 jobs")
-	})
-
-	run("what only older hosts have ended and evicted is a gap", withHistory, func(d historyDesk) {
+		d.evictAsOlderHost(1)
 		d.copyPage(func() {})
-		d.finish("a", "b", "c")
-		redis := d.server.Client(d)
-		meta := strings.TrimSuffix(must(redis.Keys(d.ctx, "*jobs:finished").Result())[0], "jobs:finished") + "meta"
-		check(redis.HDel(d.ctx, meta, "joblisted").Err()) // which they do not write
-		d.evictAsOlderHost(3)
-		d.start(orderOf("unfinished", "ada", ""))
-		d.copyPage(func() {})
-		d.copyPage(func() {})
-		d.says("the list", d.missed(), "lacks 3 jobs")
+		d.equal("the ids", pgtest.Exec(d, d.pg.OwnerURL, "SELECT id FROM parley.job_history ORDER BY id"), "a b c d e")
 	})
 
 	run("a forget scans no list, and its repetition runs no script", withHistory, func(d historyDesk) {
@@ -108,8 +91,6 @@ func TestJobHistoryFaults(t *testing.T) {
 		for d.copyPage(func() {}) > 0 {
 		}
 		d.equal("rows", pgtest.Exec(d, d.pg.OwnerURL, "SELECT count(*) FROM parley.job_history"), "600")
-		d.evictAsOlderHost(1)
-		d.equal("copied again", d.copyPage(func() {}), 0)
 		d.equal("missed", d.missed(), "")
 	})
 

@@ -18,7 +18,7 @@ const ASYNC_CALL = { resolver: 8, argumentCount: 40, function: 56, arguments: 64
 const VALUE_BYTES = 8;
 const ELEMENT = { lengths: 4, resolver: 32 }; // the callback with which Promise.all and allSettled subscribe
 
-const CLASS = { plain: 0x01, script: 0x0d, nativeWithData: 0x0f, generatorScript: 0x11, resolver: 0x35, asyncScript: 0x37, asyncContinuation: 0x38 };
+const CLASS = { plain: 0x01, script: 0x0d, nativeWithData: 0x0f, generatorScript: 0x11, resolver: 0x35, rejecter: 0x36, asyncScript: 0x37, asyncContinuation: 0x38 };
 const OBJECT_TAG = -1;
 const ELEMENT_VALUES = 5;
 const MAX_CAPTURES = 16;
@@ -99,7 +99,10 @@ function isOwnAwait(continuation: number): boolean {
 
 function interestOfHandler(handler: number, unit: object | undefined): number {
   const isAwait = classOf(handler) === CLASS.asyncContinuation;
-  if (unit && (reachableFrom(handler).includes(host.pointerOf(unit)) || (isAwait && isOwnAwait(handler)))) return OWN;
+  const reachable = unit ? reachableFrom(handler) : [];
+  if (unit && reachable.includes(host.pointerOf(unit))) return OWN;
+  const isTimeoutOfSettledPromise = reachable.some((object) => classOf(object) === CLASS.rejecter && isUsed(object));
+  if (unit && isAwait && !isTimeoutOfSettledPromise && isOwnAwait(handler)) return OWN;
   return isAwait ? AWAITED : UNAWAITED;
 }
 

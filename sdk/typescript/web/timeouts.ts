@@ -3,7 +3,7 @@ type Start = (...args: unknown[]) => number;
 
 const { clearTimeout: clear } = globalThis;
 
-/** Only an awaited sleep keeps an attempt running, so ref and unref only set what hasRef reports. */
+/** finish.ts decides what keeps an attempt running, so ref and unref only set what hasRef reports. */
 class Timeout {
   readonly #start: () => number;
   #id: number;

@@ -48,6 +48,10 @@ const handlers: Record<string, (message: Message, done: (suffix?: unknown) => vo
   unawaitedFailure: (message, done) => [1].forEach(async (i) => void done((await get(message, "/broken")) && i)),
   async lostRace(message, done) {
     const early = sleepInClosure(hour);
+    await new Promise((resolve, reject) => {
+      get(message, "/ok").then(resolve, reject);
+      void (async () => reject(await sleep(hour)))();
+    });
     const caught = get(message, "/hang");
     caught.catch(() => {});
     await get(message, "/ok");

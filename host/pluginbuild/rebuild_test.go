@@ -148,10 +148,13 @@ func TestEachInputChangesATypeScriptModule(t *testing.T) {
 		{"a new import", "p/lib.ts", `"nearer"`, `require("node:path").sep`},
 		{"builds", "p/package.json", "{}", `{"twin": "browser"}`},
 		{"builds again", "p/package.json", `{"twin": "browser"}`, "{}"},
-		{"an import of a name that one build lacks", "p/handler.ts", "{ kind }", "{ ofWeb as kind }"},
 	} {
 		p.replace(c.file, c.old, c.new, c.old != "" && strings.HasPrefix(c.file, "node_modules"))
 		p.wantChange(c.input)
+	}
+	p.replace("p/handler.ts", "{ kind }", "{ ofWeb as kind }", false)
+	if _, err := Compile(t.Context(), p.dir()); err == nil || !strings.Contains(err.Error(), "only the browser build of twin has") {
+		t.Errorf("an import of a name that the kept build lacks: %v", err)
 	}
 }
 

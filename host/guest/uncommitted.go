@@ -3,97 +3,136 @@ package guest
 import (
 	"hash/maphash"
 	"sync"
+	"sync/atomic"
 
 	"parley/broker"
 )
 
-// maxUncommitted bounds what an instance remembers. It is replaced at that many messages, so a long outage costs one start for each.
-const maxUncommitted = 10_000
+const (
+	// maxUncommitted bounds what an instance remembers. It is replaced at that many messages, so a long outage costs one start for each.
+	maxUncommitted = 10_000
+
+	// recentSlots is about as many messages as a host has in flight, so that few of them share a slot.
+	recentSlots = 512
+)
 
 var messageIDSeed = maphash.MakeSeed()
+
+// sequenceKey is never 0, even for a message that has no sequence number.
+func sequenceKey(m *broker.Message) int64 { return m.SequenceNumber + 1 }
+
+func idHash(m *broker.Message) uint64 { return maphash.String(messageIDSeed, m.MessageID) }
 
 // uncommitted has the messages that an instance has run, until their commit is confirmed. The instance's variables may say that their work is
 // done, so it must not get them again. An attempt adds its messages before it runs, and the host's delivery loop removes them. A message
 // therefore stays, without further code, after a postponement, a dead letter, a rejected commit or a lost lock.
+//
+// Only Committed is called while another goroutine holds the instance. A map under a lock for all messages would cost a plain drain 7 %.
 type uncommitted struct {
-	mu  sync.Mutex
-	ids map[int64]uint64 // sequence number -> hash of the message id
+	recent  *[recentSlots]ranMessage // by sequenceKey
+	highest int64                    // key
 
 	// deadIDs has the hashed ids of those that it has dead-lettered. A plugin may send one back as a new message.
 	deadIDs map[uint64]bool
+
+	mu        sync.Mutex
+	displaced map[int64]uint64 // those whose slot a later one took: sequenceKey -> idHash
+}
+
+type ranMessage struct {
+	key atomic.Int64 // 0: none
+	id  uint64
+}
+
+func (r *uncommitted) slotOf(m *broker.Message) *ranMessage {
+	return &r.recent[uint64(sequenceKey(m))%recentSlots]
 }
 
 // add notes that the instance runs u, and reports whether it can remember more.
 func (r *uncommitted) add(u *broker.Unit) (hasRoom bool) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if r.ids == nil {
-		r.ids, r.deadIDs = map[int64]uint64{}, map[uint64]bool{}
+	if r.recent == nil {
+		r.recent, r.displaced, r.deadIDs = new([recentSlots]ranMessage), map[int64]uint64{}, map[uint64]bool{}
 	}
-	hasRoom = len(r.ids) < maxUncommitted
+	hasRoom = true
 	for i := range u.Messages {
-		r.ids[u.Messages[i].SequenceNumber] = maphash.String(messageIDSeed, u.Messages[i].MessageID)
+		m := &u.Messages[i]
+		slot := r.slotOf(m)
+		if !slot.key.CompareAndSwap(0, sequenceKey(m)) {
+			r.mu.Lock()
+			if earlier := slot.key.Swap(sequenceKey(m)); earlier != 0 {
+				r.displaced[earlier] = slot.id
+			}
+			hasRoom = len(r.displaced) < maxUncommitted
+			r.mu.Unlock()
+		}
+		slot.id, r.highest = idHash(m), max(r.highest, sequenceKey(m))
 	}
 	return hasRoom
 }
 
 func (r *uncommitted) addDeadLetters(u *broker.Unit, s *broker.Settlement) {
-	add := func(i int) {
-		r.mu.Lock()
-		defer r.mu.Unlock()
-		r.deadIDs[maphash.String(messageIDSeed, u.Messages[i].MessageID)] = true
-	}
 	if s.Verdict == broker.VerdictDeadLetter {
 		for i := range u.Messages {
-			add(i)
+			r.deadIDs[idHash(&u.Messages[i])] = true
 		}
 	}
 	for i := range s.Effects {
-		if s.Effects[i].Kind == broker.EffectDeadLetter {
-			add(s.Effects[i].Index)
+		if e := &s.Effects[i]; e.Kind == broker.EffectDeadLetter {
+			r.deadIDs[idHash(&u.Messages[e.Index])] = true
 		}
 	}
 }
 
 // Committed implements host.CommitListener.
 func (r *uncommitted) Committed(s *broker.Settlement) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
 	messages := s.Unit.Messages
-	for i := range messages {
-		delete(r.ids, messages[i].SequenceNumber)
-	}
+	singles := map[int]bool{} // which the commit has retried, deferred or dead-lettered
 	for i := range s.Effects {
 		if e := &s.Effects[i]; e.SettlesMessage() {
-			r.ids[messages[e.Index].SequenceNumber] = maphash.String(messageIDSeed, messages[e.Index].MessageID)
+			singles[e.Index] = true
+		}
+	}
+	for i := range messages {
+		if m := &messages[i]; !singles[i] && !r.slotOf(m).key.CompareAndSwap(sequenceKey(m), 0) {
+			r.mu.Lock()
+			delete(r.displaced, sequenceKey(m))
+			r.mu.Unlock()
 		}
 	}
 }
 
 // hasAnyOf reports whether the instance has run a message of u without a commit.
 func (r *uncommitted) hasAnyOf(u *broker.Unit) bool {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if len(r.ids) == 0 {
+	if r.recent == nil {
 		return false
 	}
 	for i := range u.Messages {
 		m := &u.Messages[i]
-		if _, hasRun := r.ids[m.SequenceNumber]; hasRun || m.ResubmitCount > 0 && r.hasID(m.MessageID) {
-			return true
-		}
-		if len(r.deadIDs) > 0 && r.deadIDs[maphash.String(messageIDSeed, m.MessageID)] {
+		if sequenceKey(m) <= r.highest && r.hasSequence(m) || m.ResubmitCount > 0 && r.hasID(idHash(m)) || len(r.deadIDs) > 0 && r.deadIDs[idHash(m)] {
 			return true
 		}
 	}
 	return false
 }
 
+func (r *uncommitted) hasSequence(m *broker.Message) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	_, isDisplaced := r.displaced[sequenceKey(m)]
+	return isDisplaced || r.slotOf(m).key.Load() == sequenceKey(m)
+}
+
 // hasID finds a resubmitted message, which has a new sequence number. Ids are no key for other messages, because senders may repeat them.
-func (r *uncommitted) hasID(id string) bool {
-	wanted := maphash.String(messageIDSeed, id)
-	for _, hash := range r.ids {
-		if hash == wanted {
+func (r *uncommitted) hasID(wanted uint64) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for _, id := range r.displaced {
+		if id == wanted {
+			return true
+		}
+	}
+	for i := range r.recent {
+		if slot := &r.recent[i]; slot.id == wanted && slot.key.Load() != 0 {
 			return true
 		}
 	}

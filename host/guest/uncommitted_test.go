@@ -66,3 +66,18 @@ func TestAnInstanceNeverGetsItsDeadLetterBackAsANewMessage(t *testing.T) {
 		}
 	}
 }
+
+func TestMessagesThatShareASlotAreEachRemembered(t *testing.T) {
+	var ran uncommitted
+	units := make([]*broker.Unit, 3)
+	for i := range units {
+		units[i] = &broker.Unit{Messages: []broker.Message{{SequenceNumber: int64(1 + i*recentSlots)}}}
+		ran.add(units[i])
+	}
+	ran.Committed(&broker.Settlement{Unit: units[1]})
+	for i, want := range []bool{true, false, true} {
+		if got := ran.hasAnyOf(units[i]); got != want {
+			t.Errorf("message %d is remembered: %v", i, got)
+		}
+	}
+}

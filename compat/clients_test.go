@@ -57,7 +57,7 @@ func TestTheClientsOfTheLastReleaseWorkWithTheCurrentHost(t *testing.T) {
 			token, address := old.run("token create app --role manage").get("token"), freeAddress(t)
 			defer now.serve(fmt.Sprintf(`host: {api: {listen: %q}}
 storage_format: 4
-queues: [{name: mails, retry: {initial: 0s, max: 0s}}, {name: reports, jobs: {}}]`, address))()
+queues: [{name: mails, on_dead_letter: continue, retry: {initial: 0s, max: 0s}}, {name: reports, jobs: {}}]`, address))()
 
 			var stderr bytes.Buffer
 			cmd.Env, cmd.Stderr = append(os.Environ(), "PARLEY_URL=http://"+address, "PARLEY_TOKEN="+token), &stderr

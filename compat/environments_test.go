@@ -4,7 +4,6 @@ package compat
 
 import (
 	"fmt"
-	"strings"
 	"testing"
 )
 
@@ -15,7 +14,7 @@ export default () => {
   return "attempt " + attempts;
 };`
 
-// TestAnEnvironmentWithAWarmPlugin runs the release's file and module on this build, where the file changes nothing.
+// TestAnEnvironmentWithAWarmPlugin runs the release's file and module on this build, where the file changes only the default of on_dead_letter.
 func TestAnEnvironmentWithAWarmPlugin(t *testing.T) {
 	eachOf(t, since(eighth), func(t *testing.T, release *build) {
 		old, now := pair(t, release)
@@ -33,18 +32,14 @@ environments:
     plugins: [{name: orders, instances: warm}]
 `, release.codeCache(t), address, old.buildFolder(map[string]string{"plugin.yaml": "name: orders\n", "handler.ts": failsOnce}))
 		file := old.file(config)
-		wantNoChange := func(c cli) {
-			if actions := c.run("apply --strict --env production -f", file).get("action"); actions != strings.TrimSpace(strings.Repeat("none ", 3)) {
-				t.Errorf("%s: the actions of an apply are %q", c.build.name, actions)
-			}
-		}
 		old.run("apply --env production -f", file)
 		now.migrate()
-		wantNoChange(now)
+		now.want("apply --strict --env production -f "+file, "action", "none alter none")
+		now.want("queue show reports", "on_dead_letter", "park")
 
 		defer now.serve(config, "--env", "production")()
 		remote := now.through(address, "ci --role manage")
-		wantNoChange(remote)
+		remote.want("apply --strict --env production -f "+file, "action", "none none none")
 		remote.wantFailure("production", "apply --env staging -f", file)
 		remote.want("job start orders --body {} --wait 2m", "result", "attempt 2")
 		remote.want("queue show orders", "max_delivery_count", "5")

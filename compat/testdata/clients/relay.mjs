@@ -20,9 +20,11 @@ class Receipt {
 const workers = [ReleasedClient, Client, Client];
 
 async function relay(w) {
-  for (const _ of workers) {
+  for (const index of workers.keys()) {
     await w.signal("go");
-    assert.deepEqual(await w.step("value", () => new Receipt()), { at: "1970-01-01T00:00:00.000Z", cents: 2n ** 63n });
+    const receipt = await w.step("value", () => new Receipt());
+    const at = index === 0 ? "1970-01-01T00:00:00.000Z" : new Date(0); // the release records no Dates
+    assert.deepEqual(receipt, { at, cents: 2n ** 63n });
     const { cause } = await w.step("error", () => Promise.reject(new CardDeclined("no")), { attempts: 1 }).catch((error) => error);
     assert.deepEqual([cause instanceof CardDeclined, cause instanceof SyntaxError, { ...cause }], [true, false, { name: "CardDeclined", status: 402 }]);
     await w.step("hand over", () => void handOver());

@@ -2,6 +2,7 @@ package sdk
 
 import (
 	"errors"
+	"runtime"
 	"time"
 
 	"parley/sdk/abi"
@@ -98,20 +99,17 @@ func invoke(u *Unit, h Handler) error {
 	if attempt.Announce != nil {
 		attempt.Announce(u)
 	}
-	if attempt.Begin == nil {
-		return runToEnd(u, h)
+	var end func()
+	if attempt.Begin != nil {
+		end = attempt.Begin(u)
 	}
-	end := attempt.Begin(u)
-	err := runToEnd(u, h)
-	end()
-	return err
-}
-
-func runToEnd(u *Unit, h Handler) error {
 	beginWork()
 	err := h(u)
-	if err == nil {
+	if err == nil && runtime.NumGoroutine() > 1 { // calls are slow in WebAssembly, so most handlers make just this one
 		finishWork()
+	}
+	if end != nil {
+		end()
 	}
 	return err
 }

@@ -25,10 +25,15 @@ func liveGoroutines() int { return runtime.NumGoroutine() - int(attempt.Dormant.
 
 // beginWork precedes a handler.
 func beginWork() {
-	if !knowsStart && liveGoroutines() > 1 {
+	if !knowsStart {
+		noteStart()
+	}
+}
+
+func noteStart() {
+	if knowsStart = true; liveGoroutines() > 1 {
 		newestKnown = nextGoroutineID()
 	}
-	knowsStart = true
 }
 
 // finishWork waits for the goroutines that a handler has left at work: any in an HTTP call or an SQL statement, and new ones that can run, or

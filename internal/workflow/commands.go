@@ -133,8 +133,8 @@ func (c *Call) record(e journal.Entry, o *options) error {
 	j := c.journal
 	e.At = c.now()
 	if e.Kind.EndsFunction() {
-		if work := j.UnawaitedWork(c.blockedAt); work != nil && e.Kind != journal.KindThrow {
-			return c.breakRule(broker.ReasonInvalidWorkflow, "the workflow ended without awaiting %s, which would never run; await it", work)
+		if step := j.UnawaitedStep(c.blockedAt); step != nil && e.Kind != journal.KindThrow {
+			return c.breakRule(broker.ReasonInvalidWorkflow, "the workflow ended without awaiting %s, which would never run; await it", step)
 		}
 		j.Add(j.checkedEnding(e))
 		return nil

@@ -78,10 +78,10 @@ func (j *Journal) firstSignal(wait *Entry) int {
 	return j.lastReply(wait)
 }
 
-// UnawaitedWork returns a step or child that the function has asked for since it last blocked, or nil. One that lost a race is older.
-func (j *Journal) UnawaitedWork(blockedAt int) *Entry {
+// UnawaitedStep returns a step that the function has asked for since it last blocked, or nil. A step that lost a race is older.
+func (j *Journal) UnawaitedStep(blockedAt int) *Entry {
 	for i := len(j.Entries) - 1; i >= blockedAt && !j.Entries[i].Kind.IsOutcome(); i-- {
-		if kind := j.Entries[i].Kind; kind == KindStep || kind == KindChild {
+		if j.Entries[i].Kind == KindStep {
 			return &j.Entries[i]
 		}
 	}

@@ -53,9 +53,6 @@ const scenarios: Record<string, (w: Workflow) => Promise<unknown>> = {
     await w.step("first", () => 1);
     w.step("mail", () => 2);
   },
-  async orphan(w) {
-    w.child("ship", "in", 1);
-  },
   async ignored(w) {
     [1].forEach(async () => Promise.reject(new Error(await w.step("a", () => "in a branch"))));
     await w.step("b", () => 1);

@@ -57,6 +57,11 @@ func TestServerVariants(t *testing.T) {
 	t.Run("no ASKING", func(t *testing.T) {
 		wantWorking(t, clusterURL(redistest.StartCluster(t, redistest.Config(`rename-command ASKING ""`))))
 	})
+	t.Run("a dead master without slots", func(t *testing.T) {
+		c := redistest.StartCluster(t)
+		c.AddEmptyMaster(t).Kill(t)
+		wantWorking(t, clusterURL(c))
+	})
 	t.Run("no COMMAND", func(t *testing.T) {
 		c := redistest.StartCluster(t)
 		url, _ := least(t, "shop", c.Nodes...)

@@ -142,7 +142,7 @@ func (p patch) apply(goroot, temp string, shown overlay) error {
 		}
 		declaration := regexp.MustCompile(`(?m)^(func ` + receiver + `)(` + m.name + `\()`)
 		if !declaration.Match(source) {
-			return fmt.Errorf("this version of Go is not supported, because %s lacks %s.%s: upgrade Parley, or use Go 1.26", file, m.receiver, m.name)
+			return fmt.Errorf("this version of Go is not supported, because %s lacks %s.%s: upgrade Parley, or use Go 1.27", file, m.receiver, m.name)
 		}
 		source = declaration.ReplaceAll(source, []byte("${1}original${2}"))
 	}

@@ -1,6 +1,6 @@
 module parley/tracing/jaegertest
 
-go 1.26.8
+go 1.27
 
 tool github.com/jaegertracing/jaeger/cmd/jaeger
 

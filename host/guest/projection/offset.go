@@ -13,12 +13,8 @@ func Offset(document []byte) int {
 	if err == nil || errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
 		return len(document) // encoding/json gives tru and trx the same offset
 	}
-	return syntaxOffset(document) - firstOffset
+	return syntaxOffset(document)
 }
-
-// firstOffset is the offset that encoding/json reports when the first byte is wrong: 1, and 0 with GOEXPERIMENT=jsonv2, which is the default
-// from Go 1.27 on.
-var firstOffset = syntaxOffset([]byte("x"))
 
 // syntaxOffset returns the offset in encoding/json's error for an invalid document.
 func syntaxOffset(document []byte) int {

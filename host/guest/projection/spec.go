@@ -1,11 +1,10 @@
 package projection
 
 import (
+	"encoding/json/jsontext"
 	"errors"
 	"strings"
 	"unicode/utf8"
-
-	"github.com/go-json-experiment/json/jsontext"
 )
 
 // Bounds of a spec.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
@@ -73,6 +74,38 @@ func (h History) Has(text string) bool { return bytes.Contains(h, []byte(text)) 
 // AddReplica runs a node that follows node i for the rest of the test, and returns when it does.
 func (c *Cluster) AddReplica(t testing.TB, i int, opts ...Option) *Server {
 	t.Helper()
+	r := c.meet(t, opts...)
+	client, ctx := r.Client(t), t.Context()
+	master, err := c.Nodes[i].Client(t).Do(ctx, "CLUSTER", "MYID").Text()
+	if err != nil {
+		t.Fatalf("redistest: %v", err)
+	}
+	Eventually(t, "the replica knows its master", func() bool {
+		return client.Do(ctx, "CLUSTER", "REPLICATE", master).Err() == nil
+	})
+	r.AwaitReplica(t)
+	c.replicas = append(c.replicas, r)
+	c.awaitAcquaintance(t, r)
+	return r
+}
+
+// AddEmptyMaster adds a master without slots, as before a resharding.
+func (c *Cluster) AddEmptyMaster(t testing.TB) *Server {
+	t.Helper()
+	r := c.meet(t)
+	for _, node := range c.Nodes {
+		client := node.Client(t)
+		Eventually(t, "every node to know the new master", func() bool {
+			nodes := client.ClusterNodes(t.Context()).Val()
+			return strings.Contains(nodes, r.Addr()) && !strings.Contains(nodes, "handshake")
+		})
+	}
+	return r
+}
+
+// meet starts a node and introduces it to the Cluster.
+func (c *Cluster) meet(t testing.TB, opts ...Option) *Server {
+	t.Helper()
 	bus, err := FreePort()
 	if err != nil {
 		t.Fatalf("redistest: bus port: %v", err)
@@ -82,10 +115,6 @@ func (c *Cluster) AddReplica(t testing.TB, i int, opts ...Option) *Server {
 		Config("cluster-replica-no-failover yes"),
 	}, opts...)...)
 	client, ctx := r.Client(t), t.Context()
-	master, err := c.Nodes[i].Client(t).Do(ctx, "CLUSTER", "MYID").Text()
-	if err != nil {
-		t.Fatalf("redistest: %v", err)
-	}
 	first := 0
 	for _, line := range c.Nodes[0].proc.opts.lines {
 		_, _ = fmt.Sscanf(line, "cluster-port %d", &first)
@@ -93,11 +122,5 @@ func (c *Cluster) AddReplica(t testing.TB, i int, opts ...Option) *Server {
 	if err := client.Do(ctx, "CLUSTER", "MEET", "127.0.0.1", c.Nodes[0].proc.port, first).Err(); err != nil {
 		t.Fatalf("redistest: %v", err)
 	}
-	Eventually(t, "the replica knows its master", func() bool {
-		return client.Do(ctx, "CLUSTER", "REPLICATE", master).Err() == nil
-	})
-	r.AwaitReplica(t)
-	c.replicas = append(c.replicas, r)
-	c.awaitAcquaintance(t, r)
 	return r
 }

@@ -2,11 +2,9 @@ package catalog
 
 import (
 	"context"
-	"fmt"
 	"sync"
 	"time"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"parley/broker"
 	"parley/broker/redisbroker/internal/conn"
@@ -105,11 +103,7 @@ func (es *Endpoints) NewHandle(path string) (string, error) {
 	if !ok {
 		return "", es.dir.NotFound(broker.ErrUnknownEntity, broker.KindQueue, queue)
 	}
-	u, err := uuid.NewRandom()
-	if err != nil {
-		return "", fmt.Errorf("make a conversation handle: %w", err)
-	}
-	handle := e.Number + u.String()[8:]
+	handle := e.Number + uuid.NewV4().String()[8:]
 	es.mu.Lock()
 	defer es.mu.Unlock()
 	if es.unbegun == nil || len(es.unbegun) >= maxSeen { // attempts that roll back leave theirs

@@ -9,6 +9,7 @@ import (
 	"syscall"
 
 	"github.com/redis/go-redis/v9"
+	"github.com/redis/go-redis/v9/maintnotifications"
 )
 
 // errStale means that a connection was retired before the command was written to it.
@@ -118,6 +119,7 @@ func (c *conns) newClient(t *target) redis.UniversalClient {
 	u.MaxRetries, u.DialerRetries = -1, 1
 	u.DialTimeout, u.ReadTimeout, u.WriteTimeout = dialTimeout, CallTimeout, CallTimeout
 	u.ContextTimeoutEnabled, u.DisableIdentity, u.IsClusterMode = true, true, t.cluster
+	u.MaintNotificationsConfig = &maintnotifications.Config{Mode: maintnotifications.ModeDisabled} // no test covers its handover of connections
 	u.CredentialsProviderContext = func(context.Context) (string, string, error) {
 		i := c.now.Load()
 		return i.user, i.password, nil
@@ -139,7 +141,10 @@ func (c *conns) newClient(t *target) redis.UniversalClient {
 	rdb.AddHook(leaveReplicas{c})
 	TellUnsent(rdb)
 	if cluster, ok := rdb.(*redis.ClusterClient); ok {
-		cluster.OnNewNode(func(node *redis.Client) { node.AddHook(ownCommandTable{}) })
+		cluster.OnNewNode(func(node *redis.Client) {
+			node.AddHook(ownCommandTable{})
+			node.AddHook(slotOwnersOnly{})
+		})
 	}
 	return rdb
 }

@@ -5,8 +5,7 @@ import (
 	"errors"
 	"strings"
 	"time"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"parley/broker"
 	"parley/broker/redisbroker/internal/catalog"
@@ -222,7 +221,7 @@ func (rc *Receiver) receiveOnce(ctx context.Context, prefix, path, group string,
 func (q *Request) tokens(n int) []string {
 	tokens, now := make([]string, n), time.Now()
 	for i := range tokens {
-		tokens[i] = record.NewLockToken(now, uuid.NewString())
+		tokens[i] = record.NewLockToken(now, uuid.NewV4().String())
 		q.Free = append(q.Free, record.TokenReader(tokens[i]))
 	}
 	return tokens

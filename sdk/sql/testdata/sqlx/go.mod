@@ -1,6 +1,6 @@
 module sqlxplugin
 
-go 1.26.8
+go 1.27
 
 require (
 	github.com/jmoiron/sqlx v1.4.0

@@ -3,12 +3,11 @@ package jsonlimit
 
 import (
 	"bytes"
+	"encoding/json/jsontext"
 	"errors"
 	"fmt"
 	"io"
 	"strings"
-
-	"github.com/go-json-experiment/json/jsontext"
 )
 
 // Limits of Check. The largest real value is a message with 1,000 properties and their types.

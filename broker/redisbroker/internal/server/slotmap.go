@@ -1,0 +1,32 @@
+package server
+
+import (
+	"context"
+	"errors"
+
+	"github.com/redis/go-redis/v9"
+)
+
+var errShardsUnused = errors.New("the topology is read with CLUSTER SLOTS")
+
+// slotOwnersOnly has go-redis read the topology with CLUSTER SLOTS, as it does when CLUSTER SHARDS fails. With SHARDS, ForEachMaster would also
+// visit masters without slots, so a dead one would fail every scan. It would also need one more right.
+type slotOwnersOnly struct{}
+
+// DialHook changes nothing.
+func (slotOwnersOnly) DialHook(next redis.DialHook) redis.DialHook { return next }
+
+// ProcessPipelineHook changes nothing.
+func (slotOwnersOnly) ProcessPipelineHook(next redis.ProcessPipelineHook) redis.ProcessPipelineHook {
+	return next
+}
+
+// ProcessHook fails CLUSTER SHARDS without sending it.
+func (slotOwnersOnly) ProcessHook(next redis.ProcessHook) redis.ProcessHook {
+	return func(ctx context.Context, cmd redis.Cmder) error {
+		if _, isShards := cmd.(*redis.ClusterShardsCmd); isShards {
+			return errShardsUnused
+		}
+		return next(ctx, cmd)
+	}
+}

@@ -16,10 +16,6 @@ var expensiveTypes = []struct {
 	symbol string // is in the archive of each package that compiles the type's generic code
 	owners []string
 }{
-	{
-		"redis.Client", "go.shape.struct { *github.com/redis/go-redis/v9.baseClient",
-		[]string{"broker/redisbroker", "broker/redisbroker/internal/server"},
-	},
 	{"the metric SDK's Reader", "sdk/metric.(*cache[go.shape", []string{"tracing"}},
 }
 

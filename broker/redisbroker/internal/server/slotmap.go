@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"errors"
 
@@ -21,11 +22,11 @@ func (slotOwnersOnly) ProcessPipelineHook(next redis.ProcessPipelineHook) redis.
 	return next
 }
 
-// ProcessHook fails CLUSTER SHARDS without sending it.
+// ProcessHook fails CLUSTER SHARDS without sending it. go-redis reports this error if its fallback fails too, so it is that of CLUSTER SLOTS if there is one.
 func (slotOwnersOnly) ProcessHook(next redis.ProcessHook) redis.ProcessHook {
 	return func(ctx context.Context, cmd redis.Cmder) error {
 		if _, isShards := cmd.(*redis.ClusterShardsCmd); isShards {
-			return errShardsUnused
+			return cmp.Or(next(ctx, redis.NewClusterSlotsCmd(ctx, "cluster", "slots")), errShardsUnused)
 		}
 		return next(ctx, cmd)
 	}

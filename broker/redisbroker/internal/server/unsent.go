@@ -3,6 +3,7 @@ package server
 import (
 	"context"
 	"errors"
+	"net"
 
 	"github.com/redis/go-redis/v9"
 )
@@ -19,8 +20,16 @@ func TellUnsent(rdb redis.UniversalClient) {
 	}
 }
 
-// DialHook changes nothing.
-func (tellUnsent) DialHook(next redis.DialHook) redis.DialHook { return next }
+// DialHook hides the redis.Nil of a Sentinel that knows no such master, which would look like a command's empty reply.
+func (tellUnsent) DialHook(next redis.DialHook) redis.DialHook {
+	return func(ctx context.Context, network, addr string) (net.Conn, error) {
+		conn, err := next(ctx, network, addr)
+		if errors.Is(err, redis.Nil) {
+			err = errors.New(err.Error())
+		}
+		return conn, err
+	}
+}
 
 // ProcessHook changes nothing: a single command has its error.
 func (tellUnsent) ProcessHook(next redis.ProcessHook) redis.ProcessHook { return next }
@@ -37,12 +46,8 @@ func (tellUnsent) ProcessPipelineHook(next redis.ProcessPipelineHook) redis.Proc
 				return err
 			}
 		}
-		said := err
-		if errors.Is(err, redis.Nil) { // from a Sentinel that knows no such master; not a reply to any of these commands
-			said = errors.New(err.Error())
-		}
 		for _, cmd := range cmds {
-			cmd.SetErr(said)
+			cmd.SetErr(err)
 		}
 		return err
 	}

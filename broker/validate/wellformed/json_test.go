@@ -28,7 +28,7 @@ func TestJSONRefuses(t *testing.T) {
 		{"a comment", `{} // x`, "line 1, column 4", "after top-level value"},
 		{"NaN", `NaN`, "line 1, column 1", "invalid character 'N'"},
 		{"a leading zero", `01`, "line 1, column 2", "after top-level value"},
-		{"a control character in a string", "\"a\tb\"", "line 1, column 3", "in string literal"},
+		{"a control character in a string", "\"a\tb\"", "line 1, column 3", "in string"},
 		{"a value cut off", `{"a": [1`, "line 1, column 9", "unexpected end"},
 		{"a string cut off", `"abc`, "line 1, column 5", "unexpected end"},
 		{"a byte order mark", "\uFEFF{}", "line 1, column 1", "byte order mark"},

@@ -13,7 +13,7 @@ func Offset(document []byte) int {
 	if err == nil || errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
 		return len(document) // encoding/json gives tru and trx the same offset
 	}
-	return syntaxOffset(document)
+	return syntaxOffset(document) - 1 // it counts the invalid byte too
 }
 
 // syntaxOffset returns the offset in encoding/json's error for an invalid document.

@@ -2,6 +2,7 @@ package guest
 
 import (
 	"context"
+	"fmt"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -46,7 +47,7 @@ func TestDeadLetterKeepsInstance(t *testing.T) {
 	p := load(t, wat(t, "trouble"), Options{})
 	for number := range int64(2) {
 		m := plain("d")
-		m.SequenceNumber = number
+		m.SequenceNumber, m.MessageID = number, fmt.Sprint("dead ", number)
 		if r := p.Run(t.Context(), invocation(m)); r.Settlement.Verdict != broker.VerdictDeadLetter || len(r.Settlement.Effects) > 0 {
 			t.Fatalf("%+v", r.Settlement)
 		}

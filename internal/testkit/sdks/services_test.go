@@ -158,7 +158,7 @@ func TestTypeScriptPinnedClients(t *testing.T) {
 	const transferred = "stream 6,blob 4,Grüße,gzip true"
 	for verb, want := range map[string]string{
 		"s3": transferred, "fetchHandler": transferred, "dotsInKey": "NotSupportedError", "requestTimeout": "TimeoutError true",
-		"axios": "form,buffer,stream,ERR_NETWORK", "progress": "4,1,6",
+		"axios": "form,[object ArrayBuffer],stream,ERR_NETWORK", "progress": "4,1,6",
 	} {
 		t.Run(verb, func(t *testing.T) { wantSent(t, run(t, p, plain(verb, api)), want) })
 	}

@@ -24,11 +24,6 @@ func (b *build) installNodeClient() (string, error) {
 	if _, err := os.Stat(filepath.Join(dir, "node_modules", "parley-client")); err == nil && b.isRelease() {
 		return dir, nil
 	}
-	if b.isRelease() {
-		// This saves an npm ci if make test-clients has run. The link may exist, and the script ignores one that leads nowhere.
-		installed, _ := filepath.Abs("../clients/node/node_modules")
-		_ = os.Symlink(installed, filepath.Join(source, "clients/node/node_modules"))
-	}
 	if err := errors.Join(os.RemoveAll(dir), runIn(source, "clients/dist", dir, "node")); err != nil {
 		return "", err
 	}

@@ -2,9 +2,8 @@
 // It checks no types, since parley init runs it for each new project: npm run check does.
 import { execFileSync } from "node:child_process";
 import { rmSync, writeFileSync } from "node:fs";
-import { createRequire } from "node:module";
 
-const compiler = createRequire(import.meta.url).resolve("typescript/bin/tsc");
+const compiler = "node_modules/typescript/bin/tsc";
 const compile = (...flags) => execFileSync(process.execPath, [compiler, "-p", ".", "--noCheck", ...flags], { stdio: "inherit" });
 
 rmSync("dist", { recursive: true, force: true });

@@ -44,8 +44,8 @@ func TestMissingToolchains(t *testing.T) {
 		{"main.c", "a plugin in C needs clang and lld", "`apt-get install clang lld`"},
 		{"src/main.zig", "a plugin in Zig needs zig 0.15", "`micromamba install -c conda-forge zig=0.15`"},
 		{"asconfig.json", "a plugin in AssemblyScript needs asc", "`npm install --global assemblyscript`"},
-		{"handler.ts", "needs Node.js 18 or later", "`apt-get install nodejs npm`"},
-		{"src/handler.js", "needs Node.js 18 or later", "`apt-get install nodejs npm`"},
+		{"handler.ts", "needs Node.js 26 or later", "`nvm install 26`"},
+		{"src/handler.js", "needs Node.js 26 or later", "`nvm install 26`"},
 		{"main.go", "there is no go command on PATH", "`micromamba install -c conda-forge go`"},
 	} {
 		refused(t, folder(t, map[string]string{c.file: ""}), c.what, c.install)

@@ -95,7 +95,7 @@ var installing sync.Mutex
 // installs both in temp.
 func installToolchain(ctx context.Context, temp string) (string, error) {
 	if _, err := exec.LookPath("node"); err != nil {
-		return "", &missingError{"a plugin in TypeScript or JavaScript needs Node.js 18 or later to build, and there is no node on PATH", "apt-get install nodejs npm"}
+		return "", &missingError{"a plugin in TypeScript or JavaScript needs Node.js 26 or later to build, and there is no node on PATH", "nvm install 26"}
 	}
 	installing.Lock()
 	defer installing.Unlock()

@@ -19,6 +19,6 @@ export function toBase64(bytes: Uint8Array): string {
   return globalThis.Buffer?.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString("base64") ?? btoa(latin1(bytes));
 }
 
-export function fromBase64(text: string): Uint8Array {
+export function fromBase64(text: string): Uint8Array<ArrayBuffer> {
   return globalThis.Buffer?.from(text, "base64") ?? Uint8Array.from(atob(text), (character) => character.charCodeAt(0));
 }

@@ -1,27 +1,19 @@
 import { bytesOf } from "./bytes.js";
 import { describeLoss, Inspection, isBoxed, type Loss } from "./shared/lossy.js";
 
-// JSON that keeps 64-bit integers. Node 20 can neither read a number's source text nor write one, so they pass through JSON as marked strings.
+// JSON that keeps 64-bit integers.
 
 /** Written out, so that V8 skips ahead instead of trying each position. */
 const sixteenDigits = new RegExp("\\d".repeat(16));
 const mayHaveLargeInteger = /(?:^|[\s:,[-])\d{16}/;
-const stringOrNumber = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g;
 const integer = /^-?[1-9]\d*$/;
-
-/** No string of the value begins with it. It is no randomUUID, of which a workflow would be warned. */
-const newMark = () => `${crypto.getRandomValues(new BigUint64Array(2)).join("x")}x`;
 
 /** JSON.parse, except that an integer that a number cannot hold exactly becomes a bigint. */
 export function parse(text: string): unknown {
-  const plain: unknown = JSON.parse(text); // the scan below takes linear time only on valid JSON
-  if (!sixteenDigits.test(text) || !mayHaveLargeInteger.test(text)) return plain;
-  const mark = newMark();
-  const marked = text.replace(stringOrNumber, (token) =>
-    integer.test(token) && !Number.isSafeInteger(Number(token)) ? `"${mark}${token}"` : token,
+  if (!sixteenDigits.test(text) || !mayHaveLargeInteger.test(text)) return JSON.parse(text); // a reviver is slow
+  return JSON.parse(text, (_, value, { source = "" }: { source?: string } = {}) =>
+    typeof value === "number" && !Number.isSafeInteger(value) && integer.test(source) ? BigInt(source) : value,
   );
-  if (marked.length === text.length) return plain;
-  return JSON.parse(marked, (_, value) => (typeof value === "string" && value.startsWith(mark) ? BigInt(value.slice(mark.length)) : value));
 }
 
 /**
@@ -36,16 +28,14 @@ export function stringify(value: unknown, { loss, machinery } = new Inspection(v
   } catch {
     // A replacer is slow, so only a value with a bigint, a large number or machinery gets one. Any other error is thrown again.
   }
-  let mark = "";
   const text = JSON.stringify(value, function (key, member) {
     if (machinery?.get(this)?.includes(key)) return undefined;
     const isLarge = Number.isInteger(member) && !Number.isSafeInteger(member);
     if (typeof member !== "bigint" && !isLarge) return member;
-    mark ||= newMark();
-    return mark + (isLarge ? member.toExponential() : member);
+    return JSON.rawJSON(isLarge ? member.toExponential() : String(member));
   });
   if (text === undefined) throw new TypeError(`a value of type ${typeof value} cannot be written as JSON; use null for none`);
-  return mark ? text.replace(new RegExp(`"${mark}([^"]+)"`, "g"), "$1") : text;
+  return text;
 }
 
 /** Returns the path of the first difference, other than the conversions that docs/reference/values.md lists. */

@@ -27,7 +27,7 @@ export async function verifyPush(secret: string, headers: RequestHeaders, body: 
   if (!(Math.abs(Date.now() / 1000 - Number(timestamp)) <= toleranceSeconds)) {
     throw new ParleyError("InvalidSignature", "the request's timestamp is more than five minutes from this machine's time");
   }
-  const signed = await new Blob([`${header(headers, "webhook-id")}.${timestamp}.`, bytes]).arrayBuffer();
+  const signed = await new Blob([`${header(headers, "webhook-id")}.${timestamp}.`, bytes as Uint8Array<ArrayBuffer>]).arrayBuffer();
   const key = await crypto.subtle.importKey("raw", fromBase64(encodedKey), { name: "HMAC", hash: "SHA-256" }, false, ["verify"]);
   for (const [, signature = ""] of [...header(headers, "webhook-signature").matchAll(/(?:^| )v1,([A-Za-z0-9+/]{43}=)/g)].slice(0, 16)) {
     if (await crypto.subtle.verify("HMAC", key, fromBase64(signature), signed)) return;

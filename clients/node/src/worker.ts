@@ -180,7 +180,7 @@ export class Worker {
     const mayReceive = () => this.#room() > 0 && (this.#hasBacklog || !isSecond);
     const { signal: stopping } = this.#stopping;
     const poll = typeof this.#code === "function" ? "receive?one_per_group=true" : `tasks?parallel=${this.#code.parallelSteps}`;
-    for (let failures = 0; ; ) {
+    for (let failures = 0; ;) {
       await this.#locks.changes.until(() => mayReceive() || stopping.aborted);
       await nextTurn();
       if (stopping.aborted) return;

@@ -60,7 +60,7 @@ async function handle({ queue, ms: defaultMs = 0 }: Order, message: Message): Pr
         return body;
       case "block":
         await sleep(1);
-        for (const end = Date.now() + ms; Date.now() < end; ) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
+        for (const end = Date.now() + ms; Date.now() < end;) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
         return body;
       case "ignore":
         await sleep(ms);

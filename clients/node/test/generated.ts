@@ -1,6 +1,6 @@
 // A workflow whose steps return generated values and throw generated errors. fidelity.test.ts runs it, and replays it in another process.
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { Workflow } from "parley-client";
 
 /** What a step returns, and what the manual says that the function gets. */
@@ -52,11 +52,11 @@ const { value } = fc.letrec<{ value: Case }>((tie) => ({
 }));
 
 const seeded = { seed: 73 };
-const values = fc.sample(value, { ...seeded, numRuns: 150 });
+const values = await fc.sample(value, { ...seeded, numRuns: 150 });
 
 /** Each extends Error or an earlier one. Some have a minifier's name, and set their own in one of the usual ways. */
 const classes: ErrorConstructor[] = [];
-for (const [i, [parent, style]] of fc.sample(fc.tuple(fc.nat(), fc.nat(3)), { ...seeded, numRuns: 12 }).entries()) {
+for (const [i, [parent, style]] of (await fc.sample(fc.tuple(fc.nat(), fc.nat(3)), { ...seeded, numRuns: 12 })).entries()) {
   const source = [
     `class Error${i}Class extends Base {}`,
     `class a extends Base { name = "Field${i}" }`,
@@ -69,7 +69,9 @@ for (const [i, [parent, style]] of fc.sample(fc.tuple(fc.nat(), fc.nat(3)), { ..
 const error = fc
   .tuple(fc.constantFrom(...classes), fc.string(), fc.integer())
   .map(([of, message, status]) => Object.assign(new of(message), { status }));
-const errors = fc.sample(fc.tuple(error, error), { ...seeded, numRuns: 25 }).map(([outer, cause]) => Object.assign(outer, { cause }));
+const errors = (await fc.sample(fc.tuple(error, error), { ...seeded, numRuns: 25 })).map(([outer, cause]) =>
+  Object.assign(outer, { cause }),
+);
 const traitsOf = (e: Error) => [e.message, Reflect.get(e, "status"), classes.map((of) => e instanceof of)];
 
 export async function generated(w: Workflow): Promise<void> {

@@ -22,7 +22,7 @@ const TarballName = "parley-client-" + buildinfo.Release + ".tgz"
 // Tarball builds the Node client as a release does. Only tsc can write its type declarations, so npm installs that in a temporary folder.
 func Tarball(ctx context.Context) ([]byte, error) {
 	if _, err := exec.LookPath("npm"); err != nil {
-		return nil, errors.New("the Node client is built with Node.js and npm, and there is no npm on PATH: install Node.js 20.16 or later")
+		return nil, errors.New("the Node client is built with Node.js and npm, and there is no npm on PATH: install Node.js 26 or later")
 	}
 	dir, err := os.MkdirTemp("", "parley-client-")
 	if err != nil {

@@ -23,12 +23,10 @@ func TestNodeWorkflows(t *testing.T) {
 	t.Run("edges", func(t *testing.T) {
 		run(t, folder, env, "timeout", "150", "node", "--test-reporter=spec", "workflows.test.js")
 	})
-	for _, node := range []string{"node20", "node26"} { // the oldest and the newest, from .ci/tools
-		t.Run("fidelity/"+node, func(t *testing.T) {
-			t.Parallel()
-			run(t, folder, env, "timeout", "150", "/opt/"+node+"/bin/node", "--test-reporter=spec", "fidelity.test.js")
-		})
-	}
+	t.Run("fidelity", func(t *testing.T) {
+		t.Parallel()
+		run(t, folder, env, "timeout", "150", "node", "--test-reporter=spec", "fidelity.test.js")
+	})
 	t.Run("kills", func(t *testing.T) { ordersSurviveKills(t, folder) })
 }
 

@@ -39,5 +39,5 @@ export const isEqual = (a: Uint8Array, b: Uint8Array) => a.length === b.length &
 
 export function fillRandomly(bytes: Uint8Array): void {
   const step = 65536;
-  for (let at = 0; at < bytes.length; at += step) crypto.getRandomValues(bytes.subarray(at, at + step));
+  for (let at = 0; at < bytes.length; at += step) crypto.getRandomValues(bytes.subarray(at, at + step) as Uint8Array<ArrayBuffer>);
 }

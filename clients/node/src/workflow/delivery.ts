@@ -71,7 +71,7 @@ export class Delivery implements AttemptHost {
   }
 
   async #loop(): Promise<void> {
-    for (let sent: wire.TaskCall[] = []; ; ) {
+    for (let sent: wire.TaskCall[] = []; ;) {
       const task = this.#task;
       if (task.done && !task.stamp) return;
       if (!task.since) this.#run = this.worker.functions.create(this.job, this.worker.clock.now);

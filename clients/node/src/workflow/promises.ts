@@ -186,7 +186,7 @@ export function checkRuntime(): void {
   } catch {
     // It is reported below.
   }
-  if (!works) throw new TypeError("workflows need Node 20.16 or later; on this runtime, use work or deploy the workflow as a plugin");
+  if (!works) throw new TypeError("workflows need Node 26 or later; on this runtime, use work or deploy the workflow as a plugin");
 }
 
 /** Returns the function that ends it. */

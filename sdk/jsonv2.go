@@ -7,5 +7,5 @@ import (
 	"reflect"
 )
 
-// In builds with GOEXPERIMENT=jsonv2 encoding/json knows one more method.
+// encoding/json also calls this method, unless GOEXPERIMENT turns jsonv2 off.
 func init() { unmarshalers = append(unmarshalers, reflect.TypeFor[json.UnmarshalerFrom]()) }

@@ -156,8 +156,8 @@ func (f *inflation) readBlocks() error {
 	}
 	start := flate.InflateCheckpoint{BitOffset: f.Bit, Window: f.window}
 	r := flate.NewReaderOpts(in, flate.WithResumeFrom(start), flate.WithEobCallback(atEndOfBlock), flate.WithPartialBlock())
-	// Pieces grow with a long block, so that reading it again takes linear time.
-	most := min(max(pieceBytes, int(f.Returned/2)), max(pieceBytes, f.MaxResult/4))
+	// Pieces grow with a long block, so that reading it again takes linear time. A guest holds a few copies of one.
+	most := min(max(pieceBytes, int(f.Returned/2)), max(pieceBytes, f.MaxResult/16))
 	var err error
 	for err == nil && len(f.output) < most {
 		var n int

@@ -152,7 +152,7 @@ func TestTypeScriptHasOrNamesAllOfNode(t *testing.T) {
 	named := strings.FieldsFunc(report.Warning, func(c rune) bool { return strings.ContainsRune(" ,;()", c) })
 	for _, name := range slices.Concat(lacking.Globals, lacking.Modules) {
 		isTheOneOfFS := strings.HasPrefix(name, "fs") // a package's absent members of fs are stubs
-		if !slices.Contains(named, name) && !isTheOneOfFS {
+		if !slices.Contains(named, strings.Replace(name, "WebSocket", "socket", 1)) && !isTheOneOfFS {
 			t.Errorf("a plugin lacks %s, and the build does not say so: %s", name, report.Warning)
 		}
 	}

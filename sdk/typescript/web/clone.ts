@@ -60,7 +60,7 @@ function copy(value: unknown, copies: Copies): unknown {
 export function structuredClone(...args: [value: unknown, options?: StructuredSerializeOptions]): unknown {
   if (!(0 in args)) throw new TypeError("structuredClone needs a value");
   const transferred = [...(args[1]?.transfer ?? [])];
-  if (!transferred.every((item) => item instanceof ArrayBuffer)) throw new TypeError("only an ArrayBuffer can be transferred");
+  if (!transferred.every((item) => item instanceof ArrayBuffer)) throw new DOMException("only an ArrayBuffer can be transferred", "DataCloneError");
   const result = copy(args[0], new Map());
   for (const buffer of transferred) buffer.transfer(0);
   return result;

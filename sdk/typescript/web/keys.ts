@@ -226,7 +226,7 @@ export function exportKey(format: string, key: unknown): ArrayBuffer | JsonWebKe
   if (!["raw", "spki", "pkcs8"].includes(format)) throw new TypeError("the format must be raw, jwk, spki or pkcs8");
   const own = { secret: "raw", private: "pkcs8", public: "spki" }[key.type];
   if (format !== own && !(format === "raw" && key.type === "public" && !key.algorithm.modulusLength)) {
-    throw new DOMException(`a ${key.type} ${key.algorithm.name} key has no format ${format}`, "InvalidAccessError");
+    throw new DOMException(`a ${key.type} ${key.algorithm.name} key has no format ${format}`, format === "raw" && key.algorithm.modulusLength ? "NotSupportedError" : "InvalidAccessError");
   }
   return key.type === "secret" ? material.slice().buffer : convert(material, own, format).buffer;
 }

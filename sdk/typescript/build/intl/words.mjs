@@ -33,6 +33,6 @@ export function recordWords(locale) {
   return {
     relativeTimes: mapOf(STYLES, (style) => mapOf(UNITS, (unit) => relativeTimesOf(locale, style, unit))),
     lists: mapOf(["conjunction", "disjunction", "unit"], (type) => mapOf(STYLES, (style) => separatorsOf(new Intl.ListFormat(locale, { type, style })))),
-    weekInfo: info.getWeekInfo?.() ?? info.weekInfo,
+    weekInfo: info.getWeekInfo(),
   };
 }

@@ -116,7 +116,12 @@ export class Locale {
     return /-([A-Z]{2}|\d{3})$/.exec(this.baseName)?.[1];
   }
 
+  /** Node no longer has it. */
   get weekInfo() {
+    return this.getWeekInfo();
+  }
+
+  getWeekInfo() {
     return JSON.parse(JSON.stringify(wordsOf(this.#locale).weekInfo));
   }
 
@@ -125,10 +130,10 @@ export class Locale {
   }
 }
 
-for (const name of ["calendars", "collations", "hourCycles", "numberingSystems", "textInfo", "timeZones", "maximize", "minimize"]) {
+for (const name of ["Calendars", "Collations", "HourCycles", "NumberingSystems", "TextInfo", "TimeZones"].map((list) => `get${list}`).concat("maximize", "minimize")) {
   Object.defineProperty(Locale.prototype, name, {
     get() {
-      throw unsupported(`${name} of Intl.Locale`, "only its subtags and weekInfo are");
+      throw unsupported(`${name} of Intl.Locale`, "only its subtags and getWeekInfo are");
     },
   });
 }

@@ -53,9 +53,9 @@ func scan(ctx context.Context, client redis.Cmdable, pattern string) ([]string, 
 	)
 	one := func(ctx context.Context, c *redis.Client) error {
 		it := c.Scan(ctx, 0, pattern, 1000).Iterator()
-		for it.Next(ctx) {
+		for key := range it.Vals(ctx) {
 			mu.Lock()
-			keys = append(keys, it.Val())
+			keys = append(keys, key)
 			mu.Unlock()
 		}
 		return it.Err()

@@ -57,10 +57,8 @@ func (l Logins) Of(ctx context.Context, person string) ([]broker.AccessToken, er
 func (l Logins) All(ctx context.Context) ([]broker.AccessToken, error) {
 	c, byPerson := l.tokens.conn, map[string]string{}
 	scan := c.Redis().HScan(ctx, c.Keys().Key("logins"), 0, "", 100).Iterator()
-	for scan.Next(ctx) {
-		if person := scan.Val(); scan.Next(ctx) {
-			byPerson[person] = scan.Val()
-		}
+	for pair := range slices.Chunk(slices.Collect(scan.Vals(ctx)), 2) {
+		byPerson[pair[0]] = pair[1]
 	}
 	if err := scan.Err(); err != nil {
 		return nil, c.Fault("read logins", err)

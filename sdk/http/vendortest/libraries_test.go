@@ -97,7 +97,7 @@ func TestLibraries(t *testing.T) {
 	}
 }
 
-// TestACommandWithEachToolchain has Go download its next version into the module cache, where an overlay may not replace files.
+// TestACommandWithEachToolchain has Go download another of its versions into the module cache, where an overlay may not replace files.
 func TestACommandWithEachToolchain(t *testing.T) {
 	dir := t.TempDir() // outside this module, as a user's plugin is
 	check(t, os.CopyFS(dir, os.DirFS("command")))

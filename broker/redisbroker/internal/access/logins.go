@@ -55,12 +55,9 @@ func (l Logins) Of(ctx context.Context, person string) ([]broker.AccessToken, er
 
 // All returns the unexpired sessions of everybody.
 func (l Logins) All(ctx context.Context) ([]broker.AccessToken, error) {
-	c, byPerson := l.tokens.conn, map[string]string{}
-	scan := c.Redis().HScan(ctx, c.Keys().Key("logins"), 0, "", 100).Iterator()
-	for pair := range slices.Chunk(slices.Collect(scan.Vals(ctx)), 2) {
-		byPerson[pair[0]] = pair[1]
-	}
-	if err := scan.Err(); err != nil {
+	c := l.tokens.conn
+	byPerson, err := c.ScanHash(ctx, c.Keys().Key("logins"), 100)
+	if err != nil {
 		return nil, c.Fault("read logins", err)
 	}
 	return l.unexpired(ctx, strings.Join(slices.Collect(maps.Values(byPerson)), "\n"))

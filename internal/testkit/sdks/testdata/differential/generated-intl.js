@@ -13,7 +13,8 @@ const style = () => oneOf(undefined, "full", "long", "medium", "short");
 const instant = () => (7305 + below(12400)) * 86400000 + below(86400000);
 
 const zone = () => oneOf(undefined, "Europe/Berlin", "America/New_York", ZONES[below(ZONES.length)]);
-const clock = () => ({ hour12: rarely(true, false), hourCycle: rarely("h11", "h12", "h23", "h24") });
+/** Beside minutes, Node 26 takes h11 for h12. cases/intl.txt has it alone. */
+const clock = () => ({ hour12: rarely(true, false), hourCycle: rarely("h12", "h23", "h24") });
 const day = () => ({ weekday: rarely(width()), era: rarely(rarely(width())), year: oneOf(undefined, numeric(), numeric()), month: oneOf(undefined, numeric(), width(), width()), day: oneOf(undefined, numeric(), numeric()) });
 const time = () => ({ hour: oneOf(undefined, numeric(), numeric(), numeric()), minute: oneOf(undefined, numeric(), numeric()), second: oneOf(undefined, numeric()), fractionalSecondDigits: rarely(rarely(1, 2, 3)) });
 const zoneName = () => ({ timeZoneName: rarely("short", "long", "shortOffset", "longOffset") });

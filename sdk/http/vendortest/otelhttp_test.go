@@ -75,7 +75,7 @@ func TestOtelhttpMakesTheSameSpansAsInAProgram(t *testing.T) {
 	}
 	parents := map[int]bool{}
 	for _, call := range res.Calls {
-		if parents[call.Span] = true; call.Span == 0 || res.Spans[call.Span-1].Name != "HTTP GET" {
+		if parents[call.Span] = true; call.Span == 0 || res.Spans[call.Span-1].Name != "GET" {
 			t.Errorf("the host's span of a call is a child of span %d", call.Span)
 		}
 	}

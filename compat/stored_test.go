@@ -18,10 +18,10 @@ type kind func(writer cli) func(reader cli)
 // kinds has what each release added.
 var kinds = map[*build]map[string]kind{
 	first: {
-		"messages": messages, "scheduled": scheduled, "dead letters": deadLetters, "lock tokens": lockTokens, "sessions": sessions,
+		"messages": messages, "scheduled": scheduled, "dead letters": deadLetters, "locks": locks, "sessions": sessions,
 		"dialogs": dialogs, "shared group": sharedGroup, "named group": namedGroup, "transmission": transmission, "schedules": schedules,
 	},
-	second: {"topics": topics, "deferral and state": deferralAndState, "deployments": deployments, "expired lock tokens": expiredLockTokens},
+	second: {"lock tokens": lockTokens, "topics": topics, "deferral and state": deferralAndState, "deployments": deployments, "expired lock tokens": expiredLockTokens},
 	third:  {"fair queues": fairQueues, "compression": compression, "tokens and idempotency keys": tokensAndKeys},
 	fourth: {"jobs": jobs, "run-time schedules": runtimeSchedules},
 	ninth:  {"sends that wait": sendsThatWait, "overlap of schedules": scheduleOverlap, "modules of templates": templateModules},
@@ -105,6 +105,9 @@ func TestStoredData(t *testing.T) {
 					now.t.Cleanup(stop)
 					restore(now.t)
 					now.awaitMigration()
+					if release == first { // it stored fewer settings with a queue, and the host adds them in its next round
+						eventually(now.t, "the host to configure the queues", func() bool { return now.command("audit").Run() == nil })
+					}
 					return now
 				})
 				continueOn("from an export", func(now cli) cli { return now.importedOn(redistest.Shared(now.t), export) })

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"parley/broker/redisbroker/internal/backup"
-	"parley/broker/redisbroker/internal/migrate"
 	"parley/broker/redisbroker/internal/server"
 )
 
@@ -51,7 +50,7 @@ func Import(ctx context.Context, target Options, in io.Reader, opt ImportOptions
 	defer c.EndCalls()
 	summary, err := backup.Import(ctx, c, in, opt.Rename, opt.Progress)
 	if err == nil {
-		err = migrate.New(c).Run(ctx)
+		err = assemble(c).Migrate(ctx)
 	}
 	return ExportSummary(summary), err
 }

@@ -11,12 +11,26 @@ import (
 // server, or call Apply.
 func (b *Broker) Migration() *migrate.Migrator { return b.migrator }
 
+// Migrate runs the migration, and then gives each queue the settings that its release did not store with it, as a host would. It is part of Parley's
+// implementation.
+func (b *Broker) Migrate(ctx context.Context) error {
+	plan, err := b.migrator.Plan(ctx)
+	if err != nil || plan == nil {
+		return err
+	}
+	if err := b.migrator.Run(ctx); err != nil {
+		return err
+	}
+	_, err = b.definer.Reconcile(ctx)
+	return err
+}
+
 // Apply implements broker.EntityAdmin. It first migrates a namespace of an earlier release, unless it rejects the definitions.
 func (b *Broker) Apply(ctx context.Context, defs broker.Definitions, dryRun bool) ([]broker.Change, error) {
 	migration, err := b.migrator.Plan(ctx)
 	if err == nil && migration != nil && !dryRun {
 		if _, err = b.definer.Apply(ctx, defs, true); err == nil {
-			err = b.migrator.Run(ctx)
+			err = b.Migrate(ctx)
 		}
 	}
 	if err != nil {

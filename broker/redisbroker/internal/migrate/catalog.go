@@ -25,7 +25,7 @@ func (m *Migrator) Catalog(entries map[string]string) error {
 // later releases removed the lists whenever they wrote one.
 func listedEntries(entries map[string]string) (map[string]string, error) {
 	var defs broker.Definitions
-	for name, list := range map[string]any{"p": &defs.Priorities, "n": &defs.Notify, "t": &defs.Schedules} {
+	for name, list := range map[string]any{"p/": &defs.Priorities, "n/": &defs.Notify, "t/": &defs.Schedules} {
 		if text, isStored := entries[name]; isStored {
 			if err := json.Unmarshal([]byte(text), list); err != nil {
 				return nil, broker.ErrCorrupt.With("the directory entry %q: %v", name, err)

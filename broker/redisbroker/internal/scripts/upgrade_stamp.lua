@@ -5,7 +5,7 @@
 -- RETURNS DONE, or MOVED if the version is another.
 local namespace = string.sub(KEYS[1], 1, -#'version' - 1)
 if redis.call('GET', KEYS[1]) ~= ARGV[2] then return 'MOVED' end
-redis.call('HDEL', namespace .. 'entities', 'p', 'n', 't') -- first, since a full Redis allows it
+redis.call('HDEL', namespace .. 'entities', 'p/', 'n/', 't/') -- first, since a full Redis allows it
 redis.call('DEL', namespace .. 'hosts:pluginless')
 for i = 4, #ARGV, 2 do redis.call('HSET', namespace .. 'entities', ARGV[i], ARGV[i + 1]) end
 -- Release 0.1 checks no format, but counts its connections in boot, and fails unless that is a number.

@@ -94,7 +94,7 @@ func (p *applying) upgrade(cmd *cobra.Command, c *cmdutil.Connection) error {
 			err = p.sure.Ask("migrates namespace %s. That %s", c.Opt.Namespace, migrationConsequence)
 		}
 		if err == nil {
-			err = migration.Run(cmd.Context())
+			err = c.Client.Broker().Migrate(cmd.Context())
 		}
 	}
 	if err != nil {

@@ -288,7 +288,7 @@ func (msg *modelMessage) bury() {
 		return
 	}
 	switch q := msg.queue; {
-	case q.OnDeadLetter == "park" && msg.lock() != "":
+	case q.AfterDeadLetter() == "park" && msg.lock() != "":
 		m.seen["dead letter parks"]++
 		q.blocked[msg.lock()] = append(q.blocked[msg.lock()], msg)
 	case q.OnDeadLetter == "end" && msg.to != nil:

@@ -204,7 +204,7 @@ func (u *modelUnit) refuses(effects []broker.Effect) refusal {
 		if e.Kind == broker.EffectDefer && u.msgs[e.Index].to != nil && deferredLater(effects, e.Index) {
 			return illegal
 		}
-		if e.Kind == broker.EffectDeadLetter && u.reader.queue.OnDeadLetter == "park" {
+		if e.Kind == broker.EffectDeadLetter && u.reader.queue.AfterDeadLetter() == "park" {
 			if to := u.msgs[e.Index].to; to != nil {
 				if parks[to] = true; moved[to] {
 					m.seen["dead letter of what the unit moved"]++

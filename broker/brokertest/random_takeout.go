@@ -27,7 +27,7 @@ func (d single) takeOut() {
 	msg := pick(d.driver, "message", d.candidates())
 	q, g := msg.queue, msg.lock()
 	buries := d.chance("dead letter", 50)
-	parks := buries && g != "" && q.OnDeadLetter == "park"
+	parks := buries && g != "" && q.AfterDeadLetter() == "park"
 	d.touch(q.Name)
 	rested := d.rests(msg)
 	var err error

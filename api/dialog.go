@@ -2,7 +2,6 @@ package api
 
 import (
 	"parley/broker"
-	"parley/broker/cronspec"
 )
 
 // Endpoint is one side of a conversation.
@@ -67,12 +66,11 @@ type Timer struct {
 	ConversationHandle string `json:"conversation_handle"`
 	TimerDue           Time   `json:"timer_due"` // null: no timer
 	TimerCron          string `json:"timer_cron"`
-	Warning            string `json:"cron_warning,omitempty"` // timer_cron has other times in another scheduler
 }
 
 // NewTimer returns the timer of e.
 func NewTimer(e *broker.Endpoint) Timer {
-	return Timer{e.Handle, Time(e.TimerDue), e.TimerCron, cronspec.Warning(e.TimerCron)}
+	return Timer{e.Handle, Time(e.TimerDue), e.TimerCron}
 }
 
 // Dialog is a conversation: the requested side, the far side, and the worst failure on either.

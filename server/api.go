@@ -108,7 +108,7 @@ func (s *Server) webhooks(ctx context.Context, f *config.File) ([]httpapi.Webhoo
 			Provider: w.Provider, Tolerance: time.Duration(stated(w.Tolerance)),
 			SignatureHeader: w.SignatureHeader, Algorithm: w.Algorithm, IDHeader: w.IDHeader, EventHeader: w.EventHeader,
 		}}
-		all[i].Events, all[i].EventField = stated(w.Events), w.EventField
+		all[i].Events, all[i].EventField = w.OnlyEvents(), w.EventField
 		all[i].Type, all[i].TypeFromEvent = w.Type, bool(w.TypeFromEvent)
 		if w.Signal != nil {
 			all[i].Signal = &httpapi.WebhookSignal{Name: w.Signal.Name, Job: w.Signal.Job, Wait: time.Duration(stated(w.Signal.Wait))}

@@ -7,6 +7,14 @@ import (
 	"strings"
 )
 
+// CheckNew rejects the spec of a new schedule or timer if it has a Warning. The error wraps ErrSpec.
+func CheckNew(spec string) error {
+	if ambiguity := Warning(spec); ambiguity != "" {
+		return refuse(ErrSpec, "%s", ambiguity)
+	}
+	return nil
+}
+
 // Warning describes a valid spec that fires at other times in EventBridge, Quartz or Spring, and says how to write it here.
 // It returns "" for any other spec. The meaning of a spec never changes, since stored ones must keep their times.
 func Warning(spec string) string {
@@ -17,6 +25,8 @@ func Warning(spec string) string {
 	advice := eventBridgeAdvice(words)
 	if advice == "" {
 		advice = dayAdvice(words)
+	} else {
+		advice += ", or * in place of ? for the times that it has here"
 	}
 	if advice == "" {
 		return ""

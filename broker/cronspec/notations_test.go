@@ -9,7 +9,7 @@ import (
 
 // borrowed has the examples of crontab(5), Quartz's CronTrigger tutorial, Spring's CronExpression and the EventBridge user guide, and
 // specs that follow from their rules. times are the first that the original gives after Thursday, 2026-01-01 00:00 UTC.
-// Parley either runs a spec at those times, warns or rejects it.
+// Parley either runs a spec at those times, rejects it, or has a warning, with which it runs only if it is stored already.
 var borrowed = []struct{ notation, spec, outcome, times string }{
 	{"crontab", "5 0 * * *", "runs", "01-01 00:05, 01-02 00:05"},
 	{"crontab", "15 14 1 * *", "runs", "01-01 14:15, 02-01 14:15"},
@@ -79,7 +79,7 @@ var borrowed = []struct{ notation, spec, outcome, times string }{
 }
 
 var (
-	advisedSpec = regexp.MustCompile(`write "(.*)"$`)
+	advisedSpec = regexp.MustCompile(`write "(.*)"`)
 	advisedDays = regexp.MustCompile(`in place of (\S+) write (\S+) for the days that it has there, or (\S+) for`)
 )
 
@@ -103,6 +103,12 @@ func TestABorrowedSpecRunsAtItsTimesOrSaysHowToWriteIt(t *testing.T) {
 			outcome, advice = "error", err.Error()
 		} else if advice != "" {
 			outcome = "warning"
+		}
+		if isRejected := CheckNew(c.spec) != nil; isRejected != (outcome == "warning") {
+			t.Errorf("%s %q: got %s, and CheckNew gives %v", c.notation, c.spec, outcome, CheckNew(c.spec))
+		}
+		if kept := strings.ReplaceAll(c.spec, "?", "*"); strings.Contains(advice, "* in place of ?") && (timesOf(kept, 10) != timesOf(c.spec, 10) || CheckNew(kept) != nil) {
+			t.Errorf("%s %q: %s is rejected, or has other times", c.notation, c.spec, kept)
 		}
 		if outcome != c.outcome {
 			t.Errorf("%s %q: got %s %q, want %s", c.notation, c.spec, outcome, advice, c.outcome)

@@ -2,6 +2,7 @@ package cases
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -290,7 +291,8 @@ func (w *world) checkTimer(e *broker.Effect) error {
 		}
 		return nil
 	}
-	if _, err := cronspec.Parse(e.Cron, e.Zone, w.now); err != nil {
+	_, err := cronspec.Parse(e.Cron, e.Zone, w.now)
+	if err = cmp.Or(err, cronspec.CheckNew(e.Cron)); err != nil {
 		return broker.ErrInvalid.With("%v", err)
 	}
 	return nil

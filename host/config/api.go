@@ -49,6 +49,14 @@ type Webhook struct {
 	EventField      string `yaml:"event_field"`
 }
 
+// OnlyEvents returns the events that the webhook takes, or nil for all.
+func (w *Webhook) OnlyEvents() []string {
+	if w.Events == nil || slices.Equal(*w.Events, []string{"*"}) {
+		return nil
+	}
+	return *w.Events
+}
+
 func (w *Webhook) hasEvents() bool {
 	return w.Provider != "hmac" || w.EventHeader != "" || w.EventField != ""
 }
@@ -108,10 +116,35 @@ func (c *checker) webhooks() {
 			c.oneOf(strconv.Itoa(*w.Status), []string{"200", "201", "202", "204"}, "webhooks", i, "status")
 		}
 		c.keepHeaders(i, w.KeepHeaders)
-		c.webhookEvents(i, w)
 		c.webhookType(i, w)
 		if w.Signal != nil {
 			c.webhookSignal(i, w)
+		} else {
+			c.webhookTarget(i, w)
+		}
+		c.webhookEvents(i, w)
+	}
+}
+
+// webhookTarget rejects settings of the webhook's queue, or of its topic's subscriptions, that its messages cannot meet.
+func (c *checker) webhookTarget(i int, w *Webhook) {
+	fairness := func(key string) {
+		isMisspelled := func(header string) bool { return header != key && strings.EqualFold(header, key) }
+		if j := slices.IndexFunc(w.KeepHeaders, isMisspelled); j >= 0 {
+			c.bad(fmt.Sprintf("webhook %s keeps the header as %q, which is not the fairness key %q, so all its messages would share one key; spell both alike",
+				w.Name, w.KeepHeaders[j], key), "webhooks", i, "keep_headers", j)
+		}
+	}
+	if at := slices.IndexFunc(c.f.Queues, func(q Queue) bool { return q.Name == w.Queue }); at >= 0 {
+		if orZero(c.f.Queues[at].RequiresSession) {
+			c.bad(fmt.Sprintf("queue %q has requires_session, and webhook %s sets no session, so every delivery would get 422; use another queue", w.Queue, w.Name),
+				"webhooks", i, "queue")
+		}
+		fairness(c.f.Queues[at].Fairness.Key)
+	}
+	if at := slices.IndexFunc(c.f.Topics, func(t Topic) bool { return t.Name == w.Queue }); at >= 0 {
+		for _, s := range c.f.Topics[at].Subscriptions {
+			fairness(s.Fairness.Key)
 		}
 	}
 }
@@ -130,9 +163,12 @@ func (c *checker) webhookEvents(i int, w *Webhook) {
 	}
 	isNoName := func(event string) bool { return event == "" || strings.Contains(event, "*") }
 	switch {
-	case w.Events == nil:
+	case w.Events == nil && w.Signal != nil && w.hasEvents():
+		c.bad(fmt.Sprintf(`every event of webhook %s would become the signal %q, a failure too; list the right ones under events, or write events: ["*"]`, w.Name, w.Signal.Name),
+			"webhooks", i, "signal")
+	case w.OnlyEvents() == nil:
 	case len(*w.Events) == 0 || slices.ContainsFunc(*w.Events, isNoName):
-		c.bad("events must name each event in full; leave it out to take all", "webhooks", i, "events")
+		c.bad(`events must name each event in full; write events: ["*"] to take all`, "webhooks", i, "events")
 	case !w.hasEvents():
 		c.bad("events needs event_field or event_header, which says where a delivery has its event", "webhooks", i, "events")
 	}

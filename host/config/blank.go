@@ -1,7 +1,6 @@
 package config
 
 import (
-	"fmt"
 	"reflect"
 	"slices"
 	"strings"
@@ -12,8 +11,8 @@ import (
 	"parley/broker"
 )
 
-// noteBlank warns of a key without a value, which is what a template tool leaves of an unset variable. Such a key counts as absent, and a field's
-// tag ifblank says what follows from that, if it turns off a safeguard or widens a scope. "" is the way to say "none" on purpose.
+// noteBlank keeps the error for the first key without a value, which is what a template tool leaves of an unset variable. Only a field with the tag
+// ifblank has one: the tag says which safeguard the absence of the key turns off, or which scope it widens. "" is the way to say "none" on purpose.
 // The tag ifempty is for a key that selects a target, where "" is a slip too.
 func (d *decoder) noteBlank(p pair, field reflect.StructField) {
 	value, consequence := unaliased(p.value), field.Tag.Get("ifblank")
@@ -21,14 +20,9 @@ func (d *decoder) noteBlank(p pair, field reflect.StructField) {
 	if ifEmpty := field.Tag.Get("ifempty"); ifEmpty != "" {
 		isBlank, consequence = isBlank || value.Kind == yaml.ScalarNode && strings.TrimSpace(value.Value) == "", ifEmpty
 	}
-	if !isBlank || consequence == "" || d.isNoted[p.key] {
-		return
+	if isBlank && consequence != "" && d.blank == nil {
+		d.blank = d.wrong(p.key, "%s is blank, so %s; give it a value, or remove the key if that is intended", p.name, consequence)
 	}
-	if d.isNoted == nil {
-		d.isNoted = map[*yaml.Node]bool{}
-	}
-	d.isNoted[p.key] = true // an alias visits it again
-	d.blanks = append(d.blanks, fmt.Sprintf("%s:%d: %s is blank, so %s; give it a value, or remove the key if that is intended", d.name, p.key.Line, p.name, consequence))
 }
 
 // CheckPrune rejects a prune that a damaged file would cause, such as one that a failed command has left empty. Queues, topics, subscriptions and

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestABlankKeyWarnsIfItsAbsenceIsDangerous(t *testing.T) {
+func TestABlankKeyIsRejectedIfItsAbsenceIsDangerous(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]string{
 		"host:\n  require_signature:":                                          "f:2: require_signature is blank, so unsigned plugins run",
@@ -30,13 +30,15 @@ func TestABlankKeyWarnsIfItsAbsenceIsDangerous(t *testing.T) {
 		if !strings.HasPrefix(text, "environments") {
 			text += "\nenvironments: {prod: {}}"
 		}
-		f, err := Environment("prod").Parse("f", []byte(text))
-		if err != nil {
-			t.Errorf("%s: %v", text, err)
-			continue
-		}
-		if got := f.Warnings(); len(got) != min(len(want), 1) || !strings.Contains(strings.Join(got, ""), want) {
-			t.Errorf("%s: got %q, want %q", text, got, want)
-		}
+		_, err := Environment("prod").Parse("f", []byte(text))
+		wantRejection(t, text, err, want)
+	}
+}
+
+// wantRejection checks that err has the text want, or is nil if want is "".
+func wantRejection(t *testing.T, file string, err error, want string) {
+	t.Helper()
+	if (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
+		t.Errorf("%s: got %v, want %q", file, err, want)
 	}
 }

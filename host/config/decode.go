@@ -20,8 +20,7 @@ type decoder struct {
 	merging string   // the name of an environment
 	slips   []string // see warnOfSlip
 
-	blanks  []string // see noteBlank
-	isNoted map[*yaml.Node]bool
+	blank error // see noteBlank. It counts only in a config file, and there only in the selected environment
 
 	name string // of the file
 }

@@ -71,6 +71,15 @@ func (d Document) Refuse(err error, path ...any) error {
 	return refuse(d.name, line, "%v", err)
 }
 
+// node returns the value that path leads to, or nil.
+func (d Document) node(path []any) *yaml.Node {
+	n := d.root
+	for i := 0; n != nil && i < len(path); i++ {
+		n = child(n, path[i])
+	}
+	return n
+}
+
 // line finds the line of the value that path leads to (keys and indexes), or of
 // the deepest part of it that is there.
 func (d Document) line(path ...any) int {

@@ -25,14 +25,23 @@ func TestBadArgumentsAndVariablesAreRejected(t *testing.T) {
 	}
 }
 
-func TestATimeZoneVariableGetsAWarning(t *testing.T) {
-	for zone, want := range map[string]int{"UTC": 0, "Europe/Stockholm": 1} {
-		f, err := Parse("parley.yaml", []byte("queues: [{name: q}]\nplugins: [{name: p, queue: q, source: p, env: {TZ: "+zone+"}}]"))
-		if err != nil {
-			t.Fatal(err)
-		}
-		if got := f.Warnings(); len(got) != want {
-			t.Errorf("%s: got %q", zone, got)
+func TestATextThatLooksLikeMoreIsRejectedUnlessItIsTagged(t *testing.T) {
+	for keys, want := range map[string]string{
+		`env: {TZ: UTC}`:                          "",
+		`env: {TZ: Europe/Stockholm}`:             "write TZ: !!str Europe/Stockholm",
+		`env: {TZ: !!str Europe/Stockholm}`:       "",
+		`env: {A: !!str "${B}"}`:                  "",
+		`config: {KEY: "env:X"}`:                  `write secrets: {X: env:X}, or !!str "env:X"`,
+		`config: {KEY: !!str "env:X"}`:            "",
+		`<<: {config: {KEY: !!str "env:X"}}`:      "",
+		`config: {A: !!str "env:X", B: "env:X"}`:  `the text "env:X"`,
+		`config: {note: "env: prod", a: "${b}c"}`: "",
+		`args: [-v, "${Y}"]`:                      "{Y: env:Y}",
+		`args: [-v, !!str "${Y}"]`:                "",
+	} {
+		for _, text := range []string{"plugins: [{name: p, queue: q, source: p, " + keys + "}]", "plugin_templates: [{name: t-*, " + keys + "}]"} {
+			_, err := Parse("parley.yaml", []byte(text))
+			wantRejection(t, text, err, want)
 		}
 	}
 }

@@ -50,6 +50,10 @@ func TestAccessAndEventsThatAreWiderThanMeant(t *testing.T) {
 	for _, c := range []struct{ file, keys, want string }{
 		{hook, "provider: stripe", "every event of webhook w"},
 		{hook, "provider: stripe, events: [a]", ""},
+		{hook, "provider: stripe, events: ['*']", ""},
+		{hook, "provider: stripe, events: ['*', a]", "in full"},
+		{hook, "provider: stripe, events: []", "in full"},
+		{hook, "provider: hmac", ""},
 		{hook, "provider: stripe, events: ['a.*']", "in full"},
 		{hook, "provider: hmac, events: [a]", "needs event_field"},
 		{hook, "provider: hmac, events: [a], event_field: $.type", "joined by dots"},
@@ -62,27 +66,18 @@ func TestAccessAndEventsThatAreWiderThanMeant(t *testing.T) {
 		{rule, "entities: ", "entities is blank"},
 		{rule, "entities: [q]", ""},
 	} {
-		var got string
-		if f, err := Parse("f.yaml", []byte(strings.Replace(c.file, "%s", c.keys, 1))); err != nil {
-			got = err.Error()
-		} else {
-			got = strings.Join(f.Warnings(), "\n")
-		}
-		if !strings.Contains(got, c.want) || c.want == "" && got != "" {
-			t.Errorf("%s: got %q", c.keys, got)
-		}
+		_, err := Parse("f.yaml", []byte(strings.Replace(c.file, "%s", c.keys, 1)))
+		wantRejection(t, c.keys, err, c.want)
 	}
 }
 
-func TestSettingsThatHTTPSendersCannotMeetAreWarnings(t *testing.T) {
+func TestSettingsThatHTTPSendersMayNotMeetAreWarnings(t *testing.T) {
 	t.Parallel()
 	const hook = "\nwebhooks: [{name: w, provider: hmac, secret: 'env:S', queue: q, keep_headers: [X-Shop]}]"
 	for text, want := range map[string]string{
 		"queues: [{name: q, fairness: {key: tenantId}}]":                           `f.yaml:1: the header Parley-Property-tenantId sets the property "tenantid"`,
 		"topics: [{name: t, subscriptions: [{name: s, fairness: {key: Tenant}}]}]": `the property "tenant"`,
-		"queues: [{name: q, fairness: {key: x-shop}}]" + hook:                      `webhook w keeps the header as "X-Shop"`,
 		"queues: [{name: q, fairness: {key: X-Shop}}]" + hook:                      "",
-		"queues: [{name: q, requires_session: on}]" + hook:                         "every delivery",
 		"queues: [{name: q, fairness: {key: tenant_id}}]":                          "",
 	} {
 		f, err := Parse("f.yaml", []byte(text))
@@ -93,5 +88,19 @@ func TestSettingsThatHTTPSendersCannotMeetAreWarnings(t *testing.T) {
 		if got := strings.Join(f.Warnings(), "\n"); !strings.Contains(got, want) || want == "" && got != "" {
 			t.Errorf("%s: got %q, want %q", text, got, want)
 		}
+	}
+}
+
+func TestSettingsThatAWebhookCannotMeetAreRejected(t *testing.T) {
+	t.Parallel()
+	const hook = "\nwebhooks: [{name: w, provider: hmac, secret: 'env:S', queue: q, keep_headers: [X-Shop]}]"
+	for text, want := range map[string]string{
+		"queues: [{name: q, fairness: {key: x-shop}}]":                             `f.yaml:2: webhook w keeps the header as "X-Shop"`,
+		"topics: [{name: q, subscriptions: [{name: s, fairness: {key: x-shop}}]}]": `keeps the header as "X-Shop"`,
+		"queues: [{name: q}, {name: other, fairness: {key: x-shop}}]":              "",
+		"queues: [{name: q, requires_session: on}]":                                "every delivery",
+	} {
+		_, err := Parse("f.yaml", []byte(text+hook))
+		wantRejection(t, text, err, want)
 	}
 }

@@ -40,8 +40,9 @@ func (f *File) selectEnvironment() error {
 			return err
 		}
 		if e.name == f.Environment && unaliased(e.value).Tag == "!!null" {
-			d.slips = append(d.slips, fmt.Sprintf("%s:%d: environment %s is blank, so it has the namespace and Redis of the top level; write %[3]s: {} if that is intended", f.name, e.key.Line, e.name))
-		} else if e.name == f.Environment {
+			return d.wrong(e.key, "environment %s is blank, so it has the namespace and Redis of the top level; write %[1]s: {} if that is intended", e.name)
+		}
+		if e.name == f.Environment {
 			f.root = merged
 		}
 	}

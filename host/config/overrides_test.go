@@ -21,7 +21,7 @@ plugins:
 `
 
 const productionKeys = `environments:
-  staging:
+  staging: {}
   production:
     namespace: live
     queues:
@@ -77,10 +77,10 @@ func TestVariantsOfAFileWithEnvironmentsAgree(t *testing.T) {
 		"merged":             strings.Replace(clean, "production:", "live: &live", 1) + "  production: {<<: *live}\n",
 		"aliased": strings.NewReplacer("{name: p, queue: a, source: p", "&entry {name: &p p, queue: a, source: *p",
 			"{name: p, capabilities", "{<<: *entry, capabilities").Replace(clean),
-		"JSON": `{"name": "shop", "host": {"lease": "5s"}, "queues": [{"name": "a", "retry": {"initial": "1s", "max": "1m"}}, {"name": "b", "status": null}],
+		"JSON": `{"name": "shop", "host": {"lease": "5s"}, "queues": [{"name": "a", "retry": {"initial": "1s", "max": "1m"}}, {"name": "b", "lock_duration": null}],
 			"topics": [{"name": "t", "subscriptions": [{"name": "s", "rules": [{"name": "r", "correlation": {"n": 5, "text": "5"}}]}]}],
 			"plugins": [{"name": "p", "queue": "a", "source": "p", "capabilities": ["clock", "random"], "config": {"url": "dev", "zip": "010"}}],
-			"environments": {"staging": null, "production": {"namespace": "live", "queues": [{"name": "c"}, {"retry": {"max": "1h"}, "name": "a"}],
+			"environments": {"staging": {}, "production": {"namespace": "live", "queues": [{"name": "c"}, {"retry": {"max": "1h"}, "name": "a"}],
 			"topics": [{"name": "t", "subscriptions": [{"name": "s", "rules": [{"name": "r", "correlation": {"n": 6}}]}]}],
 			"plugins": [{"name": "p", "capabilities": ["clock"], "config": {"url": "prod"}}]}}}`,
 	} {
@@ -120,11 +120,11 @@ func TestErrorsOfEnvironmentsKeepTheirLines(t *testing.T) {
 		{"production", "- name: c", "- name: a", `:15: queue "a" is defined twice`},
 		{"production", "- name: c", "- status: active", ":14: queue: name is missing"},
 		{"", "{max: 1h}", "null", ":16: retry is empty, but an environment cannot remove"},
-		{"", "staging:", "staging: {plugins: []}", ":10: plugins is empty"},
-		{"", "staging:", "staging: {environments: {}}", ":10: environments cannot be nested"},
-		{"", "staging:", "production:", `:11: environments has the key "production" twice`},
-		{"", "staging:", "a b:", ":10: the name of an environment"},
-		{"", "staging:", "staging: on", ":10: environment staging must be a mapping"},
+		{"", "staging: {}", "staging: {plugins: []}", ":10: plugins is empty"},
+		{"", "staging: {}", "staging: {environments: {}}", ":10: environments cannot be nested"},
+		{"", "staging: {}", "production: {}", `:11: environments has the key "production" twice`},
+		{"", "staging: {}", "a b:", ":10: the name of an environment"},
+		{"", "staging: {}", "staging: on", ":10: environment staging must be a mapping"},
 		{"", productionKeys, "environments: [production]", ":9: environments must be a mapping"},
 	} {
 		_, err := tc.environment.Parse("f.yaml", []byte(strings.Replace(sharedKeys+productionKeys, tc.old, tc.new, 1)))

@@ -2,6 +2,7 @@ package config
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -65,8 +66,7 @@ func (f *File) decode() error {
 	}
 	d := &decoder{name: f.name}
 	err := d.document(f.root, f)
-	f.slips = append(f.slips, d.blanks...)
-	return err
+	return cmp.Or(err, d.blank)
 }
 
 // RegistryScheme begins the source of a plugin that is in a registry.
@@ -131,16 +131,25 @@ func typeTwice(name string, root *yaml.Node) error {
 	return nil
 }
 
-// child is the value of a key or at an index of n, nil when there is none.
+// child is the value of a key or at an index of n, nil when there is none. It finds merged keys (<<) too.
 func child(n *yaml.Node, step any) *yaml.Node {
-	if n.Kind == yaml.AliasNode {
-		n = n.Alias
-	}
+	n = unaliased(n)
 	switch step := step.(type) {
 	case string:
+		var merged []*yaml.Node
 		for i := 0; n.Kind == yaml.MappingNode && i+1 < len(n.Content); i += 2 {
-			if n.Content[i].Value == step {
-				return n.Content[i+1]
+			switch key, value := n.Content[i], n.Content[i+1]; {
+			case key.Tag == "!!merge" && unaliased(value).Kind == yaml.SequenceNode:
+				merged = append(merged, unaliased(value).Content...)
+			case key.Tag == "!!merge":
+				merged = append(merged, value)
+			case key.Value == step:
+				return value
+			}
+		}
+		for _, mapping := range merged {
+			if value := child(mapping, step); value != nil {
+				return value
 			}
 		}
 	case int:

@@ -284,6 +284,7 @@ plugins:
 plugin_templates:
   - name: "tenant-*"               # Required. A prefix followed by *. Any other key of a plugin may follow, but source and push.
     capabilities: ["queue:reports"] # Besides its own queue and state, the clock and random numbers. Default: none.
+    may_reach_plugins: off         # Accept a grant that leads to another plugin's queue through a forward, a topic or a service. Default: off.
     limits: {time: 10s}            # Defaults that differ from a plugin's: time 30s, memory 128MiB.
     max_plugins: 5000              # Default: 1000.
     module_bytes: 32MiB            # Of all stored versions of one plugin, before compression; the oldest give way. Default: 32MiB.
@@ -321,7 +322,7 @@ webhooks:
     provider: stripe
     secret: file:stripe.secret
     queue: reports
-    events: [payment_intent.succeeded]   # Take only these events; others get 200 and are not stored. Default: all.
+    events: [payment_intent.succeeded]   # Take only these events; others get 200 and are not stored. A signal needs it; ["*"] takes all. Default: all.
     # Each delivery is a signal to a job of the queue, with the body as its value. Repeats without an id are dropped by body. Default: none.
     signal:
       name: paid                   # Required. The signal's name.

@@ -22,6 +22,7 @@ type PluginTemplate struct {
 	ModuleBytes       *Size   `yaml:"module_bytes"` // 32 MiB when nil
 	SecretKey         *Secret `yaml:"secret_key"`   // encrypts the plugins' own secrets; nil: they can have none
 	PreviousSecretKey *Secret `yaml:"previous_secret_key"`
+	MayReachPlugins   Switch  `yaml:"may_reach_plugins"` // see indirectWay
 }
 
 const templatesKey = "plugin_templates"
@@ -123,6 +124,10 @@ func (c *checker) templates() {
 	for i := range all {
 		for j, grant := range all[i].Capabilities {
 			c.refuse(c.f.checkTemplateGrant(grant), templatesKey, i, "capabilities", j)
+			if way := c.f.indirectWay(grant); way != "" && !all[i].MayReachPlugins {
+				c.bad(fmt.Sprintf("%s lets one plugin of the template %q reach another, since %s; narrow the grant, or write may_reach_plugins: on", grant, all[i].Name, way),
+					templatesKey, i, "capabilities", j)
+			}
 		}
 	}
 	for i, p := range c.f.Plugins {
@@ -180,20 +185,6 @@ func (f *File) checkTemplateGrant(grant string) error {
 		}
 	}
 	return nil
-}
-
-func (f *File) templateWarnings() (warnings []string) {
-	for i := range f.PluginTemplates {
-		t := &f.PluginTemplates[i]
-		warnings = append(warnings, f.anyPlugin(i).unexpandedVariables(0)...)
-		for j, grant := range t.Capabilities {
-			if way := f.indirectWay(grant); way != "" {
-				warnings = append(warnings, fmt.Sprintf("%s:%d: %s lets one plugin of the template %q reach another, since %s; narrow the grant",
-					f.name, f.line(templatesKey, i, "capabilities", j), grant, t.Name, way))
-			}
-		}
-	}
-	return warnings
 }
 
 // indirectWay says how a grant leads to the queue of a template's plugin through other entities, or returns "".

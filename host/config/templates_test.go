@@ -68,7 +68,7 @@ func TestATemplateIsBoundedWithNoSetting(t *testing.T) {
 	}
 }
 
-func TestAnIndirectWayToAnotherPluginGetsAWarning(t *testing.T) {
+func TestAnIndirectWayToAnotherPluginMustBeAllowed(t *testing.T) {
 	const entities = `
 databases: [{name: d, url: "env:D"}]
 queues: [{name: plain}, {name: loop, forward_dead_letters_to: plain}, {name: far, forward_to: near}, {name: near, forward_to: t-b}, {name: dead, forward_dead_letters_to: t-b}]
@@ -79,13 +79,11 @@ services: [{name: own, queue: t-b}, {name: desk, queue: plain}]
 		"queue:far": "near leads to the queue t-b", "queue:d*": "dead leads to", "topic:news": "near leads to", "service:*": "any service", "service:o*": "service own leads to",
 		"queue:plain": "", "queue:loop": "", "service:desk": "", "database:d": "",
 	} {
-		f, err := Parse("f.yaml", fmt.Appendf(nil, `%splugin_templates: [{name: "t-*", capabilities: [%q]}]`, entities, grant))
-		if err != nil {
-			t.Fatal(err)
-		}
-		if got := strings.Join(f.Warnings(), "\n"); !strings.Contains(got, want) || (got == "") != (want == "") {
-			t.Errorf("%s: got %q, want %q", grant, got, want)
-		}
+		const file = `%splugin_templates: [{name: "t-*", capabilities: [%q], may_reach_plugins: %s}]`
+		_, err := Parse("f.yaml", fmt.Appendf(nil, file, entities, grant, "off"))
+		wantRejection(t, grant, err, want)
+		_, err = Parse("f.yaml", fmt.Appendf(nil, file, entities, grant, "on"))
+		wantRejection(t, grant, err, "")
 	}
 }
 

@@ -1,7 +1,6 @@
 package config
 
 import (
-	"strings"
 	"testing"
 	"time"
 
@@ -36,8 +35,8 @@ func TestAParameterMayBeAnyTimestamp(t *testing.T) {
 	if selects(`"`+spaced+`"`, "at = @end", filter.Time(end)) {
 		t.Error("a string in quotes became a timestamp")
 	}
-	correlation := loadIn(t, "", "topics: [{name: t, subscriptions: [{name: s, rules: [{name: r, correlation: {at: "+spaced+"}}]}]}]").Warnings()
-	if len(correlation) != 1 || !strings.Contains(correlation[0], "is compared with the string") {
-		t.Errorf("got the warnings %q", correlation)
+	for value, want := range map[string]string{spaced: "compared with the string", `"` + spaced + `"`: ""} {
+		_, err := Parse("f.yaml", []byte(rule("correlation: {at: "+value+"}")))
+		wantRejection(t, value, err, want)
 	}
 }

@@ -8,6 +8,7 @@ import (
 
 	"parley/broker"
 	"parley/broker/filter"
+	"parley/broker/near"
 )
 
 // topics checks the list topics.
@@ -64,10 +65,15 @@ func (c *checker) subscription(t *Topic, s *Subscription, filled *broker.QueueSe
 	c.settings(&s.Queue, filled, at...)
 }
 
-// rule rejects a rule that does not compile, at the offending key.
+// rule rejects a rule that does not compile or cannot do what it says, at the offending key.
 func (c *checker) rule(stated Rule, r broker.Rule, at []any) {
-	_, err := filter.Compile(r)
+	compiled, err := filter.Compile(r)
 	if err == nil {
+		c.ruleMeaning(stated, r, at)
+		c.ruleFindings(r.Name, compiled.Filter.Lint(), append(at, "sql"))
+		if compiled.Action != nil {
+			c.ruleFindings(r.Name, compiled.Action.Lint(), append(at, "action"))
+		}
 		return
 	}
 	key := "sql"
@@ -85,6 +91,35 @@ func (c *checker) rule(stated Rule, r broker.Rule, at []any) {
 		key = "name"
 	}
 	c.refuse(fmt.Errorf("rule %q: %w", r.Name, err), append(at, key)...)
+}
+
+// ruleMeaning rejects a condition that selects other messages than it seems to.
+func (c *checker) ruleMeaning(stated Rule, r broker.Rule, at []any) {
+	for _, key := range []string{"sql", "correlation"} {
+		if path := append(at, key); c.f.node(path) != nil && r.SQL == "" && len(r.Correlation) == 0 {
+			c.bad(fmt.Sprintf("rule %q: %s is empty, so the rule would select every message; write a condition, or remove the key if that is intended", r.Name, key), path...)
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(stated.Correlation)) {
+		path, value := append(at, "correlation", name), stated.Correlation[name]
+		n := c.f.node(path)
+		if n == nil || value.Type != broker.PropertyText || c.f.isLiteral(path) {
+			continue
+		}
+		if n = unaliased(n); n.Tag != "!!str" || isBareTimestamp(n) {
+			c.bad(fmt.Sprintf("rule %q: %s would be compared with the string %q; put it in quotes, or write true, false, a decimal number or a full timestamp",
+				r.Name, name, value.Text), path...)
+		}
+	}
+}
+
+func (c *checker) ruleFindings(rule string, findings []filter.Finding, at []any) {
+	for _, found := range findings {
+		if names := filter.SystemNames(); found.Unknown != "" {
+			found.Text += "; " + near.Hint(found.Unknown, names, "the system properties are "+strings.Join(names, ", "))
+		}
+		c.bad(fmt.Sprintf("rule %q: %s", rule, found.Text), at...)
+	}
 }
 
 // settings are those of the topic and of its subscriptions, every default

@@ -34,7 +34,7 @@ func TestSchedulesArePagedAndFoundByName(t *testing.T) {
 func TestAScheduleShowsWhatItDidNotRun(t *testing.T) {
 	t.Parallel()
 	s := withQueues(t, "own")
-	_, _, err := s.admin.SetSchedule(s.ctx, broker.RuntimeSchedule{Name: "busy", Cron: "* * * * ? *", Queue: "own", Overlap: broker.OverlapSkip})
+	_, _, err := s.admin.SetSchedule(s.ctx, broker.RuntimeSchedule{Name: "busy", Cron: "* * * * * *", Queue: "own", Overlap: broker.OverlapSkip})
 	s.ok(err)
 	redistest.Eventually(t, "a skipped run", func() bool {
 		_, err := s.admin.Queue(s.ctx, "own") // sends what is due
@@ -42,5 +42,5 @@ func TestAScheduleShowsWhatItDidNotRun(t *testing.T) {
 		schedule, err := s.admin.Schedule(s.ctx, "busy")
 		return err == nil && schedule.SkippedRuns > 0
 	})
-	s.login(api.RoleRead, "own").get("schedules").want(http.StatusOK, "skips overlapping runs", " skipped", "EventBridge")
+	s.login(api.RoleRead, "own").get("schedules").want(http.StatusOK, "skips overlapping runs", " skipped")
 }

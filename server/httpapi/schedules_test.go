@@ -26,9 +26,10 @@ func TestSchedulesAtRunTime(t *testing.T) {
 	}
 	x.want(200, "POST"+one+"/pause", "")
 	x.equal("paused", x.want(200, "PUT"+one, `{"cron":"@daily","queue":"bank"}`).get("paused"), "true")
-	borrowed := x.want(200, "PUT"+one, `{"cron":"0 12 * * ? *","queue":"bank","overlap":"skip"}`)
-	if borrowed.get("overlap") != "skip" || borrowed.get("missed_runs") != "0" || !strings.Contains(borrowed.get("cron_warning"), "EventBridge") {
-		t.Errorf("got %s", borrowed.text)
+	x.rejects(422, "InvalidValue", "EventBridge", "PUT"+one, `{"cron":"0 12 * * ? *","queue":"bank"}`)
+	skipping := x.want(200, "PUT"+one, `{"cron":"0 12 * * *","queue":"bank","overlap":"skip"}`)
+	if skipping.get("overlap") != "skip" || skipping.get("missed_runs") != "0" {
+		t.Errorf("got %s", skipping.text)
 	}
 	first := x.want(200, "GET /v1/schedules?limit=2", "")
 	second := x.want(200, "GET /v1/schedules?limit=1&cursor="+first.get("next_cursor"), "")

@@ -177,13 +177,11 @@ export class Client<Queues extends object = Record<string, unknown>> {
     rejectUnknown(rest);
     const request: wire.ScheduleRequest = { cron, queue, time_zone: timeZone, type, properties, body: jsonOnly("a schedule's body", body) };
     if (overlap !== undefined) request.overlap = overlap;
-    const schedule: wire.Schedule = await this.#transport.retrying({
+    return await this.#transport.retrying({
       method: "PUT",
       path: `/v1/schedules/${segment(name)}`,
       body: stringify(request),
     });
-    if (schedule.cron_warning) console.warn("%s", `parley: schedule ${name}: ${schedule.cron_warning}`);
-    return schedule;
   }
 
   /** Deletes a schedule, if it exists. */

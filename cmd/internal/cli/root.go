@@ -46,10 +46,7 @@ Get started:
 			if err := d.Settings.Prepare(cmd, args); err != nil {
 				return err
 			}
-			for _, warning := range d.Settings.DroppedFiles() {
-				d.Out.Warn(warning)
-			}
-			return nil
+			return d.Settings.CheckOneFile()
 		},
 	}
 	root.SetFlagErrorFunc(cmdutil.BadFlag)

@@ -18,13 +18,13 @@ func (s cli) wantText(command string, want ...string) {
 	}
 }
 
-func TestApplyWarnsAboutDoubtfulRules(t *testing.T) {
+func TestApplyRejectsRulesThatCannotDoWhatTheySay(t *testing.T) {
 	t.Parallel()
 	s, file := newCLI(t), filepath.Join(t.TempDir(), "rules.yaml")
 	for rule, want := range map[string]string{
 		`sql: ""`:                            "sql is empty",
 		`correlation: {}`:                    "correlation is empty",
-		`correlation: {draft: True}`:         "draft is compared with the string",
+		`correlation: {draft: True}`:         "draft would be compared with the string",
 		`sql: "sys.Lable = 'x'"`:             "sys.Lable does not exist",
 		`action: SET sys.Size = 1`:           "is read-only",
 		`action: SET sys.TimeToLive = 5`:     "give it a duration",
@@ -35,7 +35,11 @@ func TestApplyWarnsAboutDoubtfulRules(t *testing.T) {
 		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		for flag, code := range map[string]int{"--strict": 2, "--dry-run": 0} {
+		codes := map[string]int{"--strict": 2, "--dry-run": 2}
+		if strings.HasPrefix(rule, "parameters") { // harmless, so only a warning
+			codes["--dry-run"] = 0
+		}
+		for flag, code := range codes {
 			if r := s.run("apply", "-f", file, flag); r.code != code || !strings.Contains(r.err, "rules.yaml:7") || !strings.Contains(r.err, want) {
 				t.Errorf("%s with %s: exit %d, %s; want %d and %q", rule, flag, r.code, r.err, code, want)
 			}

@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"strings"
 	"testing"
 )
 
@@ -75,24 +74,20 @@ func TestOverlapIsSetInAFileOrByAFlag(t *testing.T) {
 	}
 }
 
-func TestABorrowedCronSpecGetsOneWarningWhereverItIsSet(t *testing.T) {
+func TestABorrowedCronSpecIsRejectedWhereverItIsSet(t *testing.T) {
 	t.Parallel()
 	s := newCLI(t)
 	s.apply(expenses)
 	handle, _ := s.submit("//expense/Scan", "x")
 	const noon = "0 12 * * ? *"
 	file := writeFile(t, "parley.yaml", "queues: [{name: reports}]\nschedules: [{name: filed, cron: '"+noon+"', queue: reports}]\n")
-	if got := s.run("apply", "--strict", "-f", file); got.code != 2 || !strings.Contains(got.err, "1 warning") {
-		t.Errorf("--strict gave %+v", got)
-	}
+	s.apply("queues: [{name: reports}]")
 	for _, command := range [][]string{
 		{"apply", "-f", file},
-		{"schedule", "show", "filed"},
 		{"schedule", "set", "own", "--queue", "reports", "--cron", noon},
 		{"dialog", "timer", handle, "--cron", noon},
 	} {
-		if got := s.run(command...); got.code != 0 || strings.Count(got.err, "EventBridge") != 1 || !strings.Contains(got.err, "0 12 * * *") {
-			t.Errorf("%q gave %+v", command, got)
-		}
+		s.refused(2, command, "EventBridge", "0 12 * * *")
 	}
+	s.must("schedule", "set", "own", "--queue", "reports", "--cron", "0 12 * * * *")
 }

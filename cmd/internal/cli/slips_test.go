@@ -39,14 +39,14 @@ func TestAFileThatDefinesNothingPrunesNothing(t *testing.T) {
 	}
 }
 
-func TestABlankSafeguardFailsStrict(t *testing.T) {
+func TestAFileWithABlankSafeguardDoesNotRun(t *testing.T) {
 	t.Parallel()
 	s := newCLI(t)
 	path := writeFile(t, "f.yaml", "host:\n  require_signature:\nqueues: [{name: q}]")
-	r := s.run("apply", "--strict", "-f", path)
-	if wantContains(t, r.err, "f.yaml:2: require_signature is blank, so unsigned plugins run"); r.code != 2 {
-		t.Errorf("exit %d", r.code)
+	for _, command := range []string{"apply", "serve", "upgrade-format --dry-run"} {
+		s.refused(2, append(strings.Fields(command), "-f", path), "f.yaml:2: require_signature is blank, so unsigned plugins run")
 	}
+	s.refused(4, []string{"queue", "show", "q"})
 }
 
 func TestSettingsWithoutEffectAreReported(t *testing.T) {

@@ -24,8 +24,6 @@ type Encoder struct {
 	dir       *catalog.Directory
 	endpoints *catalog.Endpoints
 	promoter  *promote.Promoter
-
-	cronWarnings cronWarnings
 }
 
 // New returns an Encoder that uses the definitions in dir.
@@ -322,7 +320,7 @@ func (en *Encoder) encodeTimer(ctx context.Context, prefix string, e *broker.Eff
 		}
 		return []any{"T", e.Conversation, "+" + strconv.FormatInt(ceilMS(e.After), 10), "", record.Context(&e.Message)}, nil
 	}
-	first, err := en.promoter.FirstInstant(ctx, prefix, e.Cron, e.Zone)
+	first, err := en.promoter.FirstInstantOfNew(ctx, prefix, e.Cron, e.Zone)
 	if err != nil {
 		return nil, err
 	}

@@ -32,9 +32,6 @@ func (en *Encoder) CheckEffect(ctx context.Context, unit *broker.Unit, eff *brok
 	case broker.EffectEnd:
 		return broker.CheckEnding(broker.Ending{Code: eff.Code, Text: eff.Text, Cleanup: eff.Cleanup})
 	case broker.EffectTimer:
-		if unit != nil && eff.Cron != "" {
-			en.cronWarnings.logOnce(eff.Cron, en.conn.Log)
-		}
 		_, err := en.encodeTimer(ctx, en.conn.Keys().Key(""), eff)
 		return err
 	case broker.EffectMove:

@@ -37,6 +37,14 @@ func (pr *Promoter) FirstInstant(ctx context.Context, prefix, spec, zone string)
 	return strconv.FormatInt(next.UnixMilli(), 10) + "@" + strconv.FormatInt(now.UnixMilli(), 10), nil
 }
 
+// FirstInstantOfNew is FirstInstant for a spec that is not stored yet, and so must not be ambiguous.
+func (pr *Promoter) FirstInstantOfNew(ctx context.Context, prefix, spec, zone string) (string, error) {
+	if err := cronspec.CheckNew(spec); err != nil {
+		return "", broker.ErrTimerValue.With("%v", err)
+	}
+	return pr.FirstInstant(ctx, prefix, spec, zone)
+}
+
 // ParseCron parses a spec in a time zone. Errors: broker.ErrTimerValue.
 func ParseCron(spec, zone string, now time.Time) (cronspec.Schedule, error) {
 	s, err := cronspec.Parse(spec, zone, now)

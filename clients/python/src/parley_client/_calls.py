@@ -3,7 +3,6 @@
 import asyncio
 import base64
 import json
-import logging
 import os
 import re
 import time
@@ -138,12 +137,6 @@ def set_schedule(
     if overlap is not None:
         request["overlap"] = overlap
     return Call("PUT", "/v1/schedules/" + segment(name), to_json(request))
-
-
-def logging_warning(schedule: _wire.Schedule) -> _wire.Schedule:
-    if "cron_warning" in schedule:
-        logging.getLogger("parley_client").warning("schedule %s: %s", schedule["name"], schedule["cron_warning"])
-    return schedule
 
 
 def cancel_scheduled(queue: str, receipt: int | _wire.Receipt) -> Call:

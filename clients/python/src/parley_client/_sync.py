@@ -171,7 +171,7 @@ class Client:
     ) -> _wire.Schedule:
         """Creates or replaces a schedule that sends the body, as JSON. It needs a manage token."""
         call = _calls.set_schedule(name, queue, body, cron, time_zone, overlap, type, properties, self._settings.json_default)
-        return _calls.logging_warning(cast(_wire.Schedule, self._transport.retrying(call)))
+        return cast(_wire.Schedule, self._transport.retrying(call))
 
     def cancel_scheduled(self, queue: str, sequence_number: int | _wire.Receipt) -> None:
         """Cancels a delayed message by its receipt or its number. Raises MessageNotFound if that is due, cancelled or another token's."""

@@ -1,8 +1,6 @@
 package cmdutil
 
 import (
-	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -52,13 +50,13 @@ func follows(flags *pflag.FlagSet, args []string, f *pflag.Flag, value string) b
 	return false
 }
 
-// DroppedFiles returns a warning for each -f but the last. Other tools would merge those files.
-func (s *Settings) DroppedFiles() (warnings []string) {
+// CheckOneFile rejects an -f that a later one replaces. Other tools would merge those files.
+func (s *Settings) CheckOneFile() error {
 	files := s.given["file"]
 	for _, path := range files {
 		if last := files[len(files)-1]; path != "" && path != last {
-			warnings = append(warnings, fmt.Sprintf("%s is ignored, because only the last file (%s) is read; run the command for each, or see parley docs configuration", path, last))
+			return Usagef("-f is given twice, and only %s would be read, not %s; run the command for each, or see parley docs configuration", last, path)
 		}
 	}
-	return slices.Compact(warnings)
+	return nil
 }

@@ -37,9 +37,6 @@ A timer that came due while no host was running fires once when a host starts.`,
 			if err != nil {
 				return err
 			}
-			if set.Warning != "" {
-				g.Out.Warn(set.Warning)
-			}
 			return g.Out.Object(cmd, set, "handle", set.ConversationHandle, "timer due", set.TimerDue, "timer repeats", set.TimerCron)
 		}),
 	}

@@ -34,7 +34,6 @@ func (p *applying) rejectWarningsIfStrict() error {
 
 // check finds the mistakes in the file itself. It connects only to learn which versions its plugins would run.
 func (p *applying) check(cmd *cobra.Command, f *config.File, connect func() (*cmdutil.Link, error)) error {
-	p.warnings += len(p.Settings.DroppedFiles()) // every command prints those
 	for _, text := range f.Warnings() {
 		p.warn(text)
 	}

@@ -190,6 +190,10 @@ func TestMuchThatIsDueHoldsUpNoOther(t *testing.T) {
 		if _, err := fx.b.Send(t.Context(), "one", broker.Outgoing{Delay: time.Second}); err != nil {
 			t.Fatal(err)
 		}
+		// A pass serves each queue as soon as it learns of it, so it must know of both before they are due.
+		if _, err := fx.b.Maintain(t.Context()); err != nil {
+			t.Fatal(err)
+		}
 		h.Advance(2 * time.Second)
 		var order []string
 		fx.b.conn.Redis().AddHook(calls{fx.b.conn.DigestOf("due"), func(prefix string, args []any) {

@@ -216,11 +216,16 @@ func hostMemoryFindings(hosts []broker.HostReport) []api.Finding {
 	return []api.Finding{f}
 }
 
+const appendOnlyAdvice = "run CONFIG SET appendonly yes and CONFIG REWRITE on it"
+
 // persistenceFinding: how much is lost with the server depends on when it
 // writes to disk.
 func persistenceFinding(s *redisbroker.ServerInfo) api.Finding {
 	f := api.Finding{Check: "persistence", Level: api.LevelOK, Value: "append-only file, appendfsync " + cmp.Or(s.AppendSync, "unknown"), Advice: ""}
 	switch {
+	case s.SnapshotsOnly != nil:
+		f.Value, f.Level = "snapshots only, on "+someOf(s.SnapshotsOnly), api.LevelError
+		f.Advice = "a crash loses accepted messages: " + appendOnlyAdvice
 	case s.AppendOnly == "":
 		f.Value, f.Level, f.Advice = "unknown", api.LevelWarning, "it could not be checked: the server does not report it"
 	case s.AppendOnly != "yes":

@@ -33,6 +33,7 @@ func TestDoctor(t *testing.T) {
 		"does not tell": {func(s *redisbroker.ServerInfo) { s.EvictionPolicy = "" }, "eviction", api.LevelWarning},
 		"full":          {func(s *redisbroker.ServerInfo) { s.UsedMemory = 1 << 30 }, "memory", api.LevelWarning},
 		"no limit":      {func(s *redisbroker.ServerInfo) { s.MaxMemory = 0 }, "memory", api.LevelWarning},
+		"snapshots":     {func(s *redisbroker.ServerInfo) { s.SnapshotsOnly = []string{"h:6379"} }, "persistence", api.LevelError},
 		"no AOF":        {func(s *redisbroker.ServerInfo) { s.AppendOnly = "no" }, "persistence", api.LevelWarning},
 		"never syncs":   {func(s *redisbroker.ServerInfo) { s.AppendSync = "no" }, "persistence", api.LevelWarning},
 		"restarted":     {func(s *redisbroker.ServerInfo) { s.NeedAOFRewrite = []string{"127.0.0.1:1"} }, "persistence", api.LevelWarning},

@@ -45,6 +45,7 @@ const (
 	runbookPaused       = "A queue is paused"
 	runbookFull         = "A queue is full"
 	runbookHeldBack     = "A queue is held back"
+	runbookSnapshots    = "Redis keeps only snapshots"
 	runbookRedisFull    = "Redis is full"
 )
 

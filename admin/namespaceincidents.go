@@ -36,6 +36,10 @@ func (a *Admin) NamespaceIncidents(ctx context.Context) ([]api.Incident, error) 
 	if err := a.broker.CheckWritable(limited); err != nil && limited.Err() == nil && !errors.Is(err, broker.ErrRights) { // a reader may lack the permission
 		list.add(api.HealthBlocked, runbookRedisDown, "Redis rejects writes", err.Error(), "restore its replicas, or point the hosts at the master")
 	}
+	if masters := a.broker.SnapshotsOnly(limited); masters != nil {
+		list.add(api.HealthFailing, runbookSnapshots, "Redis keeps only snapshots",
+			someOf(masters)+" has no append-only file and no replica, so a crash loses the messages since its last snapshot", appendOnlyAdvice)
+	}
 	databases, databasesErr := a.broker.Databases(ctx)
 	for i := range databases {
 		list = append(list, databaseIncidents(&databases[i])...)

@@ -8,6 +8,9 @@ import (
 	"parley/broker/redisbroker/internal/inspect"
 )
 
+// SnapshotsOnly returns the masters that have snapshots, and neither an append-only file nor a replica. It is part of Parley's implementation.
+func (b *Broker) SnapshotsOnly(ctx context.Context) []string { return b.conn.SnapshotsOnly(ctx) }
+
 // ServerMemory returns the memory of the server, or of each master of a Cluster. One that does not report it is omitted.
 func (b *Broker) ServerMemory(ctx context.Context) ([]broker.ServerMemory, error) {
 	return b.conn.Memory(ctx)

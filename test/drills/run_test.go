@@ -172,6 +172,7 @@ func TestEveryAlertAndEverySectionOfTheRunbookHasADrill(t *testing.T) {
 		"A plugin leaks or floods the log": true, // by TestCarelessNeighbours
 		"ParleyRareJobFailed":              true, // it begins after five quiet minutes, so package server tests it with a clock that it moves
 		"Timers are late":                  true, // a symptom of "Redis rejects writes", whose drill raises its alert
+		"Redis keeps only snapshots":       true, // it has no alert, so package admin tests it
 		"Redis has lost a deploy":          true, // it has no alert, so package server tests it
 	}
 	for _, d := range drills {

@@ -33,8 +33,8 @@ type Options struct {
 	AllowEviction bool
 	Loading       time.Duration
 	Log           func(msg string, args ...any)
-	Embedded      bool                        // it is the in-process server, which persists nothing
-	CheckLogin    func(context.Context) error // see Line.CheckLogin; may be nil
+	Embedded      bool  // it is the in-process server, which persists nothing
+	Line          *Line // that the client was made by; may be nil
 }
 
 // node is what one server reported about itself. Unreported fields are "".
@@ -224,6 +224,8 @@ func askNode(ctx context.Context, s *Server, c *redis.Client, load func(context.
 	n.lacks, n.err = can.lacking(lacks, user)
 	n.classifyCommands()
 	s.noInfo.Store(!n.has("info"))
+	s.noWait.Store(!n.has("wait"))
+	s.noConfig.Store(!n.config)
 	s.emulated.Store(n.product == embeddedProduct)
 	n.policy = n.evictionPolicy(ctx, c)
 	return n

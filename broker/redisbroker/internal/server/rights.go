@@ -289,10 +289,10 @@ func (s *Server) WatchRights(ctx context.Context) error {
 }
 
 func (s *Server) checkLogin(ctx context.Context) error {
-	if s.opt.CheckLogin == nil {
+	if s.opt.Line == nil {
 		return nil
 	}
-	return s.opt.CheckLogin(ctx)
+	return s.opt.Line.CheckLogin(ctx)
 }
 
 // NoticeDenial notifies WatchRights if err is a permission denial.

@@ -18,6 +18,8 @@ type Server struct {
 	sharded  bool // a Cluster, or a proxy that routes by hash tag
 	outages  *outages
 	noInfo   atomic.Bool   // INFO was unavailable at the last check
+	noWait   atomic.Bool   // likewise WAIT
+	noConfig atomic.Bool   // and CONFIG GET
 	emulated atomic.Bool   // see Emulated
 	denied   chan struct{} // signals a permission denial
 	watched  watchedConnections

@@ -169,6 +169,9 @@ var eventTexts = map[string]func(eventFields) string{
 	"repaired": func(f eventFields) string {
 		return "audit --repair made " + f.count("steps", "repair") + " in the " + f.text("entity")
 	},
+	"replica_lost": func(f eventFields) string {
+		return fmt.Sprintf("%d of %s of %s still confirm writes: a failover may lose sends", f.number("confirmed"), english.Plural(int(f.number("wanted")), "replica"), f.text("server"))
+	},
 	"not_durable": func(f eventFields) string {
 		return fmt.Sprintf("%d of %s confirmed a turn: a failover may undo it", f.number("confirmed"), english.Plural(int(f.number("wanted")), "replica"))
 	},

@@ -38,6 +38,7 @@ type Queue struct {
 	OnDeadLetter   string               `json:"on_dead_letter"`
 	AutoEnd        bool                 `json:"auto_end"`
 	Durable        int                  `json:"durable"`
+	SkipReplicas   bool                 `json:"skip_replicas,omitempty"` // durable is 0, and not auto
 	PriorityAging  string               `json:"priority_aging"`
 	KeepDead       string               `json:"dead_letter_retention"`
 	Validate       bool                 `json:"validate_messages"`
@@ -142,7 +143,7 @@ func NewQueue(q *broker.QueueInfo) Queue {
 		MaxDelivery:  q.MaxDelivery,
 		Retry:        RetryPolicy{q.Retry.Initial.String(), q.Retry.Max.String(), q.Retry.Multiplier, q.Retry.Jitter},
 		LockDuration: q.LockDuration.String(), MaxMessageSize: q.MaxMessageSize, MaxSize: q.MaxSize, DefaultTTL: q.DefaultTTL.String(),
-		DeadLetterTTL: q.DeadLetterTTL, OnDeadLetter: q.AfterDeadLetter(), AutoEnd: q.AutoEnd, Durable: q.Durable, PriorityAging: q.PriorityAging.String(), KeepDead: q.KeepDead.String(),
+		DeadLetterTTL: q.DeadLetterTTL, OnDeadLetter: q.AfterDeadLetter(), AutoEnd: q.AutoEnd, Durable: q.Durable, SkipReplicas: q.SkipReplicas, PriorityAging: q.PriorityAging.String(), KeepDead: q.KeepDead.String(),
 		ExpireSessions: q.ExpireSessions, Validate: q.ValidateMessages,
 		Session: q.RequiresSession, Duplicates: q.DetectDuplicates, Window: q.DuplicateWindow.String(), ForwardTo: q.ForwardTo, ForwardDeadTo: q.ForwardDeadTo,
 		Acting: FirstFailureLimit(&q.QueueSettings), Services: append([]string{}, q.Services...), Readers: q.Readers, Bytes: q.Bytes,

@@ -45,6 +45,7 @@ var allRows = append([]row{
 	{flag: "network", work: "plain queue, round trip of 1 ms", ours: contenders.ParleyPlain + distant, theirs: contenders.JetStream + distant},
 	{flag: "network", work: "16 senders, round trip of 1 ms", ours: contenders.ParleyEndToEnd16 + distant, theirs: contenders.JetStreamEndToEnd16 + distant},
 	{flag: "network", work: "one UPDATE, round trip of 1 ms", ours: contenders.ParleyPostgres + distant, theirs: contenders.RiverUpdate + distant},
+	{flag: "replica", work: "16 senders at 1 ms, with a replica and without", ours: contenders.ParleyReplicated16 + distant, theirs: contenders.ParleyEndToEnd16 + distant},
 	{flag: "tls", work: "plain queue with TLS and a replica", ours: contenders.ParleyTLSReplica, theirs: contenders.ParleyPlain},
 	{flag: "dialogs", work: "whole dialogs", ours: contenders.ParleyWholeDialogs},
 	{flag: "sandbox", work: "JSON in a Go plugin against native Go", ours: contenders.DigestGoPlugin, theirs: contenders.DigestGo},

@@ -100,7 +100,7 @@ func checkTopic(q *QueueSettings) error {
 	}
 	errs := []error{CheckQueueName(q.Name)}
 	plain := DefaultTopic(q.Name)
-	plain.DefaultTTL, plain.MaxMessageSize, plain.Durable = q.DefaultTTL, q.MaxMessageSize, q.Durable
+	plain.DefaultTTL, plain.MaxMessageSize, plain.Durable, plain.SkipReplicas = q.DefaultTTL, q.MaxMessageSize, q.Durable, q.SkipReplicas
 	plain.DetectDuplicates, plain.DuplicateWindow = q.DetectDuplicates, q.DuplicateWindow
 	plain.ValidateMessages, plain.Compression = q.ValidateMessages, q.Compression
 	if q.OnDeadLetter == "continue" { // the default of earlier releases, which stored topics have

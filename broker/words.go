@@ -30,6 +30,13 @@ func (c Contract) Words() []Setting {
 	return w
 }
 
+func durableText(q QueueSettings) string {
+	if q.Durable == 0 && !q.SkipReplicas {
+		return "auto"
+	}
+	return strconv.Itoa(q.Durable)
+}
+
 // Words implements Definition.
 func (q QueueSettings) Words() []Setting {
 	w := []Setting{
@@ -56,7 +63,7 @@ func (q QueueSettings) Words() []Setting {
 		{"expire_whole_sessions", OnOff(q.ExpireSessions)},
 		{"on_dead_letter", cmp.Or(q.OnDeadLetter, q.AfterDeadLetter()+" (default)")},
 		{"auto_end", OnOff(q.AutoEnd)},
-		{"durable", strconv.Itoa(q.Durable)},
+		{"durable", durableText(q)},
 		{"priority_aging", spanText(q.PriorityAging)},
 		{"dead_letter_retention", spanText(q.KeepDead)},
 		{"max_state_size", strconv.Itoa(q.MaxStateSize)},

@@ -32,9 +32,10 @@ const (
 	attemptsPerDialog = 4 // the start, the request, the reply and the EndDialog
 )
 
-// Production returns the workloads with TLS and a replica, and with whole dialogs. settings are those of a server.
+// Production returns the workloads with a replica, and with whole dialogs. settings are those of a server.
 func Production(messages int, guests *Guests, binary string, settings ...string) []measure.Workload {
 	return []measure.Workload{
+		replicatedSenders(messages, guests, binary, settings),
 		{
 			Name: ParleyTLSReplica, Kind: measure.Rate, Count: messages, Does: ParleyPlain + " over TLS, with an asynchronous replica on the same machine",
 			Open: func(ctx context.Context, _ string) (measure.Side, error) {
@@ -152,12 +153,7 @@ func writeLoopbackIdentity(path string) (addr string, err error) {
 }
 
 // Close implements measure.Side.
-func (d *securedDrain) Close() (err error) {
-	for _, closer := range slices.Backward(d.closers) {
-		err = errors.Join(err, closer())
-	}
-	return err
-}
+func (d *securedDrain) Close() error { return closeAll(d.closers) }
 
 // wholeDialogs drains messages of which each begins a dialog.
 type wholeDialogs struct{ *parleyDrain }

@@ -134,7 +134,7 @@ func (t *Topic) settings() []broker.QueueSettings {
 		q.MaxMessageSize = int(*t.MaxMessageSize)
 	}
 	setDuration(&q.DefaultTTL, t.DefaultTTL)
-	set(&q.Durable, t.Durable)
+	setDurable(&q, t.Durable)
 	setSwitch(&q.ValidateMessages, t.ValidateMessages)
 	setSwitch(&q.DetectDuplicates, t.DetectDuplicates)
 	setDuration(&q.DuplicateWindow, t.DuplicateWindow)

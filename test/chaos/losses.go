@@ -85,9 +85,6 @@ func (f *fallen) again() map[string]bool {
 
 // losses reads what the servers of this world lost.
 func (w *world) losses(ctx context.Context) (losses, error) {
-	if w.failover != nil && !w.durable {
-		return losses{gone: w.unreplicated()}, nil
-	}
 	if len(w.fallen) == 0 {
 		return losses{gone: messagesIn(w.lost)}, nil
 	}

@@ -2,7 +2,6 @@ package main
 
 import (
 	"fmt"
-	"maps"
 	"time"
 
 	"parley/internal/testkit/redistest"
@@ -66,14 +65,6 @@ func failOver(w *world, i int) error {
 	if stayed > oldMasterWatch-time.Second {
 		return fmt.Errorf("clients still write to the old master %.1f s after the promotion", stayed.Seconds())
 	}
-	w.oldMaster = messagesIn(w.failover.Master.History(w.t)) // soon it becomes a replica, and replaces its file
 	w.remark = fmt.Sprintf("last write to the old master: %.1f s after the promotion", stayed.Seconds())
 	return nil
-}
-
-// unreplicated returns the messages that only the old master of a Sentinel failover got.
-func (w *world) unreplicated() map[string]bool {
-	gone, kept := maps.Clone(w.oldMaster), messagesIn(w.failover.Successor.History(w.t))
-	maps.DeleteFunc(gone, func(m string, _ bool) bool { return kept[m] })
-	return gone
 }

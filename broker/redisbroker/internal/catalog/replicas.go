@@ -38,6 +38,15 @@ func (r *Replicas) Confirming(ctx context.Context, queue string) (context.Contex
 	return conn.Confirming(ctx, c), c
 }
 
+// Accepting is Confirming for a call from outside, which nobody would repeat after a failover. Without durable, it waits for the replicas
+// that the master has.
+func (r *Replicas) Accepting(ctx context.Context, queue string) (context.Context, *conn.Confirmation) {
+	if q, _ := r.dir.Now().Queue(queue); q.Settings.Durable == 0 && !q.Settings.SkipReplicas {
+		ctx = conn.Replicated(ctx)
+	}
+	return r.Confirming(ctx, queue)
+}
+
 // doubts remembers, per queue, when this client last reported an unconfirmed turn.
 type doubts struct {
 	mu   sync.Mutex // guards told

@@ -17,7 +17,7 @@ func (cl *Client) CallNumber() string { return cl.boot + "/" + strconv.FormatInt
 // Run calls a script once. It falls back to sending the text when the server does not know it (restart, SCRIPT FLUSH).
 // A call that meets the recovery fence has done nothing, and is repeated for a few seconds. So is one that a full Redis rejects; see WithRoom.
 func (cl *Client) Run(ctx context.Context, name, key string, args ...any) (any, error) {
-	v, err := cl.runPatiently(ctx, name, key, args)
+	v, err := cl.runReplicated(ctx, name, key, args)
 	if !foundNoQueue(name, v) || cl.RepairNode == nil {
 		return v, err
 	}
@@ -26,7 +26,7 @@ func (cl *Client) Run(ctx context.Context, name, key string, args ...any) (any, 
 	} else if !hasQueue {
 		return v, nil
 	}
-	return cl.runPatiently(ctx, name, key, args)
+	return cl.runReplicated(ctx, name, key, args)
 }
 
 // foundNoQueue reports whether a script's reply says NOENT. Such a call has done nothing.
@@ -80,7 +80,12 @@ func (cl *Client) eval(ctx context.Context, verb, script, key string, args []any
 	cmd := redis.NewCmd(ctx, append(words, args...)...)
 	cmd.SetFirstKeyPos(3)
 	if c := ConfirmationOf(ctx); c != nil {
-		return cl.evalDurably(ctx, c, cmd, key)
+		v, err := cl.evalDurably(ctx, c, cmd, key)
+		if !c.isDefault || !isRedirect(err) {
+			return v, err
+		}
+		c.Want = 0 // only the Cluster's client finds the slot's new node, and it cannot WAIT there
+		cmd.SetErr(nil)
 	}
 	if cl.Clustered() {
 		_ = cl.Redis().Process(ctx, onceCmd{cmd})

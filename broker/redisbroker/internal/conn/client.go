@@ -34,6 +34,7 @@ type Client struct {
 	scripts   map[string]func() script // each is linked when first used
 	functions map[string]*function     // of the hot scripts
 	callN     atomic.Int64
+	replicas  *server.Replicas
 	life      context.Context
 	end       context.CancelFunc
 
@@ -61,6 +62,7 @@ func Open(ctx context.Context, s *server.Server, name string, opt Options) (*Cli
 	}
 	c.boot = record.ProcessName(server.CleanName(name), server.RandomName())
 	c.life, c.end = context.WithCancel(context.Background())
+	c.replicas = s.WatchReplicas(ctx, c.life, c.reportLostReplicas)
 	return c, nil
 }
 

@@ -19,7 +19,8 @@ type Confirmation struct {
 	Want int
 	Got  int64
 
-	rejected error // why the server did not run WAIT
+	isDefault bool  // the replicas are those that the master has, and not a queue's setting
+	rejected  error // why the server did not run WAIT
 }
 
 type confirmationKey struct{}
@@ -48,13 +49,18 @@ func (c *Confirmation) Missing(queue string) error {
 }
 
 // waitMillis is the timeout of WAIT. It ends well before ctx does: with a short lease, missing replicas would otherwise look like a dead server.
-func waitMillis(ctx context.Context) int64 {
+func (c *Confirmation) waitMillis(ctx context.Context) int64 {
 	limit := DurableWait
+	if c.isDefault {
+		limit = server.ReplicaWait
+	}
 	if deadline, ok := ctx.Deadline(); ok {
 		limit = min(limit, time.Until(deadline)/2)
 	}
 	return max(1, limit.Milliseconds()) // 0 waits forever
 }
+
+func isRedirect(err error) bool { return server.HasCode(err, "MOVED") || server.HasCode(err, "ASK") }
 
 // evalDurably runs the script and then WAIT on the same connection, since WAIT uses that connection's offset.
 func (cl *Client) evalDurably(ctx context.Context, c *Confirmation, cmd *redis.Cmd, key string) (any, error) {
@@ -65,7 +71,7 @@ func (cl *Client) evalDurably(ctx context.Context, c *Confirmation, cmd *redis.C
 			return nil, err
 		}
 		start := time.Now()
-		wait := redis.NewIntCmd(ctx, "wait", c.Want, waitMillis(ctx))
+		wait := redis.NewIntCmd(ctx, "wait", c.Want, c.waitMillis(ctx))
 		_, _ = node.Pipelined(ctx, func(p redis.Pipeliner) error {
 			_ = p.Process(ctx, cmd)
 			return p.Process(ctx, wait)
@@ -78,7 +84,7 @@ func (cl *Client) evalDurably(ctx context.Context, c *Confirmation, cmd *redis.C
 		// ASK is not followed: this WAIT says nothing about the other node. The caller retries until the slot has moved.
 		cl.NoteFailure(start, cmd)
 		cl.SeekNode(err)
-		if !redis.HasErrorPrefix(err, "MOVED") || try == server.MaxCallTries {
+		if !redis.HasErrorPrefix(err, "MOVED") || c.isDefault || try == server.MaxCallTries {
 			return v, err
 		}
 		server.PauseFor(ctx, 50*time.Millisecond)

@@ -63,7 +63,7 @@ func (js *Jobs) forget(ctx context.Context, queue string, job *broker.Job) error
 	if err != nil {
 		return err
 	}
-	confirming, replicas := js.replicas.Confirming(ctx, queue)
+	confirming, replicas := js.replicas.Accepting(ctx, queue)
 	reply, err := js.conn.RepeatStrings(confirming, "job_forget", js.conn.Keys().Prefix(queue)+"meta", js.conn.Now(), job.UID, entry, record.Escape(js.conn.Actor(ctx)), latest)
 	switch {
 	case err != nil:

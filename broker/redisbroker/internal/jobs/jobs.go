@@ -117,7 +117,7 @@ func (js *Jobs) CancelJob(ctx context.Context, queue, id, uid string, force bool
 	if err != nil {
 		return job, err
 	}
-	confirming, replicas := js.replicas.Confirming(ctx, queue)
+	confirming, replicas := js.replicas.Accepting(ctx, queue)
 	reply, err := js.conn.RepeatStrings(confirming, "job_cancel", js.conn.Keys().Prefix(queue)+"meta", js.conn.Now(), job.UID, record.Escape(js.conn.Actor(ctx)), record.Flag(force))
 	switch job = decode(reply); {
 	case err != nil:

@@ -94,7 +94,7 @@ func (js *Jobs) rerun(ctx context.Context, queue, id, uid string, rerun broker.J
 	if archived != nil {
 		args = append(args, archived.fields[layout.FieldID], archived.fields[layout.FieldHeader], archived.fields[layout.FieldOwner])
 	}
-	confirming, replicas := js.replicas.Confirming(ctx, queue)
+	confirming, replicas := js.replicas.Accepting(ctx, queue)
 	reply, err := js.conn.RepeatStrings(confirming, "job_rerun", meta, args...)
 	if err == nil {
 		err = rerunError(queue, id, reply)

@@ -80,7 +80,7 @@ func (js *Jobs) SignalJob(ctx context.Context, queue, id, uid string, signal bro
 	key := record.SignalKey(&signal)
 	carrier := broker.Outgoing{Properties: record.SignalProperties(signal.Traceparent)}
 	rest := record.WithUID(record.WithSignal(record.RestOf(&carrier, job.ID), signal.Name), key)
-	confirming, replicas := js.replicas.Confirming(ctx, queue)
+	confirming, replicas := js.replicas.Accepting(ctx, queue)
 	reply, err := js.conn.RepeatStrings(confirming, "job_signal", js.conn.Keys().Prefix(queue)+"meta", js.conn.Now(), job.UID, key, rest, signal.Body)
 	if err != nil || len(reply) == 0 {
 		return job, cmp.Or(err, unknown(queue, id))

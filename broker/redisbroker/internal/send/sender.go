@@ -285,7 +285,7 @@ func (s *sender) reject(err error) {
 func (s *sender) call(f *flight) (answer, error) {
 	ctx, cancel := context.WithTimeout(s.senders.conn.Life(), sendTimeout)
 	defer cancel()
-	sctx, sure := s.senders.replicas.Confirming(ctx, s.queue)
+	sctx, sure := s.senders.replicas.Accepting(ctx, s.queue)
 	r, err := s.ask(sctx, f)
 	if err != nil {
 		if broker.Unanswered(err) { // a rejection by the server already has a complete message

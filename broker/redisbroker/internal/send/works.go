@@ -124,7 +124,7 @@ func (w *works) end(call *workCall, v any, err error) {
 func (s *sender) callWork(call *workCall) (any, error) {
 	ctx, cancel := context.WithTimeout(s.senders.conn.Life(), sendTimeout)
 	defer cancel()
-	sctx, sure := s.senders.replicas.Confirming(ctx, s.queue)
+	sctx, sure := s.senders.replicas.Accepting(ctx, s.queue)
 	v, err := s.senders.conn.Known(sctx, &call.maybe, "apply_effects", s.key, call.args)
 	if a := conn.ToStrings(v); len(a) > 0 && a[0] == "OK" && !sure.Met() {
 		return nil, sure.Missing(s.queue)

@@ -3,6 +3,9 @@ package server
 import (
 	"context"
 	"net"
+	"strings"
+	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/redis/go-redis/v9"
@@ -24,12 +27,38 @@ func (l *Line) WatchMaster(ctx context.Context) {
 	}
 }
 
+func (l *Line) sentinelAt(addr string) *redis.SentinelClient {
+	return redis.NewSentinelClient(&redis.Options{
+		Addr: addr, Dialer: l.target.Dialer, PoolSize: 1, MaxRetries: -1, DialerRetries: 1, DisableIdentity: true,
+		DialTimeout: dialTimeout, ReadTimeout: askWait, OnConnect: l.target.OnConnect, ContextTimeoutEnabled: true,
+	})
+}
+
+// isFailingOver reports whether a Sentinel is replacing the master that this line has connected to, or has replaced it.
+func (l *Line) isFailingOver(ctx context.Context) bool {
+	if l.target.MasterName == "" {
+		return false
+	}
+	var isReplaced atomic.Bool
+	var asking sync.WaitGroup
+	for _, addr := range l.target.Addrs {
+		asking.Go(func() {
+			sentinel := l.sentinelAt(addr)
+			defer func() { _ = sentinel.Close() }()
+			master, err := sentinel.Master(ctx, l.target.MasterName).Result() // the old one, until the failover has ended
+			_, isOurs := l.conns.dialed.Load(net.JoinHostPort(master["ip"], master["port"]))
+			if err == nil && isOurs == strings.Contains(master["flags"], "failover_in_progress") {
+				isReplaced.Store(true)
+			}
+		})
+	}
+	asking.Wait()
+	return isReplaced.Load()
+}
+
 // pollSentinel tracks one Sentinel. They learn of a failover one after the other, and go-redis may ask the last of them where to connect.
 func (l *Line) pollSentinel(ctx context.Context, addr string) {
-	sentinel := redis.NewSentinelClient(&redis.Options{
-		Addr: addr, Dialer: l.target.Dialer, PoolSize: 1, MaxRetries: -1, DialerRetries: 1, DisableIdentity: true,
-		DialTimeout: dialTimeout, ReadTimeout: askWait, OnConnect: l.target.OnConnect,
-	})
+	sentinel := l.sentinelAt(addr)
 	defer func() { _ = sentinel.Close() }()
 	known := ""
 	for PauseFor(ctx, masterPoll); ctx.Err() == nil; PauseFor(ctx, masterPoll) {

@@ -11,7 +11,7 @@ var optional = map[string]string{
 	"client|setname": "connections have no name in CLIENT LIST, and lose no feature",
 	"command":        "clients use their own table of commands, and lose no feature",
 	"info":           "memory use is unknown, the recovery fence rises only when a host reconnects, and a lease lost in a short failover may count as a failed attempt",
-	"wait":           "durable queues do not work",
+	"wait":           "durable queues do not work, and a planned failover can lose sends",
 	"xsetid":         "a stream that another program has written to cannot be repaired",
 }
 

@@ -239,7 +239,7 @@ func queueDetail(q *broker.QueueInfo, state *api.QueueState) []any {
 		"retry pause", q.Retry.Initial.String()+" to "+q.Retry.Max.String(),
 		"lock duration", q.LockDuration, "max message size", q.MaxMessageSize, "time to live", term.OrForever(q.DefaultTTL), "dead letters are kept", term.KeptFor(q.KeepDead),
 		"expired to dead-letter", broker.OnOff(q.DeadLetterTTL), "on dead letter", q.AfterDeadLetter(), "auto end", broker.OnOff(q.AutoEnd),
-		"durable", term.DurableText(q.Durable), "forwards to", q.ForwardTo, "forwards dead letters to", q.ForwardDeadTo,
+		"durable", term.DurableText(q.Durable, q.SkipReplicas), "forwards to", q.ForwardTo, "forwards dead letters to", q.ForwardDeadTo,
 		"retention", broker.OnOff(q.Retention), "archive", broker.OnOff(q.Archive),
 	)
 	if q.Expired > 0 {

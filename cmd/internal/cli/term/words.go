@@ -22,11 +22,13 @@ func KeptFor(d time.Duration) any {
 }
 
 // DurableText is how many replicas a queue waits for.
-func DurableText(n int) string {
-	switch n {
-	case 0:
+func DurableText(n int, skipReplicas bool) string {
+	switch {
+	case skipReplicas:
 		return "off"
-	case 1:
+	case n == 0:
+		return "auto"
+	case n == 1:
 		return "1 replica confirms"
 	}
 	return fmt.Sprintf("%d replicas confirm", n)

@@ -49,7 +49,7 @@ func (g commands) showTopic() *cobra.Command {
 				"name", q.Name, "status", queuecmd.StatusText(q), "subscriptions", strings.Join(t.Subscriptions, ", "), "scheduled", q.Counts.Scheduled,
 				"awaiting fan-out", q.Counts.Ready, "dead letters", q.Counts.DeadLetter,
 				"unrouted", q.Unrouted, "unrouted messages go to", q.Topic.Unrouted, "duplicates dropped", q.Duplicates,
-				"max message size", q.MaxMessageSize, "time to live", term.OrForever(q.DefaultTTL), "durable", term.DurableText(q.Durable),
+				"max message size", q.MaxMessageSize, "time to live", term.OrForever(q.DefaultTTL), "durable", term.DurableText(q.Durable, q.SkipReplicas),
 			}
 			for _, subscription := range c.SubscriptionsWithDeadLetters(cmd.Context(), &t) {
 				pairs = append(pairs, "dead letters of "+subscription.Name, subscription.Counts.DeadLetter)

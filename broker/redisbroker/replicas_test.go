@@ -1,0 +1,267 @@
+package redisbroker
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"parley/broker"
+	"parley/broker/redisbroker/internal/server"
+	"parley/internal/testkit/redistest"
+	"parley/internal/testkit/tier"
+)
+
+func awaitedReplicas(t *testing.T, b *Broker) int {
+	t.Helper()
+	n, err := b.conn.Replicas().Awaited(t.Context(), b.conn.Keys().Prefix("work")+"meta")
+	must(t, err)
+	return n
+}
+
+func waitsSoFar(t *testing.T, s *redistest.Server) (calls int) {
+	t.Helper()
+	_, stats, _ := strings.Cut(s.Client(t).Info(t.Context(), "commandstats").Val(), "cmdstat_wait:")
+	_, _ = fmt.Sscanf(stats, "calls=%d", &calls)
+	return calls
+}
+
+func replicaLosses(t *testing.T, b *Broker) (losses []string) {
+	t.Helper()
+	events, err := b.conn.Redis().XRange(t.Context(), b.conn.Keys().Key("events"), "-", "+").Result()
+	must(t, err)
+	for _, e := range events {
+		if e.Values["type"] == "replica_lost" {
+			losses = append(losses, fmt.Sprint(e.Values["confirmed"], " of ", e.Values["wanted"]))
+		}
+	}
+	return losses
+}
+
+// keepSending sends from several goroutines until stop is called, which returns the ids of the acknowledged sends and the errors of the others.
+func keepSending(t *testing.T, b *Broker, prefix string) (stop func() ([]string, []error)) {
+	ctx, cancel := context.WithCancel(t.Context())
+	var mu sync.Mutex
+	var acknowledged []string
+	var failures []error
+	var senders sync.WaitGroup
+	for sender := range 4 {
+		senders.Go(func() {
+			for n := 0; n == 0 || ctx.Err() == nil; n++ {
+				id := fmt.Sprint(prefix, "-", sender, "-", n)
+				err := sendOne(t, b, id)
+				mu.Lock()
+				if err == nil {
+					acknowledged = append(acknowledged, id)
+				} else {
+					failures = append(failures, err)
+				}
+				mu.Unlock()
+				server.PauseFor(ctx, 10*time.Millisecond)
+			}
+		})
+	}
+	return func() ([]string, []error) {
+		cancel()
+		senders.Wait()
+		return acknowledged, failures
+	}
+}
+
+// wantStoredOnce reads the stream itself, because the test's point is what this very server has.
+func wantStoredOnce(t *testing.T, b *Broker, s *redistest.Server, ids []string) {
+	t.Helper()
+	entries, err := s.Client(t).XRange(t.Context(), b.conn.Keys().Prefix("work")+"s:5", "-", "+").Result()
+	must(t, err)
+	stored := map[any]int{}
+	for _, e := range entries {
+		for _, value := range e.Values {
+			stored[value]++
+		}
+	}
+	wrong := slices.DeleteFunc(slices.Clone(ids), func(id string) bool { return stored[id] == 1 })
+	if len(wrong) > 0 || len(ids) == 0 {
+		t.Errorf("%d of %d acknowledged sends are not stored once: %v", len(wrong), len(ids), wrong[:min(len(wrong), 5)])
+	}
+}
+
+// sendThrough sends before, during and after a failover to successor.
+func sendThrough(t *testing.T, b *Broker, successor *redistest.Server, failOver func()) {
+	t.Helper()
+	defineQueues(t, b, 0, "work")
+	must(t, sendOne(t, b, "first"))
+	redistest.Eventually(t, "the client awaits the replica", func() bool { return awaitedReplicas(t, b) == 1 })
+	stop := keepSending(t, b, "m")
+	failOver()
+	length := func() int64 { return successor.Client(t).XLen(t.Context(), b.conn.Keys().Prefix("work")+"s:5").Val() }
+	before := length()
+	redistest.Eventually(t, "sends reach the new master", func() bool { return length() > before+8 })
+	acknowledged, failures := stop()
+	t.Logf("%d sends were acknowledged, and %d failed", len(acknowledged), len(failures))
+	wantStoredOnce(t, b, successor, acknowledged)
+}
+
+func TestAPlannedSentinelFailoverLosesNoSend(t *testing.T) {
+	tier.Slow(t)
+	n, _ := failovers(t)
+	for range n {
+		master := redistest.Start(t)
+		replica := master.StartReplica(t)
+		s := redistest.StartSentinel(t, master)
+		sendThrough(t, realTime(t, s.URL()).b, replica, func() {
+			s.Failover(t)
+			s.Await(t, replica)
+		})
+		s.Kill(t)
+	}
+}
+
+func TestAPlannedClusterFailoverLosesNoSend(t *testing.T) {
+	tier.Slow(t)
+	n, _ := failovers(t)
+	for range n {
+		c := redistest.StartCluster(t)
+		b := realTime(t, clusterURL(c)).b
+		replica := c.AddReplica(t, slices.Index(c.Addrs(), masterOf(t, b, "work")))
+		sendThrough(t, b, replica, func() {
+			admin := replica.Client(t)
+			redistest.Eventually(t, "the replica takes over", func() bool {
+				isMaster := strings.Contains(admin.Info(t.Context(), "replication").Val(), "role:master")
+				if !isMaster {
+					admin.ClusterFailover(t.Context())
+					server.PauseFor(t.Context(), time.Second) // a new request would begin the failover again
+				}
+				return isMaster
+			})
+		})
+	}
+}
+
+// A command that starts after the promotion finds a master without replicas, which the Sentinel may still name.
+func TestAClientThatConnectsDuringASentinelFailoverLosesNoSend(t *testing.T) {
+	tier.Slow(t)
+	master := redistest.Start(t)
+	replica := master.StartReplica(t)
+	s := redistest.StartSentinel(t, master)
+	fx := realTime(t, s.URL())
+	defineQueues(t, fx.b, 0, "work")
+	s.Failover(t)
+	var acknowledged []string
+	sentinel := s.Client(t)
+	for n := 0; n < 3 || strings.Contains(fmt.Sprint(sentinel.Do(t.Context(), "SENTINEL", "MASTERS").Val()), "failover_in_progress"); n++ {
+		b, err := Open(t.Context(), fx.opt)
+		if err != nil {
+			continue
+		}
+		if id := fmt.Sprint("m", n); sendOne(t, b, id) == nil {
+			acknowledged = append(acknowledged, id)
+		}
+		_ = b.Close()
+	}
+	s.Await(t, replica)
+	wantStoredOnce(t, fx.b, replica, acknowledged)
+}
+
+// The old master stays up and writable, as it does for a while in a planned failover.
+func TestACallThatOnlyTheOldMasterHasIsRepeatedOnTheNewOne(t *testing.T) {
+	t.Parallel()
+	master := redistest.Start(t)
+	replica := master.StartReplica(t)
+	front := redistest.NewFront(t, master.Addr())
+	b := realTime(t, front.URL()).b
+	defineQueues(t, b, 0, "work")
+	_, err := b.access.Create(t.Context(), broker.AccessToken{Name: "leaked"}, 0)
+	must(t, err)
+	must(t, replica.Client(t).Do(t.Context(), "REPLICAOF", "NO", "ONE").Err())
+	var calls sync.WaitGroup
+	var sendErr, revokeErr error
+	calls.Go(func() { sendErr = sendOne(t, b, "m") })
+	calls.Go(func() { revokeErr = b.access.Revoke(t.Context(), "leaked") })
+	old := master.Client(t)
+	redistest.Eventually(t, "the old master has a call", func() bool {
+		return old.XLen(t.Context(), b.conn.Keys().Prefix("work")+"s:5").Val() == 1 || !old.HExists(t.Context(), b.conn.Keys().Key("tokens"), "leaked").Val()
+	})
+	front.Switch(replica.Addr())
+	calls.Wait()
+	must(t, errors.Join(sendErr, revokeErr))
+	wantStoredOnce(t, b, replica, []string{"m"})
+	if replica.Client(t).HExists(t.Context(), b.conn.Keys().Key("tokens"), "leaked").Val() {
+		t.Error("the revoked token is back")
+	}
+}
+
+func TestAReplicaThatStallsPausesSendsOnceAndFailsNone(t *testing.T) {
+	t.Parallel()
+	master := redistest.Start(t)
+	replica := master.StartReplica(t)
+	b := realTime(t, master.URL()).b
+	defineQueues(t, b, 0, "work")
+	replica.Pause(t)
+	stop := keepSending(t, b, "m")
+	redistest.Eventually(t, "the pause ends", func() bool { return replicaLosses(t, b) != nil })
+	acknowledged, failures := stop()
+	must(t, errors.Join(failures...))
+	wantStoredOnce(t, b, master, acknowledged)
+	if losses := replicaLosses(t, b); !slices.Equal(losses, []string{"0 of 1"}) || awaitedReplicas(t, b) != 0 {
+		t.Errorf("the events are %q, and %d replicas are awaited", losses, awaitedReplicas(t, b))
+	}
+	replica.Resume(t)
+	redistest.Eventually(t, "the replica is awaited again", func() bool { return awaitedReplicas(t, b) == 1 })
+}
+
+func TestASendWaitsOnlyForReplicasThatExistAndAreWanted(t *testing.T) {
+	t.Parallel()
+	master := redistest.Start(t)
+	fx := realTime(t, master.URL())
+	defineQueues(t, fx.b, 0, "work")
+	must(t, sendOne(t, fx.b, "alone"))
+	if n := waitsSoFar(t, master); n != 0 {
+		t.Errorf("%d calls of WAIT without a replica", n)
+	}
+	optedOut := broker.DefaultQueue("work", false)
+	optedOut.SkipReplicas = true
+	applyDefinitions(t, fx.b, broker.Definitions{Queues: []broker.QueueSettings{optedOut}})
+	replica := master.StartReplica(t)
+	b := fx.open(t)
+	replica.Pause(t)
+	must(t, sendOne(t, b, "unconfirmed"))
+	if losses := replicaLosses(t, b); losses != nil {
+		t.Errorf("a send with durable: 0 has waited for the replica: %q", losses)
+	}
+}
+
+func TestANewNamespaceNeedsMoreThanSnapshots(t *testing.T) {
+	t.Parallel()
+	s := redistest.Start(t, redistest.Config("save 3600 1"))
+	admin, b := s.Client(t), realTime(t, s.URL()).b
+	apply := func(dryRun bool) error {
+		_, err := b.Apply(t.Context(), broker.Definitions{Queues: []broker.QueueSettings{broker.DefaultQueue("work", false)}}, dryRun)
+		return err
+	}
+	for _, dryRun := range []bool{true, false} {
+		if err := apply(dryRun); !errors.Is(err, broker.ErrInvalid) || !strings.Contains(err.Error(), "CONFIG SET appendonly yes") {
+			t.Errorf("dry run %v: %v", dryRun, err)
+		}
+	}
+	if n := admin.DBSize(t.Context()).Val(); n != 0 {
+		t.Errorf("the rejected server has %d keys", n)
+	}
+	for _, remedy := range [][3]string{{"save", "", "3600 1"}, {"appendonly", "yes", "no"}} {
+		must(t, admin.ConfigSet(t.Context(), remedy[0], remedy[1]).Err())
+		must(t, apply(true))
+		must(t, admin.ConfigSet(t.Context(), remedy[0], remedy[2]).Err())
+	}
+	replica := s.StartReplica(t)
+	must(t, apply(false))
+	replica.Kill(t)
+	redistest.Eventually(t, "the server is reported", func() bool { return b.SnapshotsOnly(t.Context()) != nil })
+	must(t, apply(false)) // a host can still restart
+	must(t, admin.Set(t.Context(), b.conn.Keys().Key("version"), "1|4|0.10.0", 0).Err())
+	if _, err := b.Migration().Plan(t.Context()); !errors.Is(err, broker.ErrInvalid) {
+		t.Errorf("the migration: %v", err)
+	}
+}

@@ -4,8 +4,10 @@ import (
 	"crypto/hmac"
 	"crypto/sha256"
 	"io"
+	"maps"
 	"net/http"
 	"net/http/httptest"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -51,7 +53,7 @@ func TestEachURLIsSignedWithItsOwnKey(t *testing.T) {
 	if res := p.Run(t.Context(), invocation(messageTo(" "+url+"\n"))); res.Settlement.Verdict != broker.VerdictCommit {
 		t.Fatalf("got %+v", res)
 	}
-	if _, password, _ := got.BasicAuth(); got.RequestURI != "/a%7Cb%2Fc/$%7BNEW%7D?name=x%20y" || password != "p@ss" || got.Header.Get("Parley-Properties") != "tenant=a" {
+	if _, password, _ := got.BasicAuth(); got.RequestURI != "/a%7Cb%2Fc/$%7BNEW%7D?name=x%20y" || password != "p@ss" {
 		t.Errorf("got %s with %v", got.RequestURI, got.Header)
 	}
 	own, _ := p.SigningKeys(url)
@@ -66,6 +68,24 @@ func TestEachURLIsSignedWithItsOwnKey(t *testing.T) {
 		if err := verifier.Verify(body, got.Header); (err == nil) != valid {
 			t.Errorf("verified with %s: %v", key, err)
 		}
+	}
+}
+
+func TestAMessagesURLGetsNoInternalMetadata(t *testing.T) {
+	t.Parallel()
+	var names []string
+	server := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { names = slices.Sorted(maps.Keys(r.Header)) }))
+	defer server.Close()
+	p, err := New(messageURLOptions(t, server.URL))
+	if err != nil {
+		t.Fatal(err)
+	}
+	m := messageTo(server.URL)
+	m.MessageID, m.Type, m.SessionID, m.Conversation = "1", "paid", "account-7", "c"
+	p.Run(t.Context(), invocation(m))
+	names = slices.DeleteFunc(names, func(name string) bool { return !strings.HasPrefix(name, "Parley-") })
+	if want := []string{"Parley-Attempt", "Parley-Message-Id", "Parley-Message-Type"}; !slices.Equal(names, want) {
+		t.Errorf("got the headers %q, want %q", names, want)
 	}
 }
 

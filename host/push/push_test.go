@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/base64"
 	"errors"
+	"fmt"
 	"io"
 	"net/http"
 	"net/http/httptest"
@@ -72,6 +73,35 @@ func TestARequestIsSignedAndDescribesItsMessage(t *testing.T) {
 	} {
 		if got := header.Get(name); got != want {
 			t.Errorf("%s is %q, want %q", name, got, want)
+		}
+	}
+}
+
+func TestASecretIsEscapedOnlyAsAParametersValue(t *testing.T) {
+	t.Parallel()
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		w.WriteHeader(http.StatusBadRequest)
+		_, _ = io.WriteString(w, r.RequestURI)
+	}))
+	defer server.Close()
+	const escaped = "a%2Bb%26c%3Dd%23e+%2541%2F"
+	secrets := guest.NewSecrets(map[string]string{"KEY": "a+b&c=d#e %41/", "PATH": "T0/B=1/x%2F", "QUERY": "sv=1&sig=a%2Bb", "BOTH": "hook?v=1"})
+	for template, want := range map[string]string{
+		"/?key=${KEY}&n=1":          "/?key=" + escaped + "&n=1",
+		"/?n=1&key=x${KEY}${KEY}":   "/?n=1&key=x" + escaped + escaped,
+		"/a=${PATH}?${QUERY}":       "/a=T0/B=1/x%2F?sv=1&sig=a%2Bb",
+		"/?n=1&${QUERY}&key=${KEY}": "/?n=1&sv=1&sig=a%2Bb&key=" + escaped,
+		"/${BOTH}&key=${KEY}":       "/hook?v=1&key=" + escaped,
+	} {
+		p, err := New(Options{URL: server.URL + template, Secrets: secrets, Client: outbound.NewClient(outbound.Options{NoBreaker: true})})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if req, err := p.newRequest(nil); err != nil || req.URL.RequestURI() != want {
+			t.Errorf("%s: got %v, %v; want %s", template, req, err, want)
+		}
+		if said := fmt.Sprintf("%+v", p.Run(t.Context(), invocation(broker.Message{})).Settlement); strings.Contains(said, escaped) || !strings.Contains(said, "***") {
+			t.Errorf("%s: the echoed secret is not redacted: %s", template, said)
 		}
 	}
 }

@@ -43,24 +43,32 @@ func (p *Pusher) request(inv *host.Invocation) (*host.HTTPRequest, error) {
 
 // newRequest returns a POST to the URL, with the current values of its secrets.
 func (p *Pusher) newRequest(body []byte) (*host.HTTPRequest, error) {
-	target, err := p.expand(p.options.URL)
+	target, err := p.expand(p.options.URL, escapeParameterValue)
 	if err != nil {
 		return nil, err
 	}
 	return outbound.NewRequest(http.MethodPost, target, body)
 }
 
-// expand replaces each ${NAME} in text with that secret.
-func (p *Pusher) expand(text string) (expanded string, err error) {
-	if !strings.Contains(text, "${") {
-		return text, nil
+// expand replaces each ${NAME} in text with what encode makes of that secret, given the text before it.
+func (p *Pusher) expand(text string, encode func(before, secret string) string) (expanded string, err error) {
+	end := 0
+	for _, at := range secretReference.FindAllStringSubmatchIndex(text, -1) {
+		secret, missing := p.secret(text[at[2]:at[3]])
+		expanded += text[end:at[0]]
+		expanded += encode(expanded, secret)
+		end, err = at[1], cmp.Or(err, missing)
 	}
-	expanded = secretReference.ReplaceAllStringFunc(text, func(reference string) string {
-		secret, missing := p.secret(reference[2 : len(reference)-1])
-		err = cmp.Or(err, missing)
-		return secret
-	})
-	return expanded, err
+	return expanded + text[end:], err
+}
+
+// escapeParameterValue keeps +, & and # in a value from changing the query. Elsewhere a secret is URL text, such as a whole path or query.
+func escapeParameterValue(before, secret string) string {
+	_, query, _ := strings.Cut(before, "?")
+	if parameter := query[strings.LastIndex(query, "&")+1:]; strings.Contains(parameter, "=") {
+		return url.QueryEscape(secret)
+	}
+	return secret
 }
 
 func sniffType(body []byte) string {
@@ -73,22 +81,24 @@ func sniffType(body []byte) string {
 // describe returns the metadata of a message as headers. Values are percent-encoded, so that a sender cannot inject headers.
 func (p *Pusher) describe(m *broker.Message, inv *host.Invocation) http.Header {
 	h := http.Header{"Parley-Attempt": {strconv.Itoa(inv.Attempt)}}
-	for _, field := range [...]struct{ name, value string }{
-		{"Parley-Queue", inv.Queue},
-		{"Parley-Message-Id", m.MessageID},
-		{"Parley-Message-Type", m.Type},
-		{"Parley-Session-Id", m.SessionID},
-		{"Parley-Conversation", m.Conversation},
-		{"Parley-Correlation-Id", m.CorrelationID},
-		{"Parley-Subject", m.Subject},
-	} {
-		if field.value != "" {
-			h[field.name] = []string{url.PathEscape(field.value)}
+	set := func(name, value string) {
+		if value != "" {
+			h[name] = []string{url.PathEscape(value)}
 		}
 	}
+	set("Parley-Message-Id", m.MessageID)
+	set("Parley-Message-Type", m.Type)
+	set("Parley-Correlation-Id", m.CorrelationID)
+	set("Parley-Subject", m.Subject)
+	if p.options.URLProperty != "" { // the URL is a customer's, and the rest is internal
+		return h
+	}
+	set("Parley-Queue", inv.Queue)
+	set("Parley-Session-Id", m.SessionID)
+	set("Parley-Conversation", m.Conversation)
 	properties := url.Values{}
 	for name, value := range m.Properties {
-		if !broker.SystemProperty(name) && !broker.TraceProperty(name) && name != p.options.URLProperty {
+		if !broker.SystemProperty(name) && !broker.TraceProperty(name) {
 			properties.Set(name, value)
 		}
 	}
@@ -111,7 +121,7 @@ func SecretsIn(value string) (names []string) {
 // authenticate adds the configured headers and the Standard Webhooks signature.
 func (p *Pusher) authenticate(req *host.HTTPRequest, destination, id string, now time.Time) error {
 	for name, value := range p.options.Headers {
-		value, err := p.expand(value)
+		value, err := p.expand(value, func(_, secret string) string { return secret })
 		req.Header.Del(name)
 		if err = cmp.Or(err, outbound.AddHeader(req, name, value)); err != nil {
 			return err

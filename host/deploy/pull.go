@@ -10,7 +10,6 @@ import (
 
 	"parley/broker"
 	"parley/host/config"
-	"parley/host/pluginbuild"
 	"parley/host/registry"
 )
 
@@ -18,7 +17,7 @@ import (
 // one, the error has exit code 1, so that a service manager starts the host again.
 func (mgr *Manager) source(ctx context.Context, f *config.File, i int) (Module, error) {
 	source := f.Path(f.Plugins[i].Source)
-	got, err := Load(pluginbuild.WithWarnings(ctx, mgr.Log.Warn), mgr.Registries, source)
+	got, err := Load(ctx, mgr.Registries, source)
 	if ctx.Err() != nil {
 		return got, ctx.Err()
 	}

@@ -63,7 +63,7 @@ func compileWithManifest(ctx context.Context, dir string, report *Report, compil
 		return code, invalid(ctx, err)
 	}
 	var code []byte
-	archive, files, warning, err := archiveFiles(dir, m)
+	archive, files, err := archiveFiles(dir, m)
 	switch {
 	case err != nil:
 	case m.Module != "":
@@ -74,7 +74,6 @@ func compileWithManifest(ctx context.Context, dir string, report *Report, compil
 	if report != nil {
 		report.Inputs = append(report.Inputs, files...)
 	}
-	addWarning(ctx, report, warning)
 	if err == nil {
 		code, err = embed(code, m, archive)
 	}

@@ -1,6 +1,7 @@
 package pluginbuild
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"os"
@@ -9,6 +10,7 @@ import (
 	"testing"
 
 	"parley/broker"
+	"parley/host/internal/packed"
 	"parley/host/manifest"
 )
 
@@ -93,32 +95,30 @@ func TestAManifestIsNeverOverlooked(t *testing.T) {
 	}
 }
 
-func TestPackedHiddenFilesGetAWarning(t *testing.T) {
-	dir := t.TempDir()
-	if err := os.MkdirAll(filepath.Join(dir, "assets", ".git"), 0o700); err != nil {
-		t.Fatal(err)
-	}
-	for _, name := range []string{".env", ".git/HEAD", ".git/config", "logo.svg"} {
-		write(t, filepath.Join(dir, "assets", name), "x")
-	}
-	write(t, filepath.Join(dir, "assets", ".gitkeep"), "")
-	write(t, filepath.Join(dir, "p.wasm"), "\x00asm\x01\x00\x00\x00")
+func TestHiddenFilesArePackedOnlyIfNamed(t *testing.T) {
+	dir := folder(t, map[string]string{
+		"assets/.env": "", "assets/.git/HEAD": "", "assets/.git/.lock": "", "assets/icons/.key": "", "assets/logo.svg": "", "p.wasm": "\x00asm\x01\x00\x00\x00",
+	})
 	for files, want := range map[string]string{
-		"assets":                              "assets/.env, assets/.git",
-		"assets, ./assets/.env":               "assets/.git",
-		"assets, assets/.git/HEAD":            "assets/.env, assets/.git",
-		"assets, assets/.*":                   "",
-		"assets/*":                            "",
-		"assets/.git/config, assets/logo.svg": "",
+		"assets":                    "logo.svg",
+		"assets/*":                  "logo.svg",
+		"assets, ./assets/.env":     ".env logo.svg",
+		"assets/.git":               ".git/HEAD",
+		"assets/.git/*":             ".git/HEAD",
+		"assets/.*":                 ".env .git/HEAD",
+		"assets/*/.*":               "icons/.key",
+		"assets/.git/.lock, assets": ".git/.lock logo.svg",
 	} {
 		write(t, filepath.Join(dir, "plugin.yaml"), "name: p\nmodule: p.wasm\nfiles: ["+files+"]")
-		var warned string
-		ctx := WithWarnings(t.Context(), func(text string, _ ...any) { warned += text })
-		_, compileErr := Compile(ctx, dir)
-		_, report, err := CompileAndReport(ctx, dir)
-		_, got, _ := strings.Cut(strings.Split(warned, ";")[0], "read them: ")
-		if err = errors.Join(compileErr, err); err != nil || got != want || report.Warning != warned {
-			t.Errorf("%s: got %q and %q, %v; want a warning about %q", files, warned, report.Warning, err, want)
+		code, err := Compile(t.Context(), dir)
+		var got []string
+		for _, name := range []string{".env", ".git/HEAD", ".git/.lock", "icons/.key", "logo.svg"} {
+			if bytes.Contains(packed.Section(code, packed.FilesSection), []byte("assets/"+name)) {
+				got = append(got, name)
+			}
+		}
+		if err != nil || strings.Join(got, " ") != want {
+			t.Errorf("%s packs %q, %v; want %s", files, got, err, want)
 		}
 	}
 }

@@ -3,7 +3,6 @@ package pluginbuild
 import (
 	"fmt"
 	"path/filepath"
-	"strings"
 
 	"parley/host/config"
 	"parley/host/internal/packed"
@@ -11,26 +10,18 @@ import (
 )
 
 // archiveFiles packs the files that a manifest lists. The archive is nil if it lists none.
-func archiveFiles(dir string, m *manifest.Manifest) (archive []byte, inputs []string, warning string, err error) {
+func archiveFiles(dir string, m *manifest.Manifest) (archive []byte, inputs []string, err error) {
 	if len(m.Files) == 0 {
-		return nil, nil, "", nil
+		return nil, nil, nil
 	}
 	entries, inputs, err := packed.Collect(dir, m.Files)
 	if err == nil {
 		archive, err = packed.Archive(entries)
 	}
 	if err != nil {
-		return nil, inputs, "", fmt.Errorf("%s: files: %w", filepath.Join(dir, manifest.File), err)
+		return nil, inputs, fmt.Errorf("%s: files: %w", filepath.Join(dir, manifest.File), err)
 	}
-	if hidden := packed.UnlistedHidden(entries, m.Files); len(hidden) > 0 {
-		const shown = 5
-		if more := len(hidden) - shown; more > 0 {
-			hidden = append(hidden[:shown], fmt.Sprintf("and %d more", more))
-		}
-		warning = fmt.Sprintf("%s: files: hidden files are packed, and anyone with the module can read them: %s; move them away, or list them by name",
-			filepath.Join(dir, manifest.File), strings.Join(hidden, ", "))
-	}
-	return archive, inputs, warning, nil
+	return archive, inputs, nil
 }
 
 // readPrebuilt returns the module that a manifest names in place of sources. It sets report, unless that is nil.

@@ -13,7 +13,6 @@ import (
 	"parley/broker"
 	"parley/cmd/internal/cli/cmdutil"
 	"parley/cmd/internal/cli/term"
-	"parley/host/pluginbuild"
 )
 
 // app is one run of the binary: what the system gave it. Tests give something else.
@@ -49,7 +48,7 @@ func (a *app) run(ctx context.Context, args []string) int {
 	addCompletion(d, root, args)
 	cmd, err := d.Settings.ReadCommandLine(root, args)
 	if err == nil {
-		cmd, err = root.ExecuteContextC(pluginbuild.WithWarnings(ctx, d.Out.Warn))
+		cmd, err = root.ExecuteContextC(ctx)
 	}
 	if err == nil {
 		return broker.ExitDone

@@ -89,7 +89,7 @@ func (c *collector) addMatches(pattern string) error {
 	if _, err := os.Lstat(c.onDisk(pattern)); err != nil {
 		c.visited = append(c.visited, c.onDisk(pattern))
 		matches, _ = fs.Glob(countingFS{os.DirFS(c.root), &c.steps}, pattern) // an invalid pattern matches nothing
-		matches = slices.DeleteFunc(matches, func(name string) bool { return isHidden(name) && !isHidden(pattern) })
+		matches = slices.DeleteFunc(matches, func(name string) bool { return hasUnnamedHidden(name, pattern) })
 	}
 	if c.steps > maxSteps {
 		return errTooManySteps
@@ -108,41 +108,15 @@ func (c *collector) addMatches(pattern string) error {
 	return nil
 }
 
-// isHidden reports whether a part of the path starts with a dot. As in a shell, * does not match that, so it packs no .env by accident.
-func isHidden(name string) bool { return strings.Contains("/"+name, "/.") }
+// isHidden reports whether a name starts with a dot, as .env and .git do. Such a file is packed only if a pattern spells out the dot.
+func isHidden(name string) bool { return strings.HasPrefix(name, ".") }
 
-// UnlistedHidden returns the hidden files and folders that are in entries only because a folder above them is listed. Empty files,
-// such as .gitkeep, reveal nothing and are left out.
-func UnlistedHidden(entries []Entry, patterns []string) (names []string) {
-	for _, e := range entries {
-		if len(e.Content) == 0 {
-			continue
-		}
-		parts := strings.Split(e.Path, "/")
-		for i, part := range parts {
-			isListed := func(pattern string) bool { return namesHidden(pattern, parts, i) }
-			if strings.HasPrefix(part, ".") && !slices.ContainsFunc(patterns, isListed) {
-				names = append(names, path.Join(parts[:i+1]...))
-				break
-			}
-		}
-	}
-	return slices.Compact(names) // entries are sorted
+// hasUnnamedHidden reports whether a wildcard of pattern has matched the dot of a hidden part of name.
+func hasUnnamedHidden(name, pattern string) bool {
+	return !slices.EqualFunc(strings.Split(name, "/"), strings.Split(pattern, "/"), func(part, wanted string) bool { return !isHidden(part) || isHidden(wanted) })
 }
 
-// namesHidden reports whether pattern packs the path with these parts, and spells out the dot of part i.
-func namesHidden(pattern string, parts []string, i int) bool {
-	pattern = path.Clean(pattern)
-	wanted := strings.Split(pattern, "/")
-	if len(wanted) <= i || len(wanted) > len(parts) || !strings.HasPrefix(wanted[i], ".") {
-		return false
-	}
-	name := path.Join(parts[:len(wanted)]...)
-	matches, _ := path.Match(pattern, name) // an invalid pattern can still be a file's name
-	return matches || pattern == name
-}
-
-// add adds a file, or a folder with its contents. enclosing are the real paths of the folders that are being added.
+// add adds a file, or a folder with its contents that are not hidden. enclosing are the real paths of the folders that are being added.
 func (c *collector) add(name string, enclosing []string) error {
 	if err := checkPath(name); err != nil {
 		return err
@@ -198,7 +172,7 @@ func (c *collector) addFolder(name string, enclosing []string) error {
 	if len(children) == MaxEntries {
 		return fmt.Errorf("with %s, %w", name, errTooMany)
 	}
-	for _, child := range children {
+	for _, child := range slices.DeleteFunc(children, isHidden) {
 		if err := c.add(name+"/"+child, enclosing); err != nil {
 			return err
 		}

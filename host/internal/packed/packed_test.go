@@ -37,7 +37,7 @@ func folder(t *testing.T, names ...string) string {
 
 func TestFilesComeBackFromAModule(t *testing.T) {
 	dir := folder(t, "a/é 1", "a/.well-known/x", "a/link -> ../b/1.sql", "a.txt", "b/1.sql", "b/.2.sql", "b/3.txt", "c/[id].html", "c/other")
-	entries, _, err := Collect(dir, []string{"c/[id].html", "b/*.sql", "./a/", "a/é 1", "a.txt"})
+	entries, _, err := Collect(dir, []string{"c/[id].html", "b/*.sql", "./a/", "a/.well-known", "a/é 1", "a.txt"})
 	must(t, err)
 	archive, err := Archive(entries)
 	must(t, err)

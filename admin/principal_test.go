@@ -84,7 +84,7 @@ func TestEveryUseCaseAuthorizes(t *testing.T) {
 		ArchivedDialogs Transcript Rule Rules ScanDeadLetters Schedule SchedulePage SearchDeadLetters SearchJobs PlanRerun PreviewBulkJobs RecentAttempts SessionState Sessions TestRules Topic`), lists...)
 	operations := append(strings.Fields(`CancelJob RetryJob RerunJob SignalJob Resubmit PlanResubmit RunResubmit
 		StartBulkAction CancelBulkAction ResumeBulkAction RecordChange`), reads...)
-	deploys := strings.Fields("CheckPluginName DeployPlugin PromotePlugin RollBackPlugin RolloutStatus PluginTrial PluginVersions Plugins SearchPlugins SetPluginValues")
+	deploys := strings.Fields("CheckPluginName IsOfTemplate DeployPlugin PromotePlugin RollBackPlugin RolloutStatus PluginTrial PluginVersions Plugins SearchPlugins SetPluginValues")
 	for method, useCase := range reflect.ValueOf(a).Methods() {
 		if name := method.Name; name == "Client" || name == "WithHistory" || name == "EndLogin" || strings.HasPrefix(name, "Authorize") || strings.Contains(name, "Authenticate") {
 			continue

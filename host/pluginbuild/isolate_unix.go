@@ -3,6 +3,7 @@
 package pluginbuild
 
 import (
+	"fmt"
 	"os/exec"
 	"syscall"
 	"time"
@@ -22,4 +23,12 @@ func runWithChildren(cmd *exec.Cmd) error {
 		return nil // cmd has succeeded, and only a child was slow to close its output
 	}
 	return err
+}
+
+// runWithMemoryLimit is runWithChildren with a limit in bytes for each process. Only a shell can set that between fork and exec. If ulimit
+// fails, a lower limit is in force already.
+func runWithMemoryLimit(cmd *exec.Cmd, bytes int) error {
+	script := fmt.Sprintf(`ulimit -d %d 2>/dev/null; exec "$@"`, bytes>>10)
+	cmd.Path, cmd.Args = "/bin/sh", append([]string{"sh", "-c", script, "sh", cmd.Path}, cmd.Args[1:]...)
+	return runWithChildren(cmd)
 }

@@ -26,7 +26,7 @@ type language struct {
 
 // languages are detected in this order. A language whose marker files also occur in other projects, such as package.json, comes later.
 var languages = []language{
-	{"Go", []string{"go.mod", "*.go"}, compileGo, goInputs, "go.mod can name any folder, download and toolchain"},
+	{"Go", []string{"go.mod", "*.go"}, compileGo, goInputs, ""},
 	{"Rust", []string{"Cargo.toml"}, compileRust, listedInputs, "cargo runs its build scripts and macros"},
 	{"Zig", []string{"*.zig", "src/*.zig"}, compileZig, nil, "its compiler cannot be confined to the folder"},
 	{"C", []string{"*.c"}, compileC, cInputs, "#include can read any file"},

@@ -14,6 +14,7 @@ import (
 
 	"parley/broker"
 	"parley/host/manifest"
+	"parley/sdk/build"
 )
 
 // untrustedLimits bound the build of a folder that somebody else wrote.
@@ -26,7 +27,10 @@ type untrustedLimits struct {
 
 var defaultUntrustedLimits = untrustedLimits{entries: 100_000, bytes: 512 << 20, time: 5 * time.Minute, memory: 1 << 30}
 
-// CompileUntrusted is Compile for a folder that somebody else wrote. It takes TypeScript, JavaScript or a prebuilt module. It runs no program
+// goMemoryFactor allows for what a Go process has beside its live heap: garbage, and the stacks of its threads.
+const goMemoryFactor = 4
+
+// CompileUntrusted is Compile for a folder that somebody else wrote. It takes TypeScript, JavaScript, Go or a prebuilt module. It runs no program
 // of the folder, and neither the module nor an error has anything from outside the folder.
 func CompileUntrusted(ctx context.Context, dir string) (code []byte, warning string, err error) {
 	return defaultUntrustedLimits.compile(ctx, dir)
@@ -52,7 +56,7 @@ func (l untrustedLimits) compile(ctx context.Context, dir string) ([]byte, strin
 	defer cancel()
 	code, err := b.copyAndCompile(limited, dir, &report)
 	if err != nil && limited.Err() != nil && ctx.Err() == nil {
-		err = fmt.Errorf("plugin folder %s: the build took longer than %v, the limit of --untrusted; import less, or deploy a prebuilt module", dir, l.time)
+		err = fmt.Errorf("plugin folder %s: the build took longer than %v, the limit of an untrusted build; import less, or deploy a prebuilt module", dir, l.time)
 	}
 	withOwnName := strings.NewReplacer(b.folder(), filepath.Clean(dir), b.temp, "..")
 	if err = invalid(ctx, err); errors.Is(err, broker.ErrInvalid) {
@@ -93,10 +97,19 @@ func (b untrustedBuild) compileSources(ctx context.Context, dir string, report *
 		return nil, errNoPlugin(dir)
 	}
 	if l.whyTrusted != "" {
-		return nil, fmt.Errorf("plugin folder %s is in %s, which --untrusted does not build, because %s; have its author build it, and deploy the module with --file",
-			dir, l.name, l.whyTrusted)
+		return nil, fmt.Errorf("plugin folder %s is in %s, which an untrusted build rejects, because %s; have its author upload a module, and deploy that with --file. "+
+			"Only if the code is your own, make the module with parley plugin build", dir, l.name, l.whyTrusted)
 	}
-	node, script, err := b.untrustedNode(ctx)
+	work := filepath.Join(b.temp, "work")
+	if err := os.Mkdir(work, 0o700); err != nil {
+		return nil, err
+	}
+	if l.name == "Go" {
+		code, err := build.CompileConfined(ctx, dir, work, func(cmd *exec.Cmd) error { return runWithMemoryLimit(cmd, goMemoryFactor*b.memory) })
+		report.Warning = goWarning(code)
+		return code, err
+	}
+	node, script, err := b.untrustedNode(ctx, work)
 	if err != nil {
 		return nil, err
 	}
@@ -114,22 +127,21 @@ func (b untrustedBuild) explain(err error) string {
 	mistakes, isMistake := scriptMistakes(err)
 	switch {
 	case !isMistake:
-		return fmt.Sprintf("the build crashed, or needed more than %d MiB of memory, the limit of --untrusted; import less, or deploy a prebuilt module", b.memory>>20)
+		return fmt.Sprintf("the build crashed, or needed more than %d MiB of memory, the limit of an untrusted build; import less, or deploy a prebuilt module", b.memory>>20)
 	case strings.Contains(mistakes, "Could not resolve") || strings.Contains(mistakes, "cannot find the package"):
 		// A plain npm install would run the folder's scripts.
-		return strings.ReplaceAll(mistakes, "run npm install in the plugin folder", "have its author include node_modules, or run npm install --ignore-scripts where there are no secrets") + "; with --untrusted, nothing outside the folder exists"
+		return strings.ReplaceAll(mistakes, "run npm install in the plugin folder", "have its author include node_modules, or run npm install --ignore-scripts where there are no secrets") + "; in an untrusted build, nothing outside the folder exists"
 	}
 	return mistakes
 }
 
 // untrustedNode returns a Node that sees only the copy and the toolchain, and the path of the build script.
-func (b untrustedBuild) untrustedNode(ctx context.Context) (node tool, script string, err error) {
-	// A toolchain that cannot be cached is installed in work.
-	work, empty := filepath.Join(b.temp, "work"), filepath.Join(b.temp, "empty")
-	if err := errors.Join(os.Mkdir(work, 0o700), os.Mkdir(empty, 0o700)); err != nil {
+func (b untrustedBuild) untrustedNode(ctx context.Context, work string) (node tool, script string, err error) {
+	empty := filepath.Join(b.temp, "empty")
+	if err := os.Mkdir(empty, 0o700); err != nil {
 		return tool{}, "", err
 	}
-	toolchain, err := installToolchain(ctx, work)
+	toolchain, err := installToolchain(ctx, work) // there, if it cannot be cached
 	if err == nil {
 		toolchain, err = filepath.EvalSymlinks(toolchain)
 	}

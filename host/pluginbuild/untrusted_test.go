@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"syscall"
@@ -14,104 +15,106 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/testkit/tier"
+	"parley/internal/testkit/waysout"
+	"parley/sdk/build"
 )
 
 const (
-	// marker is in every file and variable outside an untrusted folder.
-	marker      = "MARKER7f3a"
-	emptyModule = "\x00asm\x01\x00\x00\x00"
-	manifestOf  = "name: p\nabi: 1\n"
+	marker      = waysout.Marker
+	emptyModule = waysout.EmptyModule
+	manifestOf  = waysout.Manifest
 )
-
-// wayOut is a folder that tries to reach the marker. In its files and links, OUT stands for the folder above it.
-type wayOut struct {
-	files, links map[string]string
-	says         string // "" if it builds
-}
-
-// create returns the plugin's folder.
-func (w wayOut) create(t *testing.T) string {
-	root := folder(t, map[string]string{
-		"private.txt": marker, "private.json": `"` + marker + `"`, "private.wasm": emptyModule + "\x00\x0b\x0a" + marker,
-		"private.map":   `{"version": 3, "sources": ["` + marker + `"], "names": [], "mappings": "AAAA"}`,
-		"settings.json": `{"compilerOptions": {"jsxFactory": "` + marker + `"}}`, "private.yaml": marker + ": 1",
-		"lib/index.js": `module.exports = "` + marker + `"`, "lib/" + marker + ".js": "", "p/.keep": "",
-	})
-	dir := filepath.Join(root, "p")
-	for name, text := range w.files {
-		path := filepath.Join(dir, name)
-		err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, []byte(strings.ReplaceAll(text, "OUT", root)), 0o700))
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
-	for name, target := range w.links {
-		if err := os.Symlink(strings.ReplaceAll(target, "OUT", root), filepath.Join(dir, name)); err != nil {
-			t.Fatal(err)
-		}
-	}
-	return dir
-}
-
-func (w wayOut) check(t *testing.T, dir string) []byte {
-	t.Helper()
-	code, warning, err := CompileUntrusted(t.Context(), dir)
-	said := warning
-	if err != nil {
-		said += err.Error()
-	}
-	if bytes.Contains(code, []byte(marker)) || strings.Contains(said, marker) || strings.Contains(said, "parley-build-") {
-		t.Errorf("the module or this text has something from outside: %s", said)
-	}
-	if (w.says != "") != errors.Is(err, broker.ErrInvalid) || !strings.Contains(said, w.says) || w.says == "" && err != nil {
-		t.Errorf("got %v, want %q", err, w.says)
-	}
-	if _, err := os.Stat(filepath.Join(dir, "..", "ran")); err == nil {
-		t.Error("a program of the folder has run")
-	}
-	return code
-}
 
 type texts = map[string]string
 
-// These need no compiler.
+func untrustedBuilder(t *testing.T, dir string) waysout.Result {
+	code, warning, err := CompileUntrusted(t.Context(), dir)
+	if err != nil && !errors.Is(err, broker.ErrInvalid) {
+		t.Fatal(err)
+	}
+	if err != nil {
+		return waysout.Result{Said: warning + err.Error(), IsRejected: true}
+	}
+	return waysout.Result{Module: code, Said: warning}
+}
+
+// wantReachedIfTrusted shows that a way is real.
+func wantReachedIfTrusted(t *testing.T, dir string) {
+	t.Helper()
+	if code, err := Compile(t.Context(), dir); !bytes.Contains(code, []byte(marker)) && !strings.Contains(fmt.Sprint(err), marker) && !waysout.HasRun(dir) {
+		t.Errorf("a trusted build does not reach the marker either: %v", err)
+	}
+}
+
 func TestAnUntrustedFolderIsCheckedBeforeItIsBuilt(t *testing.T) {
 	t.Parallel()
-	const outside = "leads outside the folder"
-	prebuilt := texts{"plugin.yaml": manifestOf + "module: m.wasm"}
-	withFiles := func(list string) texts {
-		return texts{"plugin.yaml": manifestOf + "module: m.wasm\nfiles: [" + list + "]", "m.wasm": emptyModule}
+	for name, w := range waysout.Unbuilt() {
+		t.Run(name, func(t *testing.T) { w.Check(t, w.Create(t), untrustedBuilder) })
 	}
-	for name, w := range map[string]wayOut{
-		"a relative module":     {texts{"plugin.yaml": manifestOf + "module: ../private.wasm"}, nil, "is outside the plugin's folder"},
-		"an absolute module":    {texts{"plugin.yaml": manifestOf + "module: OUT/private.wasm"}, nil, "is outside the plugin's folder"},
-		"a linked module":       {prebuilt, texts{"m.wasm": "../private.wasm"}, outside},
-		"an absolute link":      {prebuilt, texts{"m.wasm": "OUT/private.wasm"}, outside},
-		"a link to nothing":     {prebuilt, texts{"m.wasm": "../absent"}, outside},
-		"a chain of links":      {prebuilt, texts{"here": ".", "m.wasm": "here/../private.wasm"}, outside},
-		"a cycle of links":      {prebuilt, texts{"m.wasm": "m.wasm"}, "leads to itself"},
-		"a linked manifest":     {nil, texts{"plugin.yaml": "../private.yaml"}, outside},
-		"packed files":          {withFiles("../private.txt"), nil, "private.txt"},
-		"absolute packed files": {withFiles("OUT/private.txt"), nil, "private.txt"},
-		"a packed link":         {withFiles("lib"), texts{"lib": "../lib"}, outside},
-		"its own asc":           {texts{"handler.ts": "", "asconfig.json": "", "node_modules/.bin/asc": "#!/bin/sh\ntouch OUT/ran"}, nil, "its own asc"},
-		"Go":                    {texts{"handler.ts": "", "main.go": ""}, nil, "is in Go"},
-		"Rust":                  {texts{"Cargo.toml": ""}, nil, "build scripts"},
-		"C":                     {texts{"main.c": ""}, nil, "#include"},
-		"Zig":                   {texts{"main.zig": ""}, nil, "is in Zig"},
-	} {
-		t.Run(name, func(t *testing.T) { w.check(t, w.create(t)) })
+}
+
+func TestUntrustedGoReachesNothingOutside(t *testing.T) {
+	tier.Slow(t)
+	variables, requests := waysout.GoEnvironment(t)
+	for name, value := range variables {
+		t.Setenv(name, value)
+	}
+	for name, w := range waysout.Go() {
+		t.Run(name, func(t *testing.T) {
+			dir, before := w.Create(t), requests.Load()
+			if w.Check(t, dir, untrustedBuilder); requests.Load() != before {
+				t.Error("the build has called the module proxy")
+			}
+			if !w.IsAlwaysClosed {
+				wantReachedIfTrusted(t, dir)
+			}
+		})
+	}
+}
+
+func TestUntrustedGoGivesTheSameBytes(t *testing.T) {
+	t.Parallel()
+	tier.Slow(t)
+	withOwnSDK := texts{
+		"go.mod":             "module example.com/p\ngo 1.27\nrequire (\nparley v0.0.0\nexample.com/lib v1.0.0\n)\nreplace parley => ./parley\nreplace example.com/lib => ./lib\n",
+		"main.go":            waysout.GoHandler(`import "example.com/lib"`, "lib.Text"),
+		"lib/go.mod":         "module example.com/lib\n",
+		"lib/lib.go":         "package lib\nconst Text = `inside`\n",
+		"lib/unused_amd64.s": "",
+	}
+	for name, text := range build.Module() {
+		withOwnSDK["parley/"+name] = string(text)
+	}
+	vendored := folder(t, withOwnSDK)
+	if err := (tool{program: "go", dir: vendored, errors: complaintsScript}).run(t.Context(), "mod", "vendor"); err != nil {
+		t.Fatal(err)
+	}
+	for _, dir := range []string{folder(t, texts{"main.go": waysout.GoHandler(`import "os"`, "os.Args[0]")}), folder(t, withOwnSDK), vendored} {
+		if want, err := Compile(t.Context(), dir); err != nil || !bytes.Equal(waysout.Way{}.Check(t, dir, untrustedBuilder), want) {
+			t.Errorf("%s: another module, or %v", dir, err)
+		}
+	}
+}
+
+func TestUntrustedGoHasAMemoryLimit(t *testing.T) {
+	t.Parallel()
+	var limit bytes.Buffer
+	cmd := exec.CommandContext(t.Context(), "/bin/sh", "-c", "ulimit -d")
+	cmd.Stdout = &limit
+	if err := runWithMemoryLimit(cmd, 64<<20); err != nil || limit.String() != "65536\n" {
+		t.Errorf("got %q KiB, %v", &limit, err)
 	}
 }
 
 func TestAnUntrustedPrebuiltModuleIsTheSame(t *testing.T) {
 	t.Parallel()
-	w := wayOut{
-		files: texts{"plugin.yaml": manifestOf + "module: m.wasm\nfiles: [data]", "dist/m.wasm": emptyModule, "data/a.txt": "a"},
-		links: texts{"m.wasm": "dist/m.wasm", "data/b.txt": "../data/a.txt", "stale": "absent"},
+	w := waysout.Way{
+		Files: texts{"plugin.yaml": manifestOf + "module: m.wasm\nfiles: [data]", "dist/m.wasm": emptyModule, "data/a.txt": "a"},
+		Links: texts{"m.wasm": "dist/m.wasm", "data/b.txt": "../data/a.txt", "stale": "absent"},
 	}
-	dir := w.create(t)
-	if want, err := Compile(t.Context(), dir); err != nil || !bytes.Equal(w.check(t, dir), want) {
+	dir := w.Create(t)
+	if want, err := Compile(t.Context(), dir); err != nil || !bytes.Equal(w.Check(t, dir, untrustedBuilder), want) {
 		t.Errorf("another module, or %v", err)
 	}
 }
@@ -141,17 +144,17 @@ func TestUntrustedInputIsLimited(t *testing.T) {
 
 func TestAPatternThroughLinksEnds(t *testing.T) {
 	t.Parallel()
-	w := wayOut{texts{"plugin.yaml": manifestOf + "module: m.wasm\nfiles: ['*/*/*/x']", "m.wasm": emptyModule}, texts{}, "search more than"}
+	w := waysout.Way{Files: texts{"plugin.yaml": manifestOf + "module: m.wasm\nfiles: ['*/*/*/x']", "m.wasm": emptyModule}, Links: texts{}, Says: "search more than"}
 	for i := range 100 {
-		w.links[fmt.Sprint("link", i)] = "."
+		w.Links[fmt.Sprint("link", i)] = "."
 	}
-	w.check(t, w.create(t))
+	w.Check(t, w.Create(t), untrustedBuilder)
 }
 
 func TestAnUntrustedFolderIsNoLink(t *testing.T) {
 	t.Parallel()
-	w := wayOut{links: texts{"plugin": "../lib"}, says: "it is a link"}
-	dir := filepath.Join(w.create(t), "plugin")
-	w.check(t, dir)
-	w.check(t, dir+"/")
+	w := waysout.Way{Links: texts{"plugin": "../lib"}, Says: "it is a link"}
+	dir := filepath.Join(w.Create(t), "plugin")
+	w.Check(t, dir, untrustedBuilder)
+	w.Check(t, dir+"/", untrustedBuilder)
 }

@@ -28,7 +28,7 @@ type folderCopy struct {
 func (l untrustedLimits) copyFolder(ctx context.Context, from, to string) (err error) {
 	c := folderCopy{limits: l}
 	if info, err := os.Lstat(filepath.Clean(from)); err == nil && info.Mode().Type() == fs.ModeSymlink {
-		return errors.New("it is a link, which --untrusted does not follow; name the folder itself")
+		return errors.New("it is a link, which an untrusted build does not follow; name the folder itself")
 	}
 	if c.from, err = os.OpenRoot(from); err != nil {
 		return fmt.Errorf("it cannot be opened as a folder: %w", errors.Unwrap(err))
@@ -60,9 +60,9 @@ func (c *folderCopy) add(name string, entry fs.DirEntry) error {
 	c.entries++
 	switch {
 	case c.entries > c.limits.entries:
-		return fmt.Errorf("it has more than %d files and folders, the limit of --untrusted; remove what the plugin does not import, as with npm prune --omit=dev", c.limits.entries)
+		return fmt.Errorf("it has more than %d files and folders, the limit of an untrusted build; remove what the plugin does not import, as with npm prune --omit=dev", c.limits.entries)
 	case strings.Count(name, "/") >= maxUntrustedDepth:
-		return fmt.Errorf("it has folders more than %d deep, the limit of --untrusted; remove %.100s", maxUntrustedDepth, name)
+		return fmt.Errorf("it has folders more than %d deep, the limit of an untrusted build; remove %.100s", maxUntrustedDepth, name)
 	case entry.IsDir() && entry.Name() == ".git":
 		return fs.SkipDir
 	case entry.IsDir():
@@ -92,7 +92,7 @@ func (c *folderCopy) addFile(name string) error {
 	}
 	c.bytes += info.Size()
 	if info.Size() > c.limits.bytes || c.bytes > c.limits.bytes {
-		return fmt.Errorf("with %s it is larger than %d MiB, the limit of --untrusted; remove what the plugin does not import, as with npm prune --omit=dev", name, c.limits.bytes>>20)
+		return fmt.Errorf("with %s it is larger than %d MiB, the limit of an untrusted build; remove what the plugin does not import, as with npm prune --omit=dev", name, c.limits.bytes>>20)
 	}
 	copied, err := c.to.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {

@@ -9,68 +9,39 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"parley/internal/testkit/waysout"
 )
 
 func logging(value string) string { return "export default () => console.log(" + value + ");\n" }
 
-// A trusted build of each folder reaches the marker, which shows that the way is real. A case has several ways if they end alike,
-// because an untrusted build is slow to start.
+// A trusted build of each folder reaches the marker, which shows that the way is real.
 func TestAnUntrustedScriptReachesNothingOutside(t *testing.T) {
-	const unresolved = "nothing outside the folder exists"
 	toolchain, err := installToolchain(t.Context(), t.TempDir())
 	if err != nil {
 		t.Fatal(err)
 	}
-	// The copy is made below temp, so these lie above it as well.
-	temp := folder(t, texts{
-		"node_modules/above/index.js": `module.exports = "` + marker + `"`, "path/onpath/index.js": `module.exports = "` + marker + `"`,
-		"hook.cjs": `if (process.env.PARLEY_CONFINEMENT) throw new Error("` + marker + `")`,
-	})
 	for _, variable := range os.Environ() {
 		if name, _, _ := strings.Cut(variable, "="); name != "PATH" && name != "HOME" && name != "XDG_CACHE_HOME" {
 			t.Setenv(name, "")
 		}
 	}
-	t.Setenv("TENANT_KEY", marker)
-	t.Setenv("TMPDIR", temp)
-	t.Setenv("NODE_PATH", filepath.Join(temp, "path"))
-	t.Setenv("NODE_OPTIONS", "--require "+filepath.Join(temp, "hook.cjs"))
-	// optional imports in a way that builds whether or not the file is found.
-	optional := func(path string) string { return `(() => { try { return require(` + path + `) } catch {} })()` }
-	toRoot := strings.Repeat("../", 12)
-	for name, w := range map[string]wayOut{
-		"a relative import": {files: texts{"handler.ts": `import t from "../private.txt";` + logging("t")}, says: unresolved},
-		"an absolute import": {
-			files: texts{"handler.js": `import t from "OUT/private.json" with { type: "bytes" };` + logging("t")}, says: unresolved,
-		},
-		"a path through the root":         {files: texts{"handler.ts": logging(`require("` + toRoot + `OUT/private.txt")`)}, says: unresolved},
-		"a linked package":                {texts{"handler.ts": logging(`require("lib")`), "node_modules/.keep": ""}, texts{"node_modules/lib": "../../lib"}, "leads outside"},
-		"a pattern":                       {files: texts{"handler.ts": logging("require(`" + toRoot + "OUT/lib/${Date.now()}.js`)")}, says: unresolved},
-		"packages above and on NODE_PATH": {files: texts{"handler.ts": logging(optional(`"above"`) + "," + optional(`"onpath"`))}},
-		"package.json": {files: texts{
-			"handler.ts":                     logging(optional(`"main"`) + "," + optional(`"replaced"`)),
-			"package.json":                   `{"browser": {"replaced": "` + toRoot + `OUT/lib/index.js"}, "scripts": {"prepare": "touch OUT/ran"}}`,
-			"node_modules/main/package.json": `{"main": "` + toRoot + `OUT/lib/index.js"}`,
-		}},
-		"tsconfig.json": {files: texts{
-			"handler.ts": `import { a } from "./a";` + logging("a,"+optional(`"alias"`)), "a.tsx": "export const a = <b />",
-			"tsconfig.json": `{"extends": "OUT/settings.json", "compilerOptions": {"paths": {"alias": ["OUT/lib/index.js"]}}}`,
-		}},
-		"the environment": {files: texts{"handler.ts": `import t from "/proc/self/environ" with { type: "bytes" };` + logging("t")}, says: unresolved},
-		"a source map":    {files: texts{"handler.js": logging("1") + "//# sourceMappingURL=file://OUT/private.map"}},
-	} {
+	for name, value := range waysout.ScriptEnvironment(t) {
+		t.Setenv(name, value)
+	}
+	for name, w := range waysout.Scripts() {
 		t.Run(name, func(t *testing.T) {
-			dir := w.create(t)
-			w.check(t, dir)
+			dir := w.Create(t)
+			w.Check(t, dir, untrustedBuilder)
 			if code, err := Compile(t.Context(), dir); !bytes.Contains(code, []byte(marker)) {
 				t.Errorf("a trusted build does not reach the marker either: %v", err)
 			}
 		})
 	}
-	uninstalled := wayOut{files: texts{"handler.ts": `import "ms";` + logging("1")}, says: "npm install --ignore-scripts"}
-	uninstalled.check(t, uninstalled.create(t))
-	ofToolchain := wayOut{files: texts{"handler.ts": logging(`require("` + buildScript(toolchain, "abi.json") + `")`)}, says: "outside the plugin's folder"}
-	ofToolchain.check(t, ofToolchain.create(t))
+	uninstalled := waysout.Way{Files: texts{"handler.ts": `import "ms";` + logging("1")}, Says: "npm install --ignore-scripts"}
+	uninstalled.Check(t, uninstalled.Create(t), untrustedBuilder)
+	ofToolchain := waysout.Way{Files: texts{"handler.ts": logging(`require("` + buildScript(toolchain, "abi.json") + `")`)}, Says: "outside the plugin's folder"}
+	ofToolchain.Check(t, ofToolchain.Create(t), untrustedBuilder)
 }
 
 func TestAnUntrustedFolderWithPackagesGivesTheSameBytes(t *testing.T) {

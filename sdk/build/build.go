@@ -53,11 +53,16 @@ func Compile(ctx context.Context, dir string) ([]byte, error) {
 		return nil, fmt.Errorf("temporary folder: %w", err)
 	}
 	defer os.RemoveAll(temp)
-	shown, err := prepare(ctx, root, temp)
+	return new(toolchain).compileFolder(ctx, dir, root, temp)
+}
+
+// compileFolder compiles root, which errors call dir.
+func (t *toolchain) compileFolder(ctx context.Context, dir, root, temp string) ([]byte, error) {
+	shown, err := t.prepare(ctx, root, temp)
 	if err != nil {
 		return nil, fmt.Errorf("go.mod of plugin folder %s: %w", dir, err)
 	}
-	c := compiler{dir: root, temp: temp, shown: shown}
+	c := compiler{toolchain: *t, dir: root, temp: temp, shown: shown}
 	wasm, err := c.compileToFit(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("plugin folder %s does not compile: %w", dir, err)
@@ -141,13 +146,16 @@ func (o overlay) add(temp, path, content string) error {
 	return os.WriteFile(o[path], []byte(content), 0o600)
 }
 
+// defaultModFile stands in for a go.mod that a plugin lacks.
+const defaultModFile = "module parleyplugin\n\ngo " + goVersion + "\n"
+
 // prepare returns the overlay that the package in dir needs. It writes only to temp.
-func prepare(ctx context.Context, dir, temp string) (overlay, error) {
+func (t *toolchain) prepare(ctx context.Context, dir, temp string) (overlay, error) {
 	mod, err := moduleFile(dir)
 	if err != nil {
 		return nil, err
 	}
-	root, text := dir, []byte("module parleyplugin\n\ngo "+goVersion+"\n")
+	root, text := dir, []byte(defaultModFile)
 	if mod != "" {
 		root = filepath.Dir(mod)
 		if text, err = readModFile(mod); err != nil {
@@ -161,7 +169,7 @@ func prepare(ctx context.Context, dir, temp string) (overlay, error) {
 	if err := os.WriteFile(copied, text, 0o600); err != nil {
 		return nil, err
 	}
-	if _, err := new(toolchain).run(ctx, temp, "mod", "edit", "-require="+sdkModule+"@v0.0.0", "-replace="+sdkModule+"=./"+sdkFolder, copied); err != nil {
+	if _, err := t.run(ctx, temp, "mod", "edit", "-require="+sdkModule+"@v0.0.0", "-replace="+sdkModule+"=./"+sdkFolder, copied); err != nil {
 		return nil, err
 	}
 	shown := overlay{filepath.Join(root, "go.mod"): copied}

@@ -97,6 +97,11 @@ func (c *compiler) patchLibrary(ctx context.Context, patches []patch) error {
 
 // compile leaves out debug information, but keeps function names for the stack traces of traps.
 func (c *compiler) compile(ctx context.Context) ([]byte, error) {
+	if c.isConfined() {
+		if err := c.rejectAssembly(ctx); err != nil {
+			return nil, err
+		}
+	}
 	out, mode := filepath.Join(c.temp, "plugin.wasm"), "c-shared"
 	if c.isCommand {
 		mode = "exe"

@@ -10,30 +10,45 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 )
 
 // toolchain runs the go command. The zero value uses the one on PATH.
-type toolchain struct{ goroot string }
+type toolchain struct {
+	goroot string
+
+	// Only CompileConfined sets these.
+	confinedEnv []string // in place of this process's
+	runConfined func(*exec.Cmd) error
+}
+
+func (t *toolchain) isConfined() bool { return t.runConfined != nil }
 
 // run returns the standard output of the go command in dir.
 func (t *toolchain) run(ctx context.Context, dir string, args ...string) ([]byte, error) {
-	program, env := "go", append(os.Environ(), "GOOS=wasip1", "GOARCH=wasm", "GOWORK=off", "CGO_ENABLED=0", "GOFLAGS=")
+	program, env, debug, run := "go", os.Environ(), os.Getenv("GODEBUG"), (*exec.Cmd).Run
+	if t.isConfined() {
+		env, debug, run = slices.Clone(t.confinedEnv), "", t.runConfined
+	}
+	env = append(env, "GOOS=wasip1", "GOARCH=wasm", "GOWORK=off", "CGO_ENABLED=0", "GOFLAGS=")
 	// Go's index of imports and build tags goes by sizes and times, so it would miss an edit that keeps both.
-	env = append(env, "GODEBUG="+os.Getenv("GODEBUG")+",goindex=0")
+	env = append(env, "GODEBUG="+debug+",goindex=0")
 	if t.goroot != "" {
 		program, env = filepath.Join(t.goroot, "bin", "go"), append(env, "GOROOT="+t.goroot, "GOTOOLCHAIN=local")
 	}
-	var stderr bytes.Buffer
+	var stdout, stderr bytes.Buffer
 	cmd := exec.CommandContext(ctx, program, args...)
-	cmd.Dir, cmd.Env, cmd.Stderr = dir, env, &stderr
-	out, err := cmd.Output()
+	cmd.Dir, cmd.Env, cmd.Stdout, cmd.Stderr = dir, env, &stdout, &stderr
+	err := run(cmd)
 	switch {
 	case err == nil:
-		return out, nil
+		return stdout.Bytes(), nil
 	case errors.Is(err, exec.ErrNotFound):
 		return nil, ErrNoToolchain
 	case ctx.Err() != nil:
 		return nil, ctx.Err()
+	case t.isConfined() && missingPackage.Match(stderr.Bytes()):
+		return nil, errors.New(firstLines(stderr.String(), err) + "; an untrusted build downloads nothing and sees only the folder, so have its author run go mod vendor")
 	case bytes.Contains(stderr.Bytes(), []byte("no required module provides package")):
 		return nil, errors.New(firstLines(stderr.String(), err) + "; a plugin's build ignores go.work, so a local module needs a require and a replace in go.mod")
 	}
@@ -43,6 +58,8 @@ func (t *toolchain) run(ctx context.Context, dir string, args ...string) ([]byte
 	}
 	return nil, errors.New(firstLines(stderr.String(), err))
 }
+
+var missingPackage = regexp.MustCompile(`no required module provides|GOPROXY=off|missing go.sum entry|is not in std`)
 
 // unportedLibrary finds a package of another module that lacks a declaration, or all of its files, on this platform.
 var unportedLibrary = regexp.MustCompile(`(?m)^# (\S+)\n.*(?:@v\d|vendor[/\\]).*\.go:\d+:\d+: undefined: |imports (\S+): build constraints exclude all Go files in .*(?:@v\d|vendor[/\\])`)

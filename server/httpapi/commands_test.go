@@ -31,7 +31,7 @@ var commandRoles = map[string]string{
 		"EachSession SessionState Topics Topic Rules Rule TestRules Endpoint EachEndpoint Dialog RetainedMessages Definition Hosts Monitor NamespaceIncidents Audit Databases",
 	"operate":             "Resubmit PlanResubmit RunResubmit StartBulkAction ResumeBulkAction CancelBulkAction RetryJob RerunJob",
 	"read operate deploy": "Plugins SearchPlugins PluginVersions PluginTrial",
-	"deploy":              "CheckPluginName DeployPlugin PromotePlugin RollBackPlugin RolloutStatus SetPluginValues",
+	"deploy":              "CheckPluginName IsOfTemplate DeployPlugin PromotePlugin RollBackPlugin RolloutStatus SetPluginValues",
 }
 
 // commandArgument returns a value whose names are all name, and whose numbers are all n. A callback passes its arguments to seen.

@@ -33,8 +33,8 @@ version does nothing. The default --wait is extended while a host compiles a lar
 Added and removed capabilities are printed, and added ones require --allow. If no host is up, the comparison is with the
 deployed version; if there is none, every capability counts as added.
 
-A build trusts its folder: it can run the folder's programs and read any file. For a folder or a module that somebody else
-supplied, pass --untrusted. See parley plugin build --help.
+A deploy to a template's plugin is always --untrusted: it runs nothing of the folder, and reads nothing outside it. For any
+other plugin, a build trusts its folder unless you pass that flag. See parley plugin build --help.
 
 The first deploy to a name that matches one of the hosts' plugin_templates creates the plugin and its queue. Such a
 plugin needs no --allow, since its template is the bound. See parley docs templates.
@@ -55,7 +55,7 @@ the exit code is 1. So too little traffic fails.
 
 plugin history shows who deployed a version, its --note, and its git commit: that of a --dir or --file that git tracks,
 with -dirty if there are uncommitted changes, or else the one that CI names, as in GITHUB_SHA. --git-commit overrides both.
-With --untrusted, a version has only the commit that --git-commit gives.`
+An untrusted version has only the commit that --git-commit gives.`
 
 // deployFlags are what plugin deploy was asked for.
 type deployFlags struct {
@@ -86,7 +86,7 @@ func (g commands) deploy() *cobra.Command {
 	cmd.Flags().StringVar(&f.from.file, "file", "", "the module")
 	cmd.Flags().StringVar(&f.from.dir, "dir", "", "plugin folder to build and deploy")
 	cmd.Flags().StringVar(&f.from.ref, "from", "", "the module in a registry, oci://HOST/REPOSITORY:TAG")
-	cmd.Flags().BoolVar(&f.from.untrusted, "untrusted", false, "somebody else supplied --dir or --file: run nothing of it, and read nothing outside it")
+	cmd.Flags().BoolVar(&f.from.untrusted, "untrusted", false, "somebody else supplied --dir or --file: run nothing of it, and read nothing outside it (always so for a template's plugin)")
 	g.Settings.RegistryFlags(cmd.Flags())
 	cmd.Flags().BoolVar(&f.allow, "allow", false, "allow capabilities that the running version does not have")
 	cmd.Flags().Var(cmdutil.DurationFlag{To: &f.wait}, "wait", "how long to wait for the hosts to run it")
@@ -101,6 +101,12 @@ func (g commands) runDeploy(cmd *cobra.Command, c *cmdutil.Link, f *deployFlags,
 	ctx := cmd.Context()
 	if err := c.Admin.CheckPluginName(ctx, name); err != nil {
 		return err
+	}
+	if f.from.ref == "" && !f.from.untrusted {
+		var err error
+		if f.from.untrusted, err = c.Admin.IsOfTemplate(ctx, name); err != nil {
+			return err
+		}
 	}
 	commit := f.commit
 	if commit == "" && f.from.ref == "" && !f.from.untrusted {
@@ -191,7 +197,7 @@ func (m *moduleFlags) module(ctx context.Context, out *term.Console, registries 
 func checkUntrustedFile(module string) error {
 	for _, path := range []string{module, deploy.SignatureFile(module), deploy.BundleFile(module), filepath.Join(filepath.Dir(module), manifest.File)} {
 		if info, err := os.Lstat(path); err == nil && !info.Mode().IsRegular() && !info.IsDir() {
-			return cmdutil.Usagef("%s is a link or a special file, which --untrusted does not read; replace it with a copy", path)
+			return cmdutil.Usagef("%s is a link or a special file, which an untrusted deploy does not read; replace it with a copy", path)
 		}
 	}
 	return nil

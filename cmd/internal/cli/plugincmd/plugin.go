@@ -61,9 +61,10 @@ func (g commands) build() *cobra.Command {
 
 A build trusts its folder: it can run the folder's programs, and put any file or variable of yours into the module.
 
---untrusted is for a folder that somebody else wrote. It takes TypeScript, JavaScript or a prebuilt module, and gives the
-same module more slowly. It runs no program of the folder, and sees no file outside it and none of your variables, so the
-folder needs its own node_modules. The limits are 100,000 files, 512 MiB of input, 5 minutes, and 1 GiB for each heap.`,
+--untrusted is for a folder that somebody else wrote. It takes TypeScript, JavaScript, Go without assembly, or a prebuilt
+module. It runs no program of the folder, downloads none of its packages, and sees no file outside it and none of your
+variables, so the folder needs its own node_modules or vendor. The limits are 100,000 files, 512 MiB of input, 5 minutes,
+and 1 GiB for each of Node's heaps or 4 GiB for each of Go's processes.`,
 		Args: cmdutil.Exactly("DIR"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if out == "" {

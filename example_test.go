@@ -173,9 +173,7 @@ func ExampleNewServer() {
 	// POST /orders
 	// send orders
 	// process orders
-	// guest orders
 	// charge card
-	// settle orders
 }
 
 func ExampleDeadLetter() {

@@ -40,7 +40,7 @@ func (s *Server) telemetryOptions() tracing.Options {
 	opt, h := s.opt.Telemetry, &s.opt.Config.Host
 	opt.OTLP, opt.Prometheus = cmp.Or(opt.OTLP, h.Telemetry.OTLP), cmp.Or(opt.Prometheus, h.Telemetry.Prometheus)
 	opt.OneTrace = opt.OneTrace || h.Telemetry.Attempts == "child"
-	opt.CompactSpans = opt.CompactSpans || h.Telemetry.Spans == "compact"
+	opt.CompactSpans = opt.CompactSpans || h.Telemetry.Spans != "full"
 	opt.Namespace, opt.Instance, opt.Version = s.broker.Namespace(), s.opt.Name, buildinfo.Current().String()
 	opt.Log, opt.Getenv = s.log, s.opt.Getenv
 	opt.Keep, opt.Measure, opt.Check = s.broker.KeepSteps, s.measure, s.checkRedis

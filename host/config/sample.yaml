@@ -76,8 +76,8 @@ host:
     otlp: ""         # OTLP endpoint for spans, such as http://localhost:4318. OTEL_EXPORTER_OTLP_ENDPOINT overrides it. Default: none.
     # link: a retry starts a new trace that links to the previous attempt. child: all attempts join the sender's trace. Default: link.
     attempts: link
-    # compact: one span for an attempt. full: also its children guest and settle. Default: full.
-    spans: full
+    # compact: one span for an attempt. full: also its children guest and settle. Default: compact.
+    spans: compact
     prometheus: ""   # Listen address for metrics alone: 127.0.0.1:9464, or :9464 for all interfaces. Default: none.
   drain: 30s         # Time that running handlers get to finish during a graceful shutdown. Default: 30s.
   lease: 10s         # Time that a host keeps its messages without a heartbeat. 1s to 5m is advised; less counts as 1s. Default: 10s.

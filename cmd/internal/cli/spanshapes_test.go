@@ -47,7 +47,7 @@ func serveActs(t *testing.T, s cli, lease, limit string) *process {
 	if err != nil {
 		t.Fatal(err)
 	}
-	yaml := "host: {lease: " + lease + ", drain: 0s}" + actsYAML
+	yaml := "host: {lease: " + lease + ", drain: 0s, telemetry: {spans: full}}" + actsYAML
 	for _, queue := range []string{"acts", "slow", "soon", "last", "fragile", "front", "work", "late", "news/Subscriptions/a", "news/Subscriptions/b"} {
 		time := limit
 		if queue == "slow" {

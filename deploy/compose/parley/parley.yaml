@@ -4,7 +4,7 @@ host:
   http: ":9465"
   api: {listen: ":8080"}
   console: {trace_url: "http://localhost:16686/trace/{trace_id}"}
-  telemetry: {otlp: "http://jaeger:4318", spans: compact}
+  telemetry: {otlp: "http://jaeger:4318"}
 
 databases:
   - {name: shop, url: "env:SHOP_DB", outbox: on}

@@ -1,6 +1,5 @@
 host:
   api: {listen: "127.0.0.1:8470"}
-  telemetry: {spans: compact}
 plugin_templates:
   - name: "tenant-*"
     secret_key: env:TENANT_KEY

@@ -2,7 +2,6 @@
 
 host:
   api: {listen: "127.0.0.1:8490"}
-  telemetry: {spans: compact}
 
 webhooks:
   - name: payments

@@ -2,7 +2,6 @@
 
 host:
   api: {listen: "127.0.0.1:8080"} # the HTTP API and the web console; "parley token create" makes a token for both
-  telemetry: {spans: compact}
 
 queues:
   - name: shop

@@ -30,8 +30,6 @@ func (a *Admin) ParseDefinitions(ctx context.Context, document []byte, prune boo
 		return defs, nil, broker.ErrInvalid.With("the document is for namespace %q, and this host serves %q", f.Namespace, a.client.Namespace())
 	case f.Empty():
 		return defs, nil, broker.ErrInvalid.With("the document defines no entities: give it a list such as queues")
-	case prune && f.Name == "":
-		return defs, nil, broker.ErrInvalid.With("pruning needs the key name, which says whose earlier definitions may be removed")
 	}
 	defs, err = a.ResolveDefinitions(ctx, f)
 	if err != nil {

@@ -25,6 +25,8 @@ type publishedSettings struct {
 	mu     sync.Mutex // also held while report is sent, so that a renewal cannot overwrite a reload's
 	report hostsettings.Report
 
+	definitions string // the digest of those that the host has applied last
+
 	heardInRollCall func() []string
 }
 
@@ -54,6 +56,7 @@ func (s *Server) publishSettings(ctx context.Context, f *config.File) {
 	s.settings.mu.Lock()
 	report.Started, report.Peers = cmp.Or(s.settings.report.Started, time.Now()), s.settings.report.Peers
 	report.LostDeploys, report.AwaitRoom = s.settings.report.LostDeploys, s.settings.report.AwaitRoom
+	report.Definitions = s.settings.definitions
 	s.settings.report = report
 	s.settings.mu.Unlock()
 	s.sendSettings(ctx)

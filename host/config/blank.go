@@ -25,10 +25,14 @@ func (d *decoder) noteBlank(p pair, field reflect.StructField) {
 	}
 }
 
-// CheckPrune rejects a prune that a damaged file would cause, such as one that a failed command has left empty. Queues, topics, subscriptions and
+// CheckPrune rejects a prune by a file without a name, since another file may have had its path, and one that a damaged file would cause,
+// such as one that a failed command has left empty. Queues, topics, subscriptions and
 // templates are not removed by a list that is blank, nor by a file without entities unless it says queues: []. preview returns what the prune would change.
 func (f *File) CheckPrune(known *broker.Definitions, preview func() ([]api.Change, error)) error {
 	const teardown = "%s defines no entities, so a prune would remove %s; restore the file, or write queues: [] if that is intended"
+	if f.Name == "" {
+		return broker.ErrInvalid.With("a prune needs the key name, which says whose earlier definitions may be removed; give %s a name that no other file has", f.name)
+	}
 	lists := *f
 	lists.StorageFormat = nil
 	if lists.Empty() {

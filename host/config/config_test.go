@@ -202,3 +202,37 @@ func FuzzParse(f *testing.F) {
 		}
 	})
 }
+
+func TestADigestFollowsTheDefinitionsAndNothingElse(t *testing.T) {
+	digest := func(text string) string {
+		f, err := Parse("f.yaml", []byte(text))
+		if err != nil {
+			t.Fatal(err)
+		}
+		return f.origin().Digest
+	}
+	seen := map[string]string{"": "an error"}
+	for _, text := range []string{
+		"queues: [{name: q}]", "{revision: 1, queues: [{name: q}]}", "queues: [{name: q, durable: 0}]", "queues: [{name: q, retention: off}]",
+		"queues: [{name: q, jobs: {}}]", "queues: [{name: q, rate_limit: {rate: 5/s}}]", "queues: [{name: q, rate_limit: {rate: 5/m}}]",
+		"queues: [{name: q, lock_duration: 5s}]", "queues: [{name: q, lock_duration: 6s}]", "plugin_templates: [{name: t-*}]",
+		"topics: [{name: t, subscriptions: [{name: s}]}]", "topics: [{name: t, subscriptions: [{name: s, rules: []}]}]",
+		"topics: [{name: t, subscriptions: [{name: s, max_size: 1MiB}]}]",
+		rule("correlation: {n: 5}"), rule(`correlation: {n: "5"}`), rule("sql: a > @d, parameters: {d: 5m}"), rule("sql: a > @d, parameters: {d: 6m}"),
+	} {
+		if other, isTaken := seen[digest(text)]; isTaken {
+			t.Errorf("%s has the digest of %s", text, other)
+		}
+		seen[digest(text)] = text
+	}
+	if digest("queues: [{name: q}]") != digest("# a comment\nhost: {lease: 5s}\nqueues:\n  - name: q") {
+		t.Error("the digest follows more than the definitions")
+	}
+}
+
+func TestTheSampleHasADigest(t *testing.T) {
+	f, err := Parse("sample.yaml", []byte(Sample))
+	if err != nil || f.digest(nil) == "" {
+		t.Errorf("a key cannot be encoded, or %v", err)
+	}
+}

@@ -1,7 +1,6 @@
 package config
 
 import (
-	"cmp"
 	"fmt"
 	"reflect"
 
@@ -94,15 +93,4 @@ func listEntries(n *yaml.Node) (entries int) {
 		entries += listEntries(child)
 	}
 	return entries
-}
-
-// origin identifies the file among those that define entities in a namespace.
-func (f *File) origin() broker.Origin {
-	switch {
-	case f.remote:
-		return broker.Origin{Source: cmp.Or(f.Name, f.name), Relayed: true}
-	case f.Name != "":
-		return broker.Origin{Source: f.Name, Was: f.path()}
-	}
-	return broker.Origin{Source: f.path()}
 }

@@ -16,7 +16,7 @@
 # apply and serve reject the file. Default: default.
 namespace: shop
 
-# Identifies the file for --prune. Set it if the file is applied from several paths or machines. Default: the file's path.
+# Identifies the file among those of the namespace, so no two may share it. --prune needs it. Default: the file's path.
 name: shop
 
 # A file with a lower revision, or none, cannot alter what a higher revision has set. Raise it with each change, so that a host

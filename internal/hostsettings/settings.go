@@ -24,6 +24,7 @@ type Report struct {
 	Path        string `json:"path,omitempty"`        // of the file, hashed
 	Redis       string `json:"redis,omitempty"`       // see RedisID
 	ZoneRules   string `json:"zone_rules,omitempty"`  // see cronspec.Rules
+	Definitions string `json:"definitions,omitempty"` // see broker.Origin.Digest; "" if the host applies none
 
 	// ReloadFailed says that the host has rejected its file, and runs an earlier one. The error may quote a value, so only its log has that.
 	ReloadFailed bool `json:"reload_failed,omitempty"`

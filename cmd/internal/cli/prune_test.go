@@ -25,11 +25,11 @@ func TestPruneRemovesWhatTheFileNamesNoMore(t *testing.T) {
 	s := newCLI(t)
 	s.apply(teamB[:strings.Index(teamB, "event_")])
 	path, write := s.file("a.yaml")
-	write(teamA)
+	write("name: a\n" + teamA)
 	s.must("apply", "-f", path)
 	s.apply("queues: [{name: watched}]") // somebody else needs it too
 	s.must("send", "a", "--body", "x")
-	write("queues: [{name: kept, max_delivery_count: 3}]\nschedules: []\n")
+	write("name: a\nqueues: [{name: kept, max_delivery_count: 3}]\nschedules: []\n")
 	stays := s.must("apply", "-f", path).plan(t)
 	if !contains(stays, "create queue kept: max_delivery_count 3", "keep schedule nightly: this file does not name it any more; --prune removes it") {
 		t.Errorf("without --prune:\n%s", stays)
@@ -62,11 +62,14 @@ func TestPruneKnowsAFileByItsName(t *testing.T) {
 	path, write := s.file("shop.yaml")
 	write("queues: [{name: q}, {name: old}, {name: older}]\n")
 	s.must("apply", "-f", path)
-	write("name: shop\nqueues: [{name: q}, {name: old}]\n") // it gets a name, and is the same still
-	if did := s.must("apply", "--prune", "--yes", "-f", path).plan(t); did != "remove queue older: " {
+	s.refused(2, []string{"apply", "--prune", "--yes", "-f", path}, "needs the key name")
+	write("name: shop\nqueues: [{name: q}, {name: old}]\n") // another pipeline may have used its path
+	if did := s.must("apply", "--prune", "--yes", "-f", path).plan(t); !strings.HasPrefix(did, "keep queue older: a file without a name") || strings.Contains(did, "\n") {
 		t.Errorf("with its new name it did %s", did)
 	}
-	did := s.must("apply", "--prune", "--yes", "-f", writeFile(t, "v2.yaml", "queues: [{name: q}]\n")).plan(t)
+	write("name: shop\nqueues: [{name: q}, {name: old}, {name: older}]\n")
+	s.must("apply", "-f", path)
+	did := s.must("apply", "--prune", "--yes", "-f", writeFile(t, "v2.yaml", "name: other\nqueues: [{name: q}]\n")).plan(t)
 	if !contains(did, "keep file shop: ", "give both the same name:") || strings.Contains(did, "remove") {
 		t.Errorf("another file did %s", did)
 	}

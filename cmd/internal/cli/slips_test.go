@@ -11,11 +11,16 @@ import (
 func TestAFileThatDefinesNothingPrunesNothing(t *testing.T) {
 	t.Parallel()
 	s := newCLI(t)
-	path, write := s.file("parley.yaml")
+	path, writeAsIs := s.file("parley.yaml")
+	write := func(text string) { writeAsIs("name: shop\n" + text) }
 	write("queues: [{name: q}]\nschedules: []")
 	s.must("apply", "-f", path)
 	prune := []string{"apply", "-f", path, "--strict", "--prune", "--yes"}
-	for _, text := range []string{"", "# nothing\n", "---\n", "{}", "queues:\n", "host: {lease: 10s}\nplugins:\n", "storage_format: 4\n"} {
+	for _, text := range []string{"", "# nothing\n", "---\n", "{}"} {
+		writeAsIs(text)
+		s.refused(2, prune, "needs the key name")
+	}
+	for _, text := range []string{"", "queues:\n", "host: {lease: 10s}\nplugins:\n", "storage_format: 4\n"} {
 		write(text)
 		s.refused(2, prune, "defines no entities", "queues: []")
 	}

@@ -123,7 +123,8 @@ func (d *developer) replaceServer(ctx context.Context, next *config.File) bool {
 	return false
 }
 
-// prune removes the definitions that were deleted from the config file, unless that would lose messages.
+// prune removes the definitions that were deleted from the config file, unless that would lose messages. As an apply, it also takes an edit
+// that goes back to an earlier file, which the start of a host may leave out.
 func (d *developer) prune(ctx context.Context) {
 	if d.configPath == "" {
 		return
@@ -141,7 +142,7 @@ func (d *developer) prune(ctx context.Context) {
 
 func applyWithoutLoss(ctx context.Context, a *admin.Admin, defs broker.Definitions) error {
 	plan, err := a.PlanApply(ctx, defs)
-	if err != nil || len(plan.Removals) == 0 {
+	if err != nil {
 		return err
 	}
 	for _, removal := range plan.Removals {

@@ -38,7 +38,7 @@ A host that starts with an earlier source does not roll back, even with a higher
 In a namespace of an earlier release, the host then waits until that release has stopped, and migrates the data.
 
 Unless --no-apply is given, the file is then applied as by parley apply. Changes are logged and recorded as events.
-Settings from a file with a higher revision: are kept.
+Settings from a file with a higher revision: are kept, and so are newer ones if the file is an earlier copy.
 
 The host prints a "ready" line and handles messages until SIGTERM or an interrupt. It then shuts down gracefully:
 running attempts finish, prefetched messages are released without counting an attempt, and it exits with 0. If an

@@ -1,0 +1,59 @@
+package define
+
+import (
+	"slices"
+
+	"parley/broker"
+	"parley/broker/redisbroker/internal/catalog"
+)
+
+// isSetBy reports whether a queue has its settings from source. The marks of earlier releases have only Sources.
+func isSetBy(m catalog.Mark, source string) bool {
+	return m.SetBy == source || m.SetBy == "" && slices.Equal(m.Sources, []string{source})
+}
+
+// leavesSettings reports whether d is an entry with only a name, for a queue whose settings are not this file's to reset.
+func (p *plan) leavesSettings(d broker.Definition, m catalog.Mark) bool {
+	wanted, _ := d.(broker.QueueSettings)
+	old, exists := p.was.Get(d.Ref()).(broker.QueueSettings)
+	if !exists || !p.nameOnly[old.Name] || (old.Topic == nil) != (wanted.Topic == nil) || isSetBy(m, p.origin.Source) {
+		return false
+	}
+	// The defaults change when a queue gets a service, and a queue that nobody has configured follows them.
+	hasDefaults := broker.Altered(old, broker.DefaultQueue(old.Name, false)) == ""
+	return m.IsStated || !hasDefaults || broker.Altered(old, d) == ""
+}
+
+// addName plans such an entry. The file becomes an owner, so that the other file's prune leaves the queue.
+func (p *plan) addName(d broker.Definition, m catalog.Mark) {
+	r := d.Ref()
+	c := broker.Change{Action: broker.ActionNone, Kind: string(r.Kind), Name: r.Name}
+	if p.named[r] = p.was.Get(r); broker.Altered(p.named[r], d) != "" {
+		c.Detail = "this file only names it, so it keeps its settings"
+	}
+	p.changes = append(p.changes, c)
+	if sources := p.withOwnSource(m); !slices.Equal(sources, m.Sources) {
+		m.Sources = sources
+		p.set = append(p.set, entityWrite{catalog.MarkField(r), m})
+	}
+}
+
+// withTopicsSize gives a subscription the max_message_size of a topic that its file only names.
+func (p *plan) withTopicsSize(d broker.Definition) broker.Definition {
+	q, _ := d.(broker.QueueSettings)
+	name, _, isSubscription := broker.SplitSubscription(q.Name)
+	topic, isPlanned := p.named[broker.Ref{Kind: broker.KindQueue, Name: name}].(broker.QueueSettings)
+	if !isSubscription || !isPlanned || !p.nameOnly[name] {
+		return d
+	}
+	q.MaxMessageSize = topic.MaxMessageSize
+	return q
+}
+
+// withoutNamersRevision drops the revision of another file that has only created a queue by name. It protects no settings.
+func (p *plan) withoutNamersRevision(m catalog.Mark) catalog.Mark {
+	if m.Removed == 0 && !m.IsStated && m.SetBy != "" && m.SetBy == m.By && m.SetBy != p.origin.Source && m.SetBy != p.origin.Was {
+		m.Revision, m.By, m.RolledBackTo = 0, "", nil
+	}
+	return m
+}

@@ -1,6 +1,7 @@
 package define
 
 import (
+	"reflect"
 	"slices"
 
 	"parley/broker"
@@ -32,9 +33,13 @@ func (p *plan) addName(d broker.Definition, m catalog.Mark) {
 		c.Detail = "this file only names it, so it keeps its settings"
 	}
 	p.changes = append(p.changes, c)
-	if sources := p.withOwnSource(m); !slices.Equal(sources, m.Sources) {
-		m.Sources = sources
-		p.set = append(p.set, entityWrite{catalog.MarkField(r), m})
+	now := m
+	now.Sources = p.withOwnSource(m)
+	if m.By == "" || m.By == p.origin.Source { // keeps out its own earlier revisions, which may have settings
+		p.stampRevision(r, &now)
+	}
+	if !reflect.DeepEqual(m, now) {
+		p.set = append(p.set, entityWrite{catalog.MarkField(r), now})
 	}
 }
 
@@ -50,10 +55,10 @@ func (p *plan) withTopicsSize(d broker.Definition) broker.Definition {
 	return q
 }
 
-// withoutNamersRevision drops the revision of another file that has only created a queue by name. It protects no settings.
+// withoutNamersRevision drops the revision of another file that only names a queue. It protects no settings.
 func (p *plan) withoutNamersRevision(m catalog.Mark) catalog.Mark {
-	if m.Removed == 0 && !m.IsStated && m.SetBy != "" && m.SetBy == m.By && m.SetBy != p.origin.Source && m.SetBy != p.origin.Was {
-		m.Revision, m.By, m.RolledBackTo = 0, "", nil
+	if m.ByNamer && m.By != p.origin.Source && m.By != p.origin.Was {
+		m.Revision, m.By, m.RolledBackTo, m.ByNamer = 0, "", nil, false
 	}
 	return m
 }

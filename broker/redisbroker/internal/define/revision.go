@@ -21,12 +21,15 @@ func (p *plan) replaces(m catalog.Mark) bool {
 }
 
 // stampRevision records the plan's revision. A rollback does not lower Revision, or hosts that still run it would restore it as lost.
-func (p *plan) stampRevision(m *catalog.Mark) {
+func (p *plan) stampRevision(r broker.Ref, m *catalog.Mark) {
 	switch revision := p.origin.Revision; {
 	case revision > m.Revision, revision == m.Revision && p.replaces(*m):
 		m.Revision, m.By, m.RolledBackTo = revision, p.origin.Source, nil
 	case p.replaces(*m):
 		m.RolledBackTo = &revision
+	}
+	if m.By == p.origin.Source {
+		m.ByNamer = m.By != "" && r.Kind == broker.KindQueue && p.nameOnly[r.Name]
 	}
 }
 

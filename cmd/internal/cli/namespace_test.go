@@ -46,7 +46,10 @@ func TestNamespaceThroughAPipe(t *testing.T) {
 	if imported := run(t.Context(), command(target, "namespace import - --rename -o table"), &out, &out, &pipe); exported != 0 || imported != 0 {
 		t.Fatalf("exits %d and %d: %s", exported, imported, &out)
 	}
-	wantContains(t, out.String(), "copied 1 API token:")
+	wantContains(t, out.String(), "left out 1 API token of")
+	if tokens := target.must("token", "list").out; strings.Contains(tokens, "ci") {
+		t.Errorf("the copy has tokens: %s", tokens)
+	}
 	wantContains(t, out.String(), "the export began at")
 	wantContains(t, target.must("receive", "q").out, "hello")
 }

@@ -23,6 +23,7 @@ type loader struct {
 	tally  *tally
 
 	key, expiry  string // of the current key
+	skipped      string // the name of the current key, if it is left out
 	commands     [][]any
 	items, bytes int // of the commands
 }
@@ -38,6 +39,9 @@ func (l *loader) load(ctx context.Context, file *fileReader) error {
 }
 
 func (l *loader) add(ctx context.Context, it item) error {
+	if l.skips(it) {
+		return nil
+	}
 	switch it.kind {
 	case kindKey:
 		if err := l.endKey(ctx); err != nil {
@@ -54,6 +58,20 @@ func (l *loader) add(ctx context.Context, it item) error {
 		return nil
 	}
 	return l.flush(ctx)
+}
+
+// skips leaves the tokens out of a renamed copy, where a revocation in the original would not reach them. It still counts them.
+func (l *loader) skips(it item) bool {
+	if it.kind == kindKey {
+		l.skipped = ""
+		if l.source != l.conn.Keys() && hasSubject(it.words[0], "tokens") {
+			l.skipped = it.words[0]
+		}
+	}
+	if it.isTokenIn(l.skipped) {
+		l.tally.tokens++
+	}
+	return l.skipped != ""
 }
 
 // endKey sets the expiry, last, so that later writes cannot bring back a part of an expired key.

@@ -54,7 +54,7 @@ func (t *tally) add(it item) {
 		}
 		return
 	case kindField:
-		if t.key == tokensKey && it.words[0] != "" { // the empty field is the revision
+		if it.isTokenIn(t.key) {
 			t.tokens++
 		}
 	case kindElement:
@@ -65,6 +65,11 @@ func (t *tally) add(it item) {
 	if t.owner != "" {
 		t.digests[t.owner] += t.digest(it)
 	}
+}
+
+// isTokenIn does not count the empty field, which is the revision.
+func (it item) isTokenIn(key string) bool {
+	return key == tokensKey && it.kind == kindField && it.words[0] != ""
 }
 
 func (t *tally) digest(it item) uint64 {

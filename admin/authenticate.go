@@ -3,6 +3,7 @@ package admin
 import (
 	"context"
 	"errors"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -57,7 +58,11 @@ func (a *Admin) Authenticate(ctx context.Context, secret string) (api.Principal,
 	if !strings.HasPrefix(secret, secretPrefix) {
 		return api.Principal{}, broker.ErrUnauthenticated.With("the token is malformed: it must start with %s", secretPrefix)
 	}
-	hash, now := hashSecret(secret), time.Now()
+	return a.authenticateHash(ctx, hashSecret(secret))
+}
+
+func (a *Admin) authenticateHash(ctx context.Context, hash string) (api.Principal, error) {
+	now := time.Now()
 	index, err := a.tokens.get(ctx, now.Add(-accessMaxAge), a.readTokens)
 	if err == nil && index.value.byHash[hash] == nil {
 		index, err = a.tokens.get(ctx, now, a.readTokens)
@@ -86,34 +91,48 @@ func (a *Admin) noteUse(ctx context.Context, hash string, at time.Time) {
 	_ = a.broker.TokenUses().NoteUse(ctx, hash, at)
 }
 
+// ErrTokenNarrowed ends what a token had begun before a deletion took a name from it. The caller can repeat its request.
+var ErrTokenNarrowed error = broker.ErrUnreachable.With("a deletion has changed the token's scope; repeat the request")
+
 // WhileAuthenticated returns a context that ends within two seconds after the token or login is revoked or expires, with broker.ErrUnauthenticated as
-// its cause. Use it for streams, long polls and jobs, and call cancel when they end. All such contexts share one read of Redis per second.
+// its cause, or ErrTokenNarrowed. Use it for streams, long polls and jobs, and call cancel when they end. Those of tokens share one read of Redis per second.
 func (a *Admin) WhileAuthenticated(ctx context.Context, secret string) (_ context.Context, cancel context.CancelFunc) {
 	ctx, end := context.WithCancelCause(ctx)
+	authenticate := func() (user api.Principal, tokenHash string, err error) {
+		if _, isLogin := personIn(secret); isLogin {
+			return a.authenticateLogin(ctx, secret)
+		}
+		user, err = a.Authenticate(ctx, secret)
+		return user, hashSecret(secret), err
+	}
+	before, tokenHash, _ := authenticate() // after a failure, it counts as narrowed
 	var recheck func()
 	recheck = func() {
 		if ctx.Err() != nil {
 			return
 		}
 		// An outage does not end the stream: no token can be revoked meanwhile.
-		if _, err := a.AuthenticateLogin(ctx, secret); errors.Is(err, broker.ErrUnauthenticated) {
+		switch now, _, err := authenticate(); {
+		case errors.Is(err, broker.ErrUnauthenticated):
 			end(err)
-			return
+		case err == nil && !(slices.Equal(now.Scopes, before.Scopes) && slices.Equal(now.Plugins, before.Plugins)):
+			end(ErrTokenNarrowed)
+		default:
+			time.AfterFunc(recheckEvery, recheck)
 		}
-		time.AfterFunc(recheckEvery, recheck)
 	}
 	time.AfterFunc(recheckEvery, recheck)
-	a.endAtExpiry(ctx, secret, end)
+	a.endAtExpiry(ctx, tokenHash, end)
 	return ctx, func() { end(nil) }
 }
 
 // endAtExpiry needs no later read of the tokens, because their Cluster master can be down while the others serve.
-func (a *Admin) endAtExpiry(ctx context.Context, secret string, end context.CancelCauseFunc) {
+func (a *Admin) endAtExpiry(ctx context.Context, tokenHash string, end context.CancelCauseFunc) {
 	index, err := a.tokens.get(ctx, time.Now().Add(-accessMaxAge), a.readTokens)
 	if err != nil {
 		return
 	}
-	if t := index.value.byHash[hashSecret(secret)]; t != nil && !t.expiresAt.IsZero() {
+	if t := index.value.byHash[tokenHash]; t != nil && !t.expiresAt.IsZero() {
 		left := t.expiresAt.Sub(index.value.set.Now) - time.Since(index.began)
 		timer := time.AfterFunc(left, func() { end(errExpired(t)) })
 		context.AfterFunc(ctx, func() { timer.Stop() })

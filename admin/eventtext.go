@@ -54,6 +54,9 @@ var eventTexts = map[string]func(eventFields) string{
 	"logged_out":    func(f eventFields) string { return f.text("name") + " logged out" + f.by() },
 	"api_change":    func(f eventFields) string { return f.text("operation") + " at " + f.text("path") + f.by() },
 	"token_rotated": func(f eventFields) string { return "token " + f.text("name") + " rotated" + f.by() },
+	"token_narrowed": func(f eventFields) string {
+		return "token " + f.text("name") + " lost the name of something deleted" + f.by()
+	},
 	"token_revoked": func(f eventFields) string { return "token " + f.text("name") + " revoked" + f.by() },
 	"plugin_deployed": func(f eventFields) string {
 		return "plugin " + f.text("plugin") + " runs version " + f.digest("digest") + f.by() + ", before " + f.digest("before")

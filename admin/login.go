@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"encoding/base64"
@@ -27,27 +28,47 @@ func (a *Admin) BeginLogin(ctx context.Context, person api.Principal, lifetime t
 	if person.Role == api.RoleDeploy {
 		return "", broker.ErrInvalid.With("the role deploy is for tokens, and cannot use the console")
 	}
-	secret = loginPrefix + base64.RawURLEncoding.EncodeToString([]byte(person.Name)) + "." + rand.Text()
-	session := broker.AccessToken{Name: person.Name, SHA256: hashSecret(secret), Role: string(person.Role), Scopes: person.Scopes, WeakerRoles: person.WeakerRoles}
+	return a.beginLogin(ctx, broker.AccessToken{Name: person.Name, Role: string(person.Role), Scopes: person.Scopes, WeakerRoles: person.WeakerRoles}, lifetime)
+}
+
+// AuthenticateAndLogIn starts a console session with the rights of a bearer token, and returns the session's own secret. It ends when that
+// token's secret does, if not earlier.
+func (a *Admin) AuthenticateAndLogIn(ctx context.Context, token string, lifetime time.Duration) (secret string, err error) {
+	user, err := a.Authenticate(ctx, token)
+	if err = cmp.Or(err, user.CheckRole(api.PermissionRead)); err != nil {
+		return "", err
+	}
+	return a.beginLogin(broker.WithActor(ctx, user.Actor()), broker.AccessToken{Name: user.Actor(), Role: string(user.Role), OfToken: hashSecret(token)}, lifetime)
+}
+
+func (a *Admin) beginLogin(ctx context.Context, session broker.AccessToken, lifetime time.Duration) (secret string, err error) {
+	secret = loginPrefix + base64.RawURLEncoding.EncodeToString([]byte(session.Name)) + "." + rand.Text()
+	session.SHA256 = hashSecret(secret)
 	return secret, a.broker.Logins().Begin(ctx, session, lifetime)
 }
 
-// AuthenticateLogin is Authenticate that also accepts a secret of BeginLogin.
+// AuthenticateLogin returns the principal of a console session, or broker.ErrUnauthenticated.
 func (a *Admin) AuthenticateLogin(ctx context.Context, secret string) (api.Principal, error) {
-	name, isLogin := personIn(secret)
-	if !isLogin {
-		return a.Authenticate(ctx, secret)
+	user, _, err := a.authenticateLogin(ctx, secret)
+	return user, err
+}
+
+// authenticateLogin also returns the hash of the token that the session began with, if any.
+func (a *Admin) authenticateLogin(ctx context.Context, secret string) (user api.Principal, tokenHash string, err error) {
+	var sessions []broker.AccessToken
+	if name, isLogin := personIn(secret); isLogin {
+		sessions, err = a.broker.Logins().Of(ctx, name)
 	}
-	sessions, err := a.broker.Logins().Of(ctx, name)
-	if err != nil {
-		return api.Principal{}, err
+	i := slices.IndexFunc(sessions, func(s broker.AccessToken) bool { return s.SHA256 == hashSecret(secret) })
+	if i < 0 {
+		return user, "", cmp.Or[error](err, broker.ErrUnauthenticated.With("the session has ended"))
 	}
-	for _, s := range sessions {
-		if s.SHA256 == hashSecret(secret) {
-			return api.Principal{Name: s.Name, Role: api.Role(s.Role), Scopes: s.Scopes, WeakerRoles: s.WeakerRoles}, nil
-		}
+	s := &sessions[i]
+	if s.OfToken != "" {
+		user, err = a.authenticateHash(ctx, s.OfToken)
+		return user, s.OfToken, err
 	}
-	return api.Principal{}, broker.ErrUnauthenticated.With("the session has ended")
+	return api.Principal{Name: s.Name, Role: api.Role(s.Role), Scopes: s.Scopes, WeakerRoles: s.WeakerRoles}, "", nil
 }
 
 // EndLogin ends the session with that secret, if there is one. The secret is all the authorization that it needs.

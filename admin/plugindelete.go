@@ -25,7 +25,9 @@ func (a *Admin) PlanDeletePlugin(ctx context.Context, plugin string) (api.Plugin
 		return api.PluginDeletion{}, err
 	}
 	plan := api.PluginDeletion{Plugin: plugin, OfTemplate: d.Own != nil, Destroys: []string{english.Plural(len(d.History), "version")}}
+	const inTokens = "its name in tokens, and the tokens that name nothing else"
 	if d.Own == nil {
+		plan.Destroys = append(plan.Destroys, inTokens)
 		plan.Remains = []string{"its queue", "its logs and statistics, until they expire", "the modules that workflows hold"}
 		return plan, nil
 	}
@@ -36,13 +38,13 @@ func (a *Admin) PlanDeletePlugin(ctx context.Context, plugin string) (api.Plugin
 	plan.Destroys = append(plan.Destroys,
 		english.Plural(len(d.Own.Config), "config value")+" and "+english.Plural(len(d.Own.Secrets), "secret"),
 		fmt.Sprintf("its queue, with %s and all its dead letters, jobs and state", english.Plural(q.Counts.Total-q.Counts.Locked, "message")),
-		"its logs, failures, statistics and bulk actions")
+		"its logs, failures, statistics and bulk actions", inTokens)
 	plan.Remains = []string{
 		"what it has sent to other queues or written to a database",
 		"a module that another plugin has deployed too, and an earlier one against which that is compressed",
 		"its name in the namespace's events, traffic history and list of removed definitions",
 		"exported traces and logs, and each host's cache of modules until that expires",
-		"tokens and webhooks that name it, which a later plugin of its name gets",
+		"webhooks that name it and tokens with a pattern that matches it, which a later plugin of its name gets",
 		"sends to it that other queues could not deliver, as their transfer dead letters",
 		"the ids that it has used in other queues, which can suppress those of a later plugin of its name until they expire",
 	}
@@ -76,7 +78,7 @@ func (a *Admin) DeletePlugin(ctx context.Context, plugin string) error {
 	if was, err = a.broker.Deployment(ctx, plugin); err != nil || was.Own == nil || !was.Own.Deleting { // another call may have been quicker
 		return err
 	}
-	return created.Remove(ctx, was, true)
+	return created.Remove(context.WithoutCancel(ctx), was, true) // it may revoke the caller's own token
 }
 
 // forgetBulkActions deletes those that a token for a later queue of the name could read. One that is running stops.

@@ -127,7 +127,7 @@ func (a *Admin) Tokens(ctx context.Context) ([]api.Token, error) {
 		return nil, err
 	}
 	sessions, err := a.broker.Logins().All(ctx)
-	set.Tokens = append(set.Tokens, sessions...)
+	set.Tokens = append(set.Tokens, slices.DeleteFunc(sessions, func(s broker.AccessToken) bool { return s.OfToken != "" })...)
 	slices.SortStableFunc(set.Tokens, func(a, b broker.AccessToken) int { return strings.Compare(a.Name, b.Name) })
 	tokens := make([]api.Token, len(set.Tokens))
 	for i := range set.Tokens {

@@ -20,6 +20,7 @@ type AccessToken struct {
 	ExpiresAt time.Time `json:"expires_at,omitzero"` // by the broker's clock; zero: never
 
 	WeakerRoles map[string][]string `json:"weaker_roles,omitempty"` // of a login: the wider scopes of other roles
+	OfToken     string              `json:"of_token,omitempty"`     // of a login with a token: the SHA-256 of that secret, whose rights it has
 
 	// Plugins limits the role deploy.
 	Plugins []string `json:"plugins,omitempty"`
@@ -42,7 +43,7 @@ func (t *AccessToken) ID() string { return cmp.Or(t.FirstID, t.SHA256[:min(len(t
 // AccessTokenSet is the tokens of a namespace at one moment.
 type AccessTokenSet struct {
 	Tokens   []AccessToken // sorted by name
-	Revision string        // changes whenever a token is created, rotated or revoked
+	Revision string        // changes whenever a token is created, changed or revoked
 	Now      time.Time     // the broker's clock
 }
 

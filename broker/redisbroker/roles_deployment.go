@@ -42,9 +42,23 @@ func (b *Broker) ChangeDeployment(ctx context.Context, was, to broker.Deployment
 	return b.deployments.ChangeDeployment(ctx, was, to)
 }
 
-// DeleteDeployment removes a plugin's record, unless it has changed since was was read. Modules that workflows hold or other plugins use stay.
+// DeleteDeployment removes a plugin's record, unless it has changed since was was read, and its name from tokens.
+// Modules that workflows hold or other plugins use stay.
 func (b *Broker) DeleteDeployment(ctx context.Context, was broker.Deployment) error {
-	return b.deployments.Delete(ctx, was)
+	if err := b.deployments.Delete(ctx, was); err != nil {
+		return err
+	}
+	return b.access.ForgetNames(ctx, nil, []string{was.Plugin})
+}
+
+// ModuleReferences returns the versions of all plugins and unfinished workflows, and which of their modules Redis has lost.
+func (b *Broker) ModuleReferences(ctx context.Context) ([]broker.ModuleReference, error) {
+	return b.deployments.References(ctx)
+}
+
+// RestoreModule stores a module again if Redis has lost its content.
+func (b *Broker) RestoreModule(ctx context.Context, code []byte) (isRestored bool, err error) {
+	return b.deployments.Restore(ctx, code)
 }
 
 // WatchDeployments implements broker.Deployments.

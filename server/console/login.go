@@ -1,7 +1,6 @@
 package console
 
 import (
-	"cmp"
 	"net/http"
 	"strings"
 	"time"
@@ -10,7 +9,7 @@ import (
 	"parley/broker"
 )
 
-// The session cookie holds the access token itself, or the secret of a single sign-on, so that any host behind a load balancer can check it.
+// The session cookie holds a secret of its own, whose hash is in Redis, so that any host behind a load balancer can check it.
 const sessionLifetime = 12 * time.Hour
 
 // LoginPath returns the path and query of a link that logs in as user without a token. It works once, and only on this Handler.
@@ -42,12 +41,11 @@ func (v *visit) renderLogin(err error) error {
 }
 
 func login(v *visit) error {
-	token := strings.TrimSpace(v.r.PostForm.Get("token"))
-	user, err := v.admin.Authenticate(v.ctx, token)
-	if err = cmp.Or(err, user.CheckRole(api.PermissionRead)); err != nil {
+	session, err := v.admin.AuthenticateAndLogIn(v.ctx, strings.TrimSpace(v.r.PostForm.Get("token")), sessionLifetime)
+	if err != nil {
 		return v.renderLogin(err)
 	}
-	v.setCookie("session", token, int(sessionLifetime/time.Second))
+	v.setCookie("session", session, int(sessionLifetime/time.Second))
 	return v.redirect(v.returnURL())
 }
 

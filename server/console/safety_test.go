@@ -350,6 +350,39 @@ func TestLogin(t *testing.T) {
 	})
 }
 
+func TestLoggingOutEndsACopyOfTheCookie(t *testing.T) {
+	t.Parallel()
+	s := withQueues(t, "orders")
+	token := s.token(api.RoleManage)
+	logIn := func() (*browser, *http.Cookie) {
+		b := s.anonymous()
+		r := b.post("login", url.Values{"token": {token.Secret}}).want(http.StatusOK)
+		b.csrf = r.form("logout").Get("csrf")
+		return b, r.Request.Response.Cookies()[0]
+	}
+	b, cookie := logIn()
+	admits := func(value string) bool {
+		return s.anonymous().do(http.MethodGet, "", nil, "Parley-Live", "1", "Cookie", cookie.Name+"="+value).StatusCode == http.StatusOK
+	}
+	var last *http.Cookie
+	for range 12 { // a team shares the token
+		_, last = logIn()
+	}
+	if _, err := s.admin.Authenticate(s.ctx, cookie.Value); err == nil || strings.Contains(cookie.Value, token.Secret) || admits(token.Secret) || !admits(cookie.Value) {
+		t.Fatalf("the cookie is a token, or has no session: %v", cookie)
+	}
+	if tokens, err := s.admin.Tokens(s.ctx); err != nil || len(tokens) != 1 {
+		t.Errorf("the tokens are %v, %v", tokens, err)
+	}
+	b.post("logout", url.Values{})
+	if admits(cookie.Value) || !admits(last.Value) {
+		t.Error("the logout has left a copy of its cookie working, or has ended another session")
+	}
+	_, err := s.admin.RotateToken(s.ctx, api.RotateTokenRequest{Name: token.Name})
+	s.ok(err)
+	redistest.Eventually(t, "the sessions of the old secret to end", func() bool { return !admits(last.Value) })
+}
+
 func TestALoginLinkWorksOnce(t *testing.T) {
 	t.Parallel()
 	s := withQueues(t, "orders")

@@ -7,6 +7,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"parley/admin"
 	"parley/broker"
 	"parley/internal/caller"
 	"parley/internal/remote"
@@ -64,7 +65,7 @@ func (c *call) runCommand(op *remote.Handler) {
 
 // conceal returns as much of an error as problem would show to this caller.
 func (c *call) conceal(err error) error {
-	if cause := context.Cause(c.ctx); errors.Is(cause, broker.ErrUnauthenticated) {
+	if cause := context.Cause(c.ctx); errors.Is(cause, broker.ErrUnauthenticated) || cause == admin.ErrTokenNarrowed {
 		return cause
 	}
 	if err == context.Canceled && c.h.draining.Err() != nil { // one that wraps it says more, such as how to resume

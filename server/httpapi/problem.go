@@ -11,6 +11,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"parley/admin"
 	"parley/api"
 	"parley/broker"
 	"parley/internal/caller"
@@ -79,8 +80,8 @@ func statusOf(err error) int {
 
 // problem converts err for this caller, and sets the response headers that go with it.
 func (c *call) problem(err error) *problem {
-	if cause := context.Cause(c.ctx); errors.Is(cause, broker.ErrUnauthenticated) {
-		err = cause // the token was revoked while the request waited
+	if cause := context.Cause(c.ctx); errors.Is(cause, broker.ErrUnauthenticated) || cause == admin.ErrTokenNarrowed {
+		err = cause // the token was revoked or narrowed while the request waited
 	}
 	p, ok := errors.AsType[*problem](err)
 	if !ok {

@@ -102,7 +102,7 @@ func TestATemplatesPluginLivesAndIsDeletedThroughAHost(t *testing.T) {
 	h.fails(2, "plugin list --max 0", "at least 1")
 
 	h.fails(2, "plugin delete t-a", "--yes", "queue")
-	h.shows("plugin delete t-a --yes", "destroyed 1 version", "destroyed its queue", "remains tokens")
+	h.shows("plugin delete t-a --yes", "destroyed 1 version", "destroyed its queue", "destroyed its name in tokens", "remains webhooks")
 	h.shows("plugin delete t-b --yes -o json", `"status":"deleted","destroys":["0 versions","1 config value`)
 	h.shows("plugin list", "no plugins")
 }

@@ -13,6 +13,9 @@ import (
 	"parley/broker/redisbroker/internal/server"
 )
 
+// sessionsPerToken is more than a person has, since a team may share a token.
+const sessionsPerToken = 100
+
 // Logins stores the console sessions of users. They are kept separate from the tokens, so that the API accepts none.
 type Logins struct{ tokens *Tokens }
 
@@ -25,7 +28,11 @@ func (l Logins) Begin(ctx context.Context, t broker.AccessToken, ttl time.Durati
 	if err != nil {
 		return err
 	}
-	return l.change(ctx, t.Name, t.SHA256, t.ExpiresAt.UnixMilli(), text, record.Escape(t.Role))
+	session := []any{t.SHA256, t.ExpiresAt.UnixMilli(), text, record.Escape(t.Role)}
+	if t.OfToken != "" {
+		session = append(session, sessionsPerToken)
+	}
+	return l.change(ctx, t.Name, session...)
 }
 
 // End deletes the session of a person that has the hash, or all for "".

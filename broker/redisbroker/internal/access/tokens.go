@@ -67,7 +67,7 @@ func errUnknown(name, namespace string) error {
 	return broker.ErrUnknownToken.With("there is no token %q in namespace %q", name, namespace).WithHint("; parley token list shows the tokens")
 }
 
-// change runs the script token. Only a rotation has replaced, which is the record that it has read.
+// change runs the script token. To change a token, replaced has the record that was read, and an event unless it is a rotation.
 func (ts *Tokens) change(ctx context.Context, name, text, role string, replaced ...any) error {
 	args := []any{ts.conn.Now(), ts.conn.CallNumber(), record.Escape(name), text, record.Escape(role), record.Escape(ts.conn.Actor(ctx)), broker.MaxAccessTokens}
 	a, err := ts.conn.RepeatStrings(ctx, "token", ts.conn.Keys().Key("version"), append(args, replaced...)...)
@@ -81,7 +81,7 @@ func (ts *Tokens) change(ctx context.Context, name, text, role string, replaced 
 	case "NOENT":
 		return errUnknown(name, ts.conn.Namespace())
 	case "CHANGED":
-		return broker.ErrInUse.With("token %q was rotated or revoked meanwhile, so this rotation changed nothing", name)
+		return broker.ErrInUse.With("token %q was changed or revoked meanwhile, so this rotation changed nothing", name)
 	case "FULL":
 		return broker.ErrQuota.With("a namespace has at most %d tokens: revoke expired or unused ones", broker.MaxAccessTokens)
 	}

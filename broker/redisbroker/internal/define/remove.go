@@ -26,6 +26,8 @@ type Retirer struct {
 
 	// Transmit moves what waits in the transmission queue at a key prefix, as far as its targets take it. It is set after NewRetirer.
 	Transmit func(ctx context.Context, prefix string, isAwaited func(queue string) bool) error
+	// ForgetNames is access.Tokens.ForgetNames. It is set after NewRetirer too.
+	ForgetNames func(ctx context.Context, entities, plugins []string) error
 }
 
 // NewRetirer returns a Retirer for the queues of a server.
@@ -106,7 +108,27 @@ func (rt *Retirer) retire(ctx context.Context, p *plan, retired map[string]broke
 		p.tell("queue_deleted", r, "messages", q.Counts.Total)
 		p.weigh(r, q.Counts.Total)
 	}
-	return rt.endWorkflowDialogs(ctx, p)
+	if err := rt.endWorkflowDialogs(ctx, p); err != nil {
+		return err
+	}
+	return rt.narrowTokens(ctx, p)
+}
+
+// narrowTokens precedes the change of the catalog, which frees the names for successors. A plugin whose first deploy is withdrawn keeps its tokens.
+func (rt *Retirer) narrowTokens(ctx context.Context, p *plan) error {
+	var queues, plugins []string
+	for _, r := range p.gone {
+		if r.Kind == broker.KindQueue {
+			queues = append(queues, r.Name)
+		}
+	}
+	if len(queues) == 0 || p.isForPlugins && !p.force {
+		return nil
+	}
+	if p.isForPlugins {
+		plugins = queues
+	}
+	return rt.ForgetNames(ctx, queues, plugins)
 }
 
 // endWorkflowDialogs gives an Error to the services of the workflows that are about to be deleted with their queues.

@@ -3,7 +3,7 @@
 -- lib: names base
 -- KEYS 1: version of the namespace.
 -- ARGV 1: now in ms, '' for the server's  2: the person, escaped  3: who asks  4: the session's SHA-256, '' for all
---   and to begin it 5: its expiry in ms  6: its record as JSON  7: its role
+--   and to begin it 5: its expiry in ms  6: its record as JSON  7: its role  8: how many sessions to keep, if not 10
 -- RETURNS DONE, or NOENT if there was none to end.
 local SESSIONS_PER_PERSON, PRUNED_AT_ONCE = 10, 20
 local now = clock(ARGV[1])
@@ -27,7 +27,7 @@ local outdated = call('ZRANGEBYSCORE', expiries, '-inf', int(now), 'LIMIT', '0',
 call('HDEL', logins, person, unpack(outdated)) -- the first write frees memory, so a full Redis allows the rest
 call('ZREM', expiries, person, unpack(outdated))
 if record then sessions[#sessions + 1] = hash .. ' ' .. expiry .. ' ' .. record end
-if #sessions > SESSIONS_PER_PERSON then table.remove(sessions, 1) end
+if #sessions > tonumber(ARGV[8] or SESSIONS_PER_PERSON) then table.remove(sessions, 1) end
 if #sessions > 0 then
   call('HSET', logins, person, table.concat(sessions, '\n'))
   call('ZADD', expiries, int(last_expiry), person)

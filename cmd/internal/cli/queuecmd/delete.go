@@ -31,6 +31,8 @@ func PurgeCommand(d cmdutil.Deps, short string, deadLetters *cmdutil.DeadLetterF
 Counts the messages and asks for confirmation, unless --yes is given. Locked messages, and messages that arrive after
 the count, are kept. So are deferred messages and the state of sessions. An event records who ran the command.
 
+Tokens lose its exact name, and one that names nothing else is revoked.
+
 Readers go on receiving meanwhile, so a handler may get a session's later messages after earlier ones were purged.
 To prevent that, first run parley queue disable QUEUE --what receive.`,
 		Args: cmdutil.AtLeastOne("PATH"),
@@ -135,7 +137,9 @@ func (g commands) remove() *cobra.Command {
 
 Counts the messages and asks for confirmation, unless --yes is given. If messages arrive before you confirm, nothing is
 deleted. Deleting a queue that has readers requires --force. A running host does not recreate the queue; applying a file
-that defines it does. An event records who ran the command.`,
+that defines it does. An event records who ran the command.
+
+Tokens lose its exact name, and one that names nothing else is revoked.`,
 		Args: cmdutil.AtLeastOne("QUEUE"),
 		PreRunE: func(_ *cobra.Command, args []string) error {
 			return sure.Require("permanently deletes queue " + strings.Join(args, ", ") + " with all its messages")

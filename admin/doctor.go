@@ -42,7 +42,7 @@ func namespaceFindings(ctx context.Context, opt client.Options) []api.Finding {
 			{Check: "hosts", Level: level, Value: "unknown", Advice: advice},
 		}
 	}
-	return slices.Concat(fenceFindings(&info), hostMemoryFindings(info.Hosts), differenceFindings(info.Settings), secretFindings(&info),
+	return slices.Concat(fenceFindings(&info), hostMemoryFindings(info.Hosts), differenceFindings(info.Settings), secretFindings(&info), moduleFindings(info.Modules),
 		[]api.Finding{zoneFinding(hostsettings.Decode(info.Settings))}, idleDialogFindings(info.IdleDialogs))
 }
 

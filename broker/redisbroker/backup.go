@@ -6,6 +6,7 @@ import (
 	"io"
 	"time"
 
+	"parley/broker"
 	"parley/broker/redisbroker/internal/backup"
 	"parley/broker/redisbroker/internal/server"
 )
@@ -15,21 +16,28 @@ type ExportSummary struct {
 	Namespace   string    // the exported namespace
 	Time        time.Time // when the export began
 	Keys, Bytes int64     // Bytes is before compression
-	Tokens      int       // how many API tokens it has
+	Tokens      int       // how many API tokens the export has
 }
 
 // ImportOptions are the options of Import.
 type ImportOptions struct {
-	// Rename accepts the export of a namespace with another name, unless that has used a database.
+	// Rename accepts the export of a namespace with another name, unless that has used a database. The copy gets no API tokens.
 	Rename bool
 	// Progress is as in Export.
 	Progress func(stage string, keys, bytes int64)
 }
 
 // Export writes the whole namespace to out. progress may be nil; it is called very often, with the totals of the current stage. It fails
-// with broker.ErrQueueInUse while a host is running, or if anything changes meanwhile. Import rejects the output of a failed export.
+// with broker.ErrQueueInUse while a host is running, or if anything changes meanwhile, and with broker.ErrUnknownModule if Redis has lost a
+// module. Import rejects the output of a failed export.
 func (b *Broker) Export(ctx context.Context, out io.Writer, progress func(stage string, keys, bytes int64)) (ExportSummary, error) {
-	summary, err := backup.Export(ctx, b.conn, out, progress)
+	summary, err := backup.Export(ctx, b.conn, out, progress, func() error {
+		references, err := b.deployments.References(ctx)
+		if losses := broker.DescribeLostModules(references); losses != "" {
+			return broker.ErrUnknownModule.With("%s, which the export would lack: %s", losses, broker.LostModuleRemedy)
+		}
+		return err
+	})
 	return ExportSummary(summary), err
 }
 

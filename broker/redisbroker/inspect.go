@@ -45,6 +45,7 @@ type NamespaceInfo struct {
 	Settings map[string]string // see Broker.HostSettings
 
 	TemplatePlugins []broker.Deployment
+	Modules         []broker.ModuleReference
 	IdleDialogs     IdleDialogs
 }
 
@@ -62,6 +63,9 @@ func InspectNamespace(ctx context.Context, opt Options) (info NamespaceInfo, err
 		return info, err
 	}
 	if info.TemplatePlugins, err = b.TemplatePlugins().All(ctx); err != nil {
+		return info, err
+	}
+	if info.Modules, err = b.ModuleReferences(ctx); err != nil {
 		return info, err
 	}
 	if info.IdleDialogs, err = b.idleDialogs(ctx); err != nil {

@@ -67,6 +67,9 @@ func (m *moduleCache) write(name string, content []byte) bool {
 	return m.root != "" && os.MkdirAll(diskcache.Modules(m.root), 0o700) == nil && atomicwriter.WriteFile(m.path(name), content, 0o600) == nil
 }
 
+// CachedModule returns a module that this host has, or nil.
+func (mgr *Manager) CachedModule(digest string) []byte { return mgr.cache.read(digest) }
+
 // modulesInUse returns the files of the running versions and of the config file's sources, which Redis may not have.
 func (mgr *Manager) modulesInUse() (paths []string) {
 	mgr.mu.Lock()

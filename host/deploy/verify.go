@@ -107,15 +107,18 @@ func (t *verifier) check(plugin string, module []byte) error {
 
 // Verify returns an error if f requires a signature and m has none from a trusted key.
 func Verify(f *config.File, plugin string, m *Module) error {
-	t := verifier{file: f}
-	if err := t.open(); err != nil {
-		return err
-	}
-	t.add(Digest(m.Code), m.Signatures)
-	if err := t.check(plugin, m.Code); err != nil {
+	err := VerifySignatures(f, plugin, m)
+	if errors.Is(err, broker.ErrUntrusted) {
 		return f.Refuse(err, "host", "require_signature")
 	}
-	return nil
+	return err
+}
+
+// VerifySignatures is Verify with broker.ErrUntrusted in place of an error about the file.
+func VerifySignatures(f *config.File, plugin string, m *Module) error {
+	t := verifier{file: f}
+	t.add(Digest(m.Code), m.Signatures)
+	return t.check(plugin, m.Code)
 }
 
 // ReloadKeys reads trusted_keys again and retries rejected versions. A running version that is no longer trusted gets a warning but keeps running,

@@ -191,6 +191,20 @@ func (l local) Deployment(ctx context.Context, plugin string) (broker.Deployment
 	return l.Client().Broker().Deployment(ctx, plugin)
 }
 
+func (l local) ModuleReferences(ctx context.Context) ([]broker.ModuleReference, error) {
+	if err := mayManageAll(ctx); err != nil {
+		return nil, err
+	}
+	return l.Client().Broker().ModuleReferences(ctx)
+}
+
+func (l local) Module(ctx context.Context, digest string) ([]byte, error) {
+	if err := mayManageAll(ctx); err != nil {
+		return nil, err
+	}
+	return l.Client().Broker().Module(ctx, digest)
+}
+
 func (l local) StoreModule(ctx context.Context, code []byte) (string, error) {
 	if err := mayManageAll(ctx); err != nil {
 		return "", err

@@ -21,7 +21,8 @@ type Summary struct {
 }
 
 // Export writes the namespace to out, and then reads it again. If both passes agree, the file has its state at the moment between them.
-func Export(ctx context.Context, c *conn.Client, out io.Writer, progress Progress) (Summary, error) {
+// check runs at that moment.
+func Export(ctx context.Context, c *conn.Client, out io.Writer, progress Progress, check func() error) (Summary, error) {
 	if err := requireNoHosts(ctx, c, "stop them, or export from a restored snapshot"); err != nil {
 		return Summary{}, err
 	}
@@ -35,6 +36,9 @@ func Export(ctx context.Context, c *conn.Client, out io.Writer, progress Progres
 	}
 	written := newTally("exporting", progress)
 	if err := scan(ctx, c, written, file); err != nil {
+		return Summary{}, err
+	}
+	if err := check(); err != nil {
 		return Summary{}, err
 	}
 	changed, err := compare(ctx, c, written)

@@ -52,7 +52,7 @@ func (p *applying) check(cmd *cobra.Command, f *config.File, connect func() (*cm
 		opt := serverOptions(p.Settings, f, log)
 		opt.Client = direct
 		if err = server.CheckPlugins(cmd.Context(), opt); err == nil {
-			err = p.checkStoredSecrets(cmd.Context(), f, connect)
+			err = p.checkStored(cmd.Context(), f, connect)
 		}
 	}
 	if err != nil {
@@ -61,7 +61,7 @@ func (p *applying) check(cmd *cobra.Command, f *config.File, connect func() (*cm
 	return p.rejectWarningsIfStrict()
 }
 
-func (p *applying) checkStoredSecrets(ctx context.Context, f *config.File, connect func() (*cmdutil.Link, error)) error {
+func (p *applying) checkStored(ctx context.Context, f *config.File, connect func() (*cmdutil.Link, error)) error {
 	c, err := connect()
 	if err != nil {
 		return nil // run reports it, after the file's own mistakes
@@ -70,7 +70,10 @@ func (p *applying) checkStoredSecrets(ctx context.Context, f *config.File, conne
 	if lost != "" {
 		return cmdutil.Usagef("the keys of %s cannot open %s; %s", p.file, lost, templates.Remedy)
 	}
-	return err
+	if err != nil || p.isUpgrade { // one customer's module does not block a migration, which changes no module
+		return err
+	}
+	return checkStoredModules(ctx, c.Admin, f)
 }
 
 func hasGrantFindings(f *config.File) (found bool) {

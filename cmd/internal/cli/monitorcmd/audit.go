@@ -24,7 +24,8 @@ func (g commands) audit() *cobra.Command {
 		Use:   "audit [QUEUE...]",
 		Short: "Verify that every accepted message is in exactly one place",
 		Long: `Verify that every accepted message is in exactly one place: scan the keys of each queue and its sub-queues, and compare
-them with the counters. The scan is incremental and safe while hosts are running.
+them with the counters. It also checks that each version of a plugin has its module. The scan is incremental and safe
+while hosts are running.
 
 A difference is reported only if it is seen twice while the queue is unchanged. A queue that changes during each of five
 scans cannot be verified. Exits with 1 if a queue has differences or cannot be verified, and with 4 if the namespace has
@@ -32,7 +33,7 @@ no queues.
 
 --repair corrects the counters, releases orphaned locks, requeues undeliverable messages in their original position, and
 drops references to missing messages. It skips a queue that changes during the repair, and emits a repaired event for
-each queue it fixes.`,
+each queue it fixes. It drops a version whose module is lost, if only a rollback would load it.`,
 		Args: cobra.ArbitraryArgs,
 		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, args []string) error {
 			audit, what := c.Admin.Audit, "comparing"
@@ -76,7 +77,7 @@ func (g commands) printAudit(cmd *cobra.Command, rep broker.AuditReport) error {
 	}
 	var errs []error
 	if n := len(rep.Differences); n > 0 {
-		errs = append(errs, fmt.Errorf("%s between stored messages and counters; run parley audit --repair to fix them where possible", english.Plural(n, "difference")))
+		errs = append(errs, fmt.Errorf("%s between stored messages and counters, or in stored modules; run parley audit --repair to fix them where possible", english.Plural(n, "difference")))
 	}
 	if n := len(rep.Unsettled); n > 0 {
 		errs = append(errs, fmt.Errorf("not settled: %s changed during every scan and could not be verified; retry under lower load, or while its senders and hosts are stopped",

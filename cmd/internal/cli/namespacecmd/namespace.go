@@ -31,7 +31,8 @@ func (g commands) export() *cobra.Command {
 		Long: `Write everything in the namespace to a compressed file that only you can read. FILE is replaced only if the export
 succeeds; - means stdout.
 
-Stop all hosts and clients first, or export from a restored snapshot. The export fails if anything changes meanwhile.`,
+Stop all hosts and clients first, or export from a restored snapshot. The export fails if anything changes meanwhile,
+or if Redis has lost a plugin's module.`,
 		Args:   cmdutil.Exactly("FILE"),
 		PreRun: func(*cobra.Command, []string) { g.Settings.AllowEarlierFormat() },
 		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, args []string) error {
@@ -82,7 +83,7 @@ If it fails or is killed, run it again.`,
 				return err
 			}
 			if summary.Namespace != target.Namespace && summary.Tokens > 0 {
-				cmd.PrintErrf("copied %s: the secrets of %s also work in %s; see parley token list and parley token revoke\n",
+				cmd.PrintErrf("left out %s of %s; create new ones for %s with parley token create\n",
 					english.Plural(summary.Tokens, "API token"), summary.Namespace, target.Namespace)
 			}
 			if err := audit.RunE(cmd, nil); err != nil && !errors.Is(err, broker.ErrUnknownEntity) { // it may have no queues
@@ -91,7 +92,7 @@ If it fails or is killed, run it again.`,
 			return nil
 		},
 	}
-	cmd.Flags().BoolVar(&opt.Rename, "rename", false, "accept the export of a namespace with another name; this changes handlers' idempotency keys")
+	cmd.Flags().BoolVar(&opt.Rename, "rename", false, "accept the export of a namespace with another name; this leaves out its API tokens, and changes handlers' idempotency keys")
 	return cmd
 }
 

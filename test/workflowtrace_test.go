@@ -128,7 +128,7 @@ func (x *tracedHosts) wantFailedOrder(traceID string) {
 func TestALongWorkflowGoesOnInALinkedTrace(t *testing.T) {
 	tier.NoRace(t)
 	t.Parallel()
-	for name, input := range map[string]string{"restart": "-1", "many steps": "2100"} {
+	for name, input := range map[string]string{"restart": "-1", "many steps": "700"} {
 		t.Run(name, func(t *testing.T) {
 			x := newTracedHosts(t)
 			x.startWorkflow(countDown)

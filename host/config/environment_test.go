@@ -45,3 +45,11 @@ func TestATextThatLooksLikeMoreIsRejectedUnlessItIsTagged(t *testing.T) {
 		}
 	}
 }
+
+func TestABuiltFileKeepsItsTags(t *testing.T) {
+	built, err := loadIn(t, "", `plugins: [{name: p, queue: q, source: p, config: {A: !!str "env:X"}, env: {TZ: !!str Europe/Oslo}}]`).Relocated(nil)
+	if err == nil {
+		_, err = Parse("built.yaml", built)
+	}
+	wantRejection(t, string(built), err, "")
+}

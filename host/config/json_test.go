@@ -104,3 +104,13 @@ func TestSettingsThatAWebhookCannotMeetAreRejected(t *testing.T) {
 		wantRejection(t, text, err, want)
 	}
 }
+
+func TestAStarTakesEveryEvent(t *testing.T) {
+	t.Parallel()
+	for events, want := range map[string]int{`["*"]`: 0, "[a, b]": 2} {
+		f := loadIn(t, "", "webhooks: [{name: w, provider: stripe, secret: 'env:S', queue: q, signal: {name: paid, job: id}, events: "+events+"}]")
+		if got := f.Webhooks[0].OnlyEvents(); len(got) != want {
+			t.Errorf("%s takes only %q", events, got)
+		}
+	}
+}

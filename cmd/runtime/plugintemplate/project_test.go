@@ -52,3 +52,12 @@ func TestAnotherBuildOfAWheelGetsIntoTheLockFile(t *testing.T) {
 		t.Errorf("it changed %q, %v, and the lock file has %s", changed, err, lock)
 	}
 }
+
+func TestAProjectsConfigFileHasItsName(t *testing.T) {
+	for lang, kind := range projectKinds {
+		own, _, err := Project{Language: lang, Name: "billing"}.files(kind)
+		if text := string(own["parley.yaml"]); err != nil || !strings.Contains(text, "\nname: billing ") {
+			t.Errorf("%s: got %v and\n%s", lang, err, text)
+		}
+	}
+}

@@ -31,6 +31,8 @@ type bulkRecord struct {
 	Path    string `json:"reached_path,omitempty"`
 	After   int64  `json:"reached_number,omitempty"`
 	Earlier int64  `json:"handled_earlier,omitempty"` // Done before Path
+	// EarlierPartial is Partial.Count before Path. A resumed action that searches Path again must not count its matches twice.
+	EarlierPartial int64 `json:"partial_earlier,omitempty"`
 	// Created has the creation time in ms of each path that the request names by number. A recreated queue uses the same numbers again.
 	Created map[string]int64 `json:"queues_created,omitempty"`
 	Empty   bool             `json:"empty,omitempty"` // it began without a path, so its filter may have no end
@@ -47,6 +49,9 @@ func (a *Admin) StartBulkAction(ctx context.Context, req api.BulkRequest) (_ api
 	r := &bulkRun{Admin: a, req: req, record: bulkRecord{Scopes: p.Scopes}}
 	if err := r.prepare(ctx); err != nil {
 		return api.BulkAction{}, nil, err
+	}
+	if req.SelectsAll() && !req.All {
+		return api.BulkAction{}, nil, broker.ErrInvalid.With("without a queue or a filter, this %s covers every queue: name one, or set all to say that you mean it", actionOf(&req))
 	}
 	request, err := json.Marshal(r.req)
 	if err != nil || len(request) > maxBulkRequestBytes {

@@ -95,7 +95,7 @@ func TestTheActionOfADeadHostIsResumedWithinItsScope(t *testing.T) {
 	t.Parallel()
 	ctx := t.Context()
 	dead, other := twoHosts(t, redistest.Shared(t).URL())
-	action, _, err := dead.StartBulkAction(WithPrincipal(ctx, api.Principal{Role: api.RoleManage, Scopes: []string{"a"}}), api.BulkRequest{})
+	action, _, err := dead.StartBulkAction(WithPrincipal(ctx, api.Principal{Role: api.RoleManage, Scopes: []string{"a"}}), api.BulkRequest{All: true})
 	must(t, err)
 	// It never runs, and its last save is a minute old.
 	state := fmt.Sprint("running|dead|", action.Began.Time().UnixMilli()-60_000)
@@ -115,7 +115,7 @@ func TestTheActionOfADeadHostIsResumedWithinItsScope(t *testing.T) {
 func TestAShutdownInterruptsAnAction(t *testing.T) {
 	t.Parallel()
 	one, other := twoHosts(t, redistest.Shared(t).URL())
-	action, run, err := one.StartBulkAction(t.Context(), api.BulkRequest{Purge: true, Expected: 6})
+	action, run, err := one.StartBulkAction(t.Context(), api.BulkRequest{Purge: true, All: true, Expected: 6})
 	must(t, err)
 	ended, cancel := context.WithCancel(t.Context())
 	cancel()
@@ -136,7 +136,7 @@ func TestABulkPurgeWorksOnAFullRedis(t *testing.T) {
 	for _, c := range []struct {
 		req  api.BulkRequest
 		want int64
-	}{{api.BulkRequest{Purge: true, SequenceNumbers: map[string][]int64{api.DeadLetterPath("a"): {2}}}, 1}, {api.BulkRequest{Purge: true}, 5}} {
+	}{{api.BulkRequest{Purge: true, SequenceNumbers: map[string][]int64{api.DeadLetterPath("a"): {2}}}, 1}, {api.BulkRequest{Purge: true, All: true}, 5}} {
 		action, run, err := one.StartBulkAction(ctx, c.req)
 		must(t, err)
 		run(ctx)
@@ -152,10 +152,14 @@ func TestBadBulkRequestsChangeNothing(t *testing.T) {
 	a, _ := twoHosts(t, redistest.Shared(t).URL())
 	dead := api.DeadLetterPath("a")
 	for _, req := range []api.BulkRequest{
-		{Rate: math.NaN()},
-		{Rate: -1},
-		{Purge: true, Rate: 1},
-		{ID: "a|b"},
+		{},
+		{Purge: true},
+		{Jobs: &api.BulkJobsRequest{Action: api.JobsCancel}},
+		{Jobs: &api.BulkJobsRequest{Action: api.JobsForget}, All: true},
+		{All: true, Rate: math.NaN()},
+		{All: true, Rate: -1},
+		{All: true, Purge: true, Rate: 1},
+		{All: true, ID: "a|b"},
 		{Job: "j"},
 		{SequenceNumbers: map[string][]int64{}},
 		{SequenceNumbers: map[string][]int64{dead: {}}},
@@ -181,7 +185,7 @@ func TestAnUnreadableQueueIsReportedAndHidesNoOther(t *testing.T) {
 	if err != nil || found.Matched != 3 || !strings.Contains(found.Incomplete, "cannot be read (a)") {
 		t.Errorf("got %d matches, %q, %v", found.Matched, found.Incomplete, err)
 	}
-	_, run, err := a.StartBulkAction(ctx, api.BulkRequest{Purge: true})
+	_, run, err := a.StartBulkAction(ctx, api.BulkRequest{Purge: true, All: true})
 	must(t, err)
 	if action := run(ctx); action.Done != 3 || len(action.Errors) != 1 {
 		t.Errorf("got %+v", action)

@@ -29,8 +29,8 @@ func TestAResumedActionSparesARecreatedQueue(t *testing.T) {
 		req  api.BulkRequest
 		want string
 	}{
-		"resubmit by filter": {api.BulkRequest{}, "0/3 3/0"},
-		"purge by filter":    {api.BulkRequest{Purge: true}, "0/3 0/0"},
+		"resubmit by filter": {api.BulkRequest{All: true}, "0/3 3/0"},
+		"purge by filter":    {api.BulkRequest{Purge: true, All: true}, "0/3 0/0"},
 		"resubmit by number": {api.BulkRequest{SequenceNumbers: numbers}, "0/3 3/0"},
 		"purge by number":    {api.BulkRequest{Purge: true, SequenceNumbers: numbers}, "0/3 0/0"},
 	} {
@@ -81,7 +81,7 @@ func TestAnActionThatMatchedNothingCoversNothingLater(t *testing.T) {
 	t.Parallel()
 	ctx := t.Context()
 	a := connect(t, redistest.Shared(t).URL(), redistest.Namespace(t))
-	action := interrupted(t, a, api.BulkRequest{Purge: true})
+	action := interrupted(t, a, api.BulkRequest{Purge: true, All: true})
 	addDeadLetters(t, a, "a", "Timeout", 3)
 	_, run, err := a.ResumeBulkAction(ctx, action.ID)
 	must(t, err)
@@ -104,7 +104,7 @@ func TestBulkActionsOnACluster(t *testing.T) {
 	t.Parallel()
 	ctx := t.Context()
 	one, other := twoHosts(t, "redis-cluster://"+redistest.StartCluster(t).Addrs()[0])
-	action, run, err := one.StartBulkAction(ctx, api.BulkRequest{})
+	action, run, err := one.StartBulkAction(ctx, api.BulkRequest{All: true})
 	must(t, err)
 	run(ctx)
 	action, err = other.CancelBulkAction(ctx, action.ID)
@@ -132,7 +132,7 @@ func TestAScopedTokenCannotTakeEveryBulkSlot(t *testing.T) {
 	t.Parallel()
 	a, _ := twoHosts(t, redistest.Shared(t).URL())
 	start := func(ctx context.Context) error {
-		_, _, err := a.StartBulkAction(ctx, api.BulkRequest{})
+		_, _, err := a.StartBulkAction(ctx, api.BulkRequest{All: true})
 		return err
 	}
 	for range 4 {
@@ -154,7 +154,7 @@ func TestAScopedTokenCannotEvictTheBulkActionsOfOthers(t *testing.T) {
 	t.Parallel()
 	a, _ := twoHosts(t, redistest.Shared(t).URL())
 	finish := func(ctx context.Context) string {
-		_, run, err := a.StartBulkAction(ctx, api.BulkRequest{Purge: true})
+		_, run, err := a.StartBulkAction(ctx, api.BulkRequest{Purge: true, All: true})
 		must(t, err)
 		return run(ctx).ID
 	}

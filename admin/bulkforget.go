@@ -27,8 +27,10 @@ const unsearchedParts = "jobs that have the words only in a signal, a step, a re
 // forgetJobs goes through one queue and its history. A resumed action starts again at the newest job, since those that it has erased are gone.
 func (r *bulkRun) forgetJobs(ctx context.Context, queue string) error {
 	req := api.JobSearchRequest{Queue: queue, Filter: r.req.Jobs.Filter, Words: r.req.Jobs.Words, Max: bulkJobsPage}
+	var partial api.PartialMatches
 	for hasMore := true; hasMore; hasMore = req.Cursor != "" {
-		page, err := r.searchJobs(ctx, req, withWholeHistory)
+		page, err := r.searchWholeWords(ctx, req, withWholeHistory, &partial)
+		r.update(func(b *bulkRecord) { b.Partial.Count = b.EarlierPartial + partial.Count })
 		if page.Incomplete != "" {
 			r.noteLeft(fmt.Sprintf("the search of queue %q was incomplete: %s", queue, page.Incomplete))
 		}

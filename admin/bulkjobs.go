@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"reflect"
 	"strconv"
 	"strings"
 	"time"
@@ -47,7 +46,7 @@ func (a *Admin) PreviewBulkJobs(ctx context.Context, queue string, jobs api.Bulk
 	preview := api.BulkJobsPreview{Sample: []api.Job{}, Until: api.Time(jobs.Filter.Until)}
 	var deadLetters, withoutInput, withoutResult int
 	for req := (api.JobSearchRequest{Queue: queue, Filter: jobs.Filter, Words: jobs.Words, Max: broker.MaxJobPage}); ; {
-		page, err := a.searchJobs(ctx, req, historyFor(jobs.Action))
+		page, err := a.searchWholeWords(ctx, req, historyFor(jobs.Action), &preview.Partial)
 		preview.Matched += int64(len(page.Jobs))
 		preview.Incomplete = cmp.Or(preview.Incomplete, page.Incomplete)
 		for i := range page.Jobs {
@@ -100,7 +99,7 @@ func (a *Admin) pinBulkJobs(ctx context.Context, queue string, jobs *api.BulkJob
 		return err
 	case jobs.Words != "" && len(words) == 0:
 		return broker.ErrInvalid.With("the search has no words: give it some, or leave it out")
-	case jobs.Action == api.JobsForget && len(words) == 0 && reflect.ValueOf(jobs.Filter).IsZero():
+	case jobs.Action == api.JobsForget && len(words) == 0 && jobs.Filter.IsZero():
 		return broker.ErrInvalid.With("forget needs a search or a filter, so that it does not erase all finished jobs by mistake")
 	}
 	now, err := a.broker.BulkState().Now(ctx)
@@ -137,12 +136,14 @@ func (r *bulkRun) actOnJobs(ctx context.Context, queue string) error {
 		return r.forgetJobs(ctx, queue)
 	}
 	req := api.JobSearchRequest{Queue: queue, Filter: r.req.Jobs.Filter, Words: r.req.Jobs.Words, Cursor: strconv.FormatInt(r.record.After, 10), Max: bulkJobsPage}
+	words, err := jobhistory.ParseWords(req.Words)
+	if err != nil {
+		return err
+	}
 	for req.Cursor != "" {
 		page, err := r.searchJobs(ctx, req, withoutHistory)
 		for i := 0; err == nil && i < len(page.Jobs); i++ {
-			if job := &page.Jobs[i]; isEligible(r.req.Jobs, job) {
-				err = r.actOnJob(ctx, job)
-			}
+			err = r.actOnJob(ctx, &page.Jobs[i], words)
 		}
 		if err != nil {
 			return err
@@ -153,18 +154,26 @@ func (r *bulkRun) actOnJobs(ctx context.Context, queue string) error {
 }
 
 // actOnJob counts the outcome, and returns only an error that must stop the action.
-func (r *bulkRun) actOnJob(ctx context.Context, job *api.Job) error {
+func (r *bulkRun) actOnJob(ctx context.Context, job *api.Job, words jobhistory.Words) error {
+	digits, _, _ := strings.Cut(job.UID, "-")
+	number, _ := strconv.ParseInt(digits, 10, 64) // a uid begins with one
+	isWhole, longer, err := r.hasWholeWords(ctx, job, words)
+	if longer != "" {
+		r.update(func(b *bulkRecord) { b.After, b.Partial.Count = number, b.Partial.Count+1 })
+	}
+	if !isWhole || !isEligible(r.req.Jobs, job) {
+		return err
+	}
 	if err := r.pace(ctx); err != nil {
 		return err
 	}
 	r.owed = 1
-	err := r.applyTo(ctx, job)
+	err = r.applyTo(ctx, job)
 	if err != nil && (ctx.Err() != nil || broker.Unanswered(err)) {
 		return err
 	}
-	number, _, _ := strings.Cut(job.UID, "-")
 	r.update(func(b *bulkRecord) {
-		b.After, _ = strconv.ParseInt(number, 10, 64) // a uid begins with one
+		b.After = number
 		switch {
 		case errors.Is(err, broker.ErrJobStatus), errors.Is(err, broker.ErrUnknownJob):
 			b.Gone++

@@ -119,7 +119,9 @@ func (r *bulkRun) work(ctx context.Context) string {
 			continue
 		}
 		if path != r.record.Path {
-			r.update(func(b *bulkRecord) { b.Path, b.After, b.Job, b.Earlier = path, 0, r.req.Job, b.Done })
+			r.update(func(b *bulkRecord) {
+				b.Path, b.After, b.Job, b.Earlier, b.EarlierPartial = path, 0, r.req.Job, b.Done, b.Partial.Count
+			})
 		}
 		err := r.step(ctx, path)
 		switch {
@@ -210,7 +212,9 @@ func (r *bulkRun) purgeMatches(ctx context.Context, path string) error {
 	if err != nil {
 		return err
 	}
-	r.update(func(b *bulkRecord) { b.Total = max(b.Total, b.tried()+plan.Messages) })
+	r.update(func(b *bulkRecord) {
+		b.Total, b.Partial.Count = max(b.Total, b.tried()+plan.Messages), b.EarlierPartial+plan.Partial.Count
+	})
 	purged, err := r.Purge(ctx, plan)
 	r.update(func(b *bulkRecord) { b.Done += purged.Purged })
 	return err
@@ -249,7 +253,9 @@ func (r *bulkRun) job(ctx context.Context, path string) (api.ResubmitJob, error)
 			return api.ResubmitJob{}, err
 		}
 	}
-	return r.PlanResubmit(ctx, path, r.req.Filter)
+	planned, err := r.PlanResubmit(ctx, path, r.req.Filter)
+	r.update(func(b *bulkRecord) { b.Partial.Count = b.EarlierPartial + planned.Partial.Count })
+	return planned, err
 }
 
 func (r *bulkRun) count(path string, result api.Resubmitted) {

@@ -58,28 +58,30 @@ func (a *Admin) EachDeadLetter(ctx context.Context, req api.DeadLettersRequest, 
 // ScanDeadLetters calls visit with every dead letter that the filter selects. Bodies are read only to search them, and m is valid only during
 // the call. req.Progress counts all dead letters, selected or not.
 func (a *Admin) ScanDeadLetters(ctx context.Context, req api.DeadLetterGroupsRequest, visit func(m *broker.Message)) (api.Skipped, error) {
-	if err := mayPeek(ctx, req.Path); err != nil {
-		return api.Skipped{}, err
-	}
 	matcher, err := req.Filter.Compile()
-	if err != nil {
+	if err = cmp.Or(mayPeek(ctx, req.Path), err); err != nil {
 		return api.Skipped{}, err
 	}
+	err = a.scanMatches(ctx, req, matcher, visit)
+	return matcher.Skipped, err
+}
+
+func (a *Admin) scanMatches(ctx context.Context, req api.DeadLetterGroupsRequest, matcher *api.Matcher, visit func(m *broker.Message)) error {
 	wanted := func(m *broker.Message) bool {
 		req.Progress.Add(1)
 		return matcher.Match(m)
 	}
-	err = a.broker.WalkDead(ctx, req.Path, broker.DeadLetterWalk{Wanted: wanted, Bodies: matcher.NeedsBodies()}, func(m *broker.Message) bool {
+	return a.broker.WalkDead(ctx, req.Path, broker.DeadLetterWalk{Wanted: wanted, Bodies: matcher.NeedsBodies()}, func(m *broker.Message) bool {
 		if matcher.MatchBody(m) {
 			visit(m)
 		}
 		return true
 	})
-	return matcher.Skipped, err
 }
 
-// selector returns the predicate for a bulk operation, which sees only headers. A search of bodies is therefore done first.
+// selector returns the predicate for a bulk operation, which takes only whole words and sees only headers. A search of bodies is therefore done first.
 func (a *Admin) selector(ctx context.Context, path string, matcher *api.Matcher) (func(*broker.Message) bool, error) {
+	matcher.WholeWords = true
 	if !matcher.NeedsBodies() {
 		return matcher.Func(), nil
 	}

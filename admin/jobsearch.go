@@ -3,6 +3,7 @@ package admin
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"regexp"
@@ -75,6 +76,52 @@ func (a *Admin) searchJobs(ctx context.Context, req api.JobSearchRequest, use hi
 		a.countChildren(ctx, found.Jobs)
 	}
 	return found, nil
+}
+
+// searchWholeWords is searchJobs for an action. It adds the jobs that it leaves out to partial.
+func (a *Admin) searchWholeWords(ctx context.Context, req api.JobSearchRequest, use historyUse, partial *api.PartialMatches) (api.JobSearch, error) {
+	words, badWords := jobhistory.ParseWords(req.Words)
+	page, err := a.searchJobs(ctx, req, use)
+	if err = cmp.Or(err, badWords); err != nil {
+		return page, err
+	}
+	found := page.Jobs
+	page.Jobs = nil
+	for i := range found {
+		switch isWhole, longer, err := a.hasWholeWords(ctx, &found[i], words); {
+		case err != nil:
+			return page, err
+		case isWhole:
+			page.Jobs = append(page.Jobs, found[i])
+		case longer != "":
+			partial.Add(1, longer)
+		}
+	}
+	return page, nil
+}
+
+// hasWholeWords is Words.MatchWhole for a job that a search has found in either store, and so lacks its input. A job that has gone is no match.
+func (a *Admin) hasWholeWords(ctx context.Context, job *api.Job, words jobhistory.Words) (isWhole bool, longer string, _ error) {
+	if len(words) == 0 {
+		return true, "", nil
+	}
+	stored, err := a.broker.JobWithInput(ctx, job.Queue, job.ID, job.UID)
+	var archived *redisbroker.ArchivedJob
+	if err == nil {
+		archived, err = a.copyWithInput(ctx, job.Queue, &stored)
+	} else {
+		archived, err = a.archivedJob(ctx, job.JobRef, "", err)
+	}
+	switch {
+	case errors.Is(err, broker.ErrUnknownJob):
+		return false, "", nil
+	case err != nil:
+		return false, "", err
+	case archived != nil:
+		stored = archived.Job
+	}
+	isWhole, longer = words.MatchWhole(&stored)
+	return isWhole, longer, nil
 }
 
 // addHistories gives a search the histories of its queues, if it is to read them, and returns what it will miss.

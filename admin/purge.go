@@ -34,7 +34,7 @@ func (a *Admin) PlanPurge(ctx context.Context, req api.PurgeRequest) (api.PurgeP
 		plan.Messages++
 		return true
 	})
-	plan.Skipped = matcher.Skipped
+	plan.Skipped, plan.Partial = matcher.Skipped, matcher.Partial
 	return plan, err
 }
 

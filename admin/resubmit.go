@@ -56,7 +56,9 @@ func (a *Admin) PlanResubmit(ctx context.Context, path string, f api.DeadLetterF
 		}
 		return true
 	})
-	return newResubmitJob(job), err
+	planned := newResubmitJob(job)
+	planned.Partial = matcher.Partial
+	return planned, err
 }
 
 // RunResubmit starts or resumes job and runs it to the end. It updates job as it goes, so after an error job says how far it came.

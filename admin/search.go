@@ -31,6 +31,11 @@ func (a *Admin) SearchDeadLetters(ctx context.Context, req api.DeadLetterSearchR
 	if err != nil {
 		return api.DeadLetterSearch{}, err
 	}
+	matcher, err := selected.filter.Compile()
+	if err != nil {
+		return api.DeadLetterSearch{}, err
+	}
+	matcher.WholeWords = req.WholeWords
 	s := search{causes: causes{}, DeadLetterSearch: api.DeadLetterSearch{
 		Filter: selected.filter, Total: selected.total, Incomplete: selected.incomplete, ByPath: map[string]int64{},
 	}}
@@ -48,9 +53,12 @@ func (a *Admin) SearchDeadLetters(ctx context.Context, req api.DeadLetterSearchR
 		}
 	}
 	for _, path := range selected.paths {
+		if err := mayPeek(ctx, path); err != nil {
+			return s.result(), err
+		}
 		queue := broker.ParsePath(path).Entity
-		skipped, err := a.ScanDeadLetters(ctx, api.DeadLetterGroupsRequest{Path: path, Filter: s.Filter, Progress: progress}, func(m *broker.Message) { s.add(path, queue, m) })
-		s.Skipped = api.Skipped{Count: s.Skipped.Count + skipped.Count, First: cmp.Or(s.Skipped.First, skipped.First)}
+		err := a.scanMatches(ctx, api.DeadLetterGroupsRequest{Path: path, Progress: progress}, matcher, func(m *broker.Message) { s.add(path, queue, m) })
+		s.Skipped, s.Partial = matcher.Skipped, matcher.Partial
 		if err != nil && broker.KindOf(err) != broker.ErrorNotFound { // a queue may have been deleted meanwhile
 			return s.result(), err
 		}

@@ -18,7 +18,16 @@ type BulkRequest struct {
 	// Jobs, with at most a Queue and a Rate, cancels, retries, reruns or forgets the jobs that a search finds.
 	Jobs *BulkJobsRequest `json:"jobs,omitempty"`
 
+	// All says that a request without a queue, a filter or words is meant to cover everything in the scope. Otherwise that is rejected.
+	All bool `json:"-"`
+
 	Expected int64 `json:"-"` // how many the user confirmed; it is the least BulkAction.Total
+}
+
+// SelectsAll reports whether r has no queue, filter, words or sequence numbers, and so needs All.
+func (r *BulkRequest) SelectsAll() bool {
+	selectsJobs := r.Jobs != nil && (r.Jobs.Words != "" || !r.Jobs.Filter.IsZero())
+	return r.Queue == "" && r.Filter.IsZero() && len(r.SequenceNumbers) == 0 && !selectsJobs
 }
 
 // The statuses of a BulkAction. A cancelled or interrupted one can be resumed.
@@ -45,6 +54,8 @@ type BulkAction struct {
 	Gone     int64    `json:"gone"`         // somebody else had resubmitted or deleted them
 	Rejected int64    `json:"refused"`
 	Errors   []string `json:"failure_texts"` // the first 20
+
+	Partial PartialMatches `json:"partial_matches,omitzero"` // which it has left
 
 	Conversations int64    `json:"conversations,omitempty"` // archived sides of dialogs that a forget has erased
 	Left          []string `json:"left,omitempty"`          // where the data of the forgotten jobs may remain

@@ -1,9 +1,9 @@
 package api
 
 import (
-	"bytes"
 	"cmp"
 	"fmt"
+	"maps"
 	"regexp"
 	"slices"
 	"strings"
@@ -11,6 +11,7 @@ import (
 
 	"parley/broker"
 	"parley/broker/filter"
+	"parley/internal/wordmatch"
 )
 
 // Condition selects messages with the SQL filter language of subscription rules. The zero value selects all.
@@ -28,7 +29,12 @@ type Skipped struct {
 // Matcher is a compiled Condition or DeadLetterFilter. It is not safe for concurrent use.
 type Matcher struct {
 	Skipped Skipped
+	Partial PartialMatches // of a DeadLetterFilter's Text
 
+	// WholeWords makes a partial match no match. Every action sets it.
+	WholeWords bool
+
+	text   wordmatch.Term
 	where  *filter.Filter
 	dead   *DeadLetterFilter
 	ofJobs bool
@@ -60,6 +66,14 @@ func (s *Matcher) Match(m *broker.Message) bool {
 	if s.dead != nil && !s.dead.matchDeath(m) {
 		return false
 	}
+	if s.text.Text == "" || s.NeedsBodies() {
+		return s.matchCondition(m)
+	}
+	isWhole, longer := s.findText(m, nil)
+	return (isWhole || longer != "") && s.matchCondition(m) && s.acceptText(isWhole, longer)
+}
+
+func (s *Matcher) matchCondition(m *broker.Message) bool {
 	if s.where == nil {
 		return true
 	}
@@ -106,6 +120,7 @@ type DeadLetterFilter struct {
 	Error  string `json:"error_pattern,omitempty"`
 
 	// Text must occur, ignoring case, in an id, the type, the reason, an error or a property; with InBodies, the body counts too.
+	// A purge or a resubmit takes only whole words: see PartialMatches.
 	Text     string `json:"text,omitempty"`
 	InBodies bool   `json:"in_bodies,omitempty"`
 }
@@ -147,17 +162,13 @@ func (f DeadLetterFilter) Compile() (*Matcher, error) {
 	}
 	matcher, err := f.Condition.Compile()
 	if err == nil && !f.IsZero() {
-		f.Text = strings.ToLower(f.Text)
-		matcher.dead = &f
+		matcher.dead, matcher.text = &f, wordmatch.Parse(strings.ToLower(f.Text))
 	}
 	return matcher, err
 }
 
 func (f *DeadLetterFilter) matchDeath(m *broker.Message) bool {
 	if d := m.Dead; d == nil || d.At.Before(f.Since) || !f.Until.IsZero() && !d.At.Before(f.Until) {
-		return false
-	}
-	if f.Text != "" && !f.InBodies && !f.inHeader(m) {
 		return false
 	}
 	is := func(wanted, value string) bool { return wanted == "" || wanted == cmp.Or(value, NoValue) }
@@ -171,17 +182,29 @@ func (f *DeadLetterFilter) matchDeath(m *broker.Message) bool {
 	return is(f.Group, g.ID) && is(f.SHA256, g.Digest) && is(f.Error, g.Error) && strings.HasPrefix(g.Digest, f.Version)
 }
 
-// inHeader reports whether f.Text, which is in lower case, occurs in m outside its body.
-func (f *DeadLetterFilter) inHeader(m *broker.Message) bool {
-	has := func(text string) bool { return strings.Contains(strings.ToLower(text), f.Text) }
-	for _, value := range m.Properties {
-		if has(value) {
-			return true
-		}
+// findText is wordmatch.Term.Find for the header of a dead letter and for body.
+func (s *Matcher) findText(m *broker.Message, body []byte) (isWhole bool, longer string) {
+	if m.Dead == nil {
+		return false, ""
 	}
-	return slices.ContainsFunc([]string{
-		m.MessageID, m.SessionID, m.Conversation, m.CorrelationID, m.Subject, m.Type, m.Dead.Reason, m.Dead.Description, m.Dead.LastError,
-	}, has)
+	texts := []string{m.MessageID, m.SessionID, m.Conversation, m.CorrelationID, m.Subject, m.Type, m.Dead.Reason, m.Dead.Description, m.Dead.LastError, string(body)}
+	for _, text := range slices.AppendSeq(texts, maps.Values(m.Properties)) {
+		isWhole, word := s.text.Find(strings.ToLower(text))
+		if isWhole {
+			return true, ""
+		}
+		longer = cmp.Or(longer, word)
+	}
+	return false, longer
+}
+
+// acceptText counts a partial match, so it must be the last test of a message.
+func (s *Matcher) acceptText(isWhole bool, longer string) bool {
+	if longer == "" {
+		return isWhole
+	}
+	s.Partial.Add(1, longer)
+	return !s.WholeWords
 }
 
 // NeedsBodies reports whether a message that passes Match must also pass MatchBody.
@@ -189,5 +212,5 @@ func (s *Matcher) NeedsBodies() bool { return s.dead != nil && s.dead.Text != ""
 
 // MatchBody completes Match, for a message that was read with its body.
 func (s *Matcher) MatchBody(m *broker.Message) bool {
-	return !s.NeedsBodies() || s.dead.inHeader(m) || bytes.Contains(bytes.ToLower(m.Body), []byte(s.dead.Text))
+	return !s.NeedsBodies() || s.acceptText(s.findText(m, m.Body))
 }

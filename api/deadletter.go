@@ -66,20 +66,23 @@ type DeadLetterGroups struct {
 type DeadLetterSearchRequest struct {
 	Queue  string // a queue, or one of its dead-letter queues; "" is all in the scope
 	Filter DeadLetterFilter
+	// WholeWords leaves out partial matches, so that the search finds exactly what a BulkRequest with its filter takes.
+	WholeWords bool
 	// Progress, unless nil, receives the result so far, a few times per second. It may keep it.
 	Progress func(DeadLetterSearch)
 }
 
 // DeadLetterSearch is what a search found. Its size is bounded, however many dead letters match.
 type DeadLetterSearch struct {
-	Filter     DeadLetterFilter `json:"-"`            // with Until set, so that a BulkRequest covers exactly what was counted
+	Filter     DeadLetterFilter `json:"-"`            // with Until set, so that a BulkRequest covers nothing that was not counted
 	Total      int64            `json:"total"`        // dead letters in the searched queues
 	Scanned    int64            `json:"-"`            // how many of them have been read
 	Matched    int64            `json:"dead_letters"` // how many match
 	Edited     int64            `json:"edited"`       // matches that are the originals of edits, and cannot be resubmitted
 	ByPath     map[string]int64 `json:"paths"`        // matches by dead-letter queue
 	Skipped    Skipped          `json:"skipped,omitzero"`
-	Incomplete string           `json:"incomplete,omitempty"` // which queues could not be read, and why
+	Partial    PartialMatches   `json:"partial_matches,omitzero"` // which an action leaves; they count as matches, except with WholeWords
+	Incomplete string           `json:"incomplete,omitempty"`     // which queues could not be read, and why
 
 	Groups    []DeadLetterGroup `json:"groups"`    // up to 5,000 combinations of queue and cause, most frequent first
 	Ungrouped int64             `json:"ungrouped"` // matches beyond those
@@ -127,6 +130,8 @@ type ResubmitJob struct {
 	Began   Time             `json:"started_time"` // null until the job has moved something
 	Latest  Time             `json:"updated_time"`
 	Client  string           `json:"client"` // who started it
+
+	Partial PartialMatches `json:"partial_matches,omitzero"` // which it leaves; only a new plan has them
 
 	Stored broker.ResubmitJob `json:"-"`
 }

@@ -22,6 +22,11 @@ type JobFilter struct {
 	Version string `json:"version,omitempty"`
 }
 
+// IsZero reports whether f selects every job.
+func (f JobFilter) IsZero() bool {
+	return f.Where+string(f.Status)+f.Type+f.IDPrefix+f.Version == "" && len(f.Params) == 0 && f.Since.IsZero() && f.Until.IsZero()
+}
+
 // JobSearchRequest asks for one page of a search.
 type JobSearchRequest struct {
 	Queue  string // default: all job queues in the scope
@@ -58,7 +63,7 @@ const (
 type BulkJobsRequest struct {
 	Action string    `json:"action"`
 	Filter JobFilter `json:"filter,omitzero"`
-	Words  string    `json:"words,omitempty"` // see JobSearchRequest
+	Words  string    `json:"words,omitempty"` // as in JobSearchRequest, but only whole words count: see PartialMatches
 }
 
 // BulkJobsPreview says what a bulk action on jobs would do.
@@ -69,6 +74,8 @@ type BulkJobsPreview struct {
 	Until      Time     `json:"until"`                  // give it to the action, so that it covers no newer job
 	Incomplete string   `json:"incomplete,omitempty"`   // as in JobSearch
 	Warnings   []string `json:"warnings,omitempty"`     // what the action destroys
+
+	Partial PartialMatches `json:"partial_matches,omitzero"` // which the action leaves; Matched does not count them
 }
 
 // unrecordedFields describe a message's current state. A search sees only how a job was started, and would read them as zero.

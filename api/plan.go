@@ -15,6 +15,7 @@ type PurgePlan struct {
 	Last     int64            `json:"last"` // the last arrival that the plan covers
 	Filter   DeadLetterFilter `json:"filter,omitzero"`
 	Skipped  Skipped          `json:"skipped,omitzero"`
+	Partial  PartialMatches   `json:"partial_matches,omitzero"`  // which it leaves
 	Warning  string           `json:"service_warning,omitempty"` // what the purge costs beyond its messages
 
 	Numbering string `json:"-"` // as in broker.PurgePlan

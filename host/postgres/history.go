@@ -154,7 +154,7 @@ func (h *history) Scan(ctx context.Context, q jobhistory.Query) (rows []jobhisto
 	}
 	var patterns []string
 	for _, word := range q.Words {
-		patterns = append(patterns, "%"+likeEscaper.Replace(word)+"%")
+		patterns = append(patterns, "%"+likeEscaper.Replace(word.Text)+"%")
 	}
 	timeout := readTimeout
 	if len(patterns) > 0 {

@@ -90,7 +90,7 @@ func (v *visit) renderConfirmation(purge bool, rejected error) error {
 		if err != nil {
 			return err
 		}
-		found, state := v.scan(q)
+		found, state := v.scan(q.forAction())
 		if state.err != nil {
 			return state.err
 		}

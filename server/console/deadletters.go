@@ -71,6 +71,7 @@ func controlScan(v *visit) error {
 		v.snapshots.invalidate()
 	}
 	v.scans.control(q.key, v.Param("action"))
+	v.scans.control(q.forAction().key, v.Param("action"))
 	return v.redirect(v.returnURL())
 }
 

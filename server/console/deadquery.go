@@ -18,6 +18,16 @@ type deadLetterQuery struct {
 	queue  string
 	paths  []pathCount // the dead-letter queues in scope that are not empty
 	key    string      // identifies the selection and the user
+
+	wholeWords bool // the search counts what an action would take
+}
+
+// forAction returns the query whose search leaves out partial matches. Without a text there are none, so both share one search.
+func (q deadLetterQuery) forAction() deadLetterQuery {
+	if q.filter.Text != "" {
+		q.key, q.wholeWords = q.key+" whole words", true
+	}
+	return q
 }
 
 var deadLetterParams = []string{"queue", "group", "reason", "type", "version", "error", "q", "bodies", "where", "since", "until"}
@@ -82,7 +92,7 @@ func largestFirst(a, b pathCount) int {
 func (v *visit) scan(q deadLetterQuery) (api.DeadLetterSearch, searchState) {
 	a, user := v.admin, *v.user
 	return v.scans.get(v.background, q.key, fmt.Sprint(q.paths), func(ctx context.Context, publish func(api.DeadLetterSearch)) error {
-		found, err := a.SearchDeadLetters(admin.WithPrincipal(ctx, user), api.DeadLetterSearchRequest{Queue: q.queue, Filter: q.filter, Progress: publish})
+		found, err := a.SearchDeadLetters(admin.WithPrincipal(ctx, user), api.DeadLetterSearchRequest{Queue: q.queue, Filter: q.filter, WholeWords: q.wholeWords, Progress: publish})
 		publish(found)
 		return err
 	})

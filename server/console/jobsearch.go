@@ -14,12 +14,22 @@ import (
 // said otherwise, or it is one plain word such as customer=ada.
 func (v *visit) searchBox() (words, where string) {
 	text := strings.TrimSpace(v.Param("q"))
+	if v.Param("as") == "filter" {
+		return "", text
+	}
 	if v.Param("as") != "words" && strings.ContainsAny(text, " '<>(") {
 		if _, err := (api.Condition{Where: text}).Compile(); err == nil {
 			return "", text
 		}
 	}
 	return text, ""
+}
+
+// isAmbiguous reports whether the search box has a filter that may be an error text, such as "customer is null", and the user has not
+// said which. A quoted value shows that a filter was meant.
+func (v *visit) isAmbiguous() bool {
+	_, where := v.searchBox()
+	return where != "" && v.Param("as") != "filter" && !strings.Contains(where, "'")
 }
 
 // jobFilter reads the search form, except for words.
@@ -44,10 +54,11 @@ type jobSearchPage struct {
 
 	Words, Where string
 	NoFilter     string // why words that resemble a filter are none
+	IsAmbiguous  bool
 }
 
 func searchJobs(v *visit) error {
-	p := jobSearchPage{Statuses: broker.JobStatuses()}
+	p := jobSearchPage{Statuses: broker.JobStatuses(), IsAmbiguous: v.isAmbiguous()}
 	filter, err := v.jobFilter()
 	p.Words, _ = v.searchBox()
 	if p.Where = filter.Where; strings.Contains(p.Words, " =") {
@@ -86,25 +97,28 @@ func (v *visit) searchedQueues() (names []string) {
 	return names
 }
 
-// bulkFilter rejects words, because ignoring them would widen the action.
-func (v *visit) bulkFilter() (api.JobFilter, error) {
-	if words, _ := v.searchBox(); words != "" {
-		return api.JobFilter{}, broker.ErrInvalid.With("a bulk action takes no words; select its jobs with a filter, such as customer = 'ada'")
+// bulkJobs reads the search form as an action.
+func (v *visit) bulkJobs() (jobs api.BulkJobsRequest, err error) {
+	if v.isAmbiguous() {
+		return jobs, broker.ErrInvalid.With("%.200q can be a filter or words: go back to the search, and choose one", v.Param("q"))
 	}
-	return v.jobFilter()
+	jobs.Action = v.Param("do")
+	jobs.Words, _ = v.searchBox()
+	jobs.Filter, err = v.jobFilter()
+	return jobs, err
 }
 
 const previewTimeout = time.Minute
 
 type bulkJobsPage struct {
 	api.BulkJobsPreview
-	Verb         string
+	Verb, Words  string
 	Rows         []jobRow
 	Since, Until string // exact, so that the action covers what the page has counted
 }
 
 func confirmBulkJobs(v *visit) error {
-	filter, err := v.bulkFilter()
+	jobs, err := v.bulkJobs()
 	if err != nil {
 		return err
 	}
@@ -112,22 +126,22 @@ func confirmBulkJobs(v *visit) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(v.ctx), previewTimeout)
 	defer cancel()
 	defer context.AfterFunc(v.r.Context(), cancel)()
-	preview, err := v.admin.PreviewBulkJobs(ctx, v.Param("queue"), api.BulkJobsRequest{Action: v.Param("do"), Filter: filter})
+	preview, err := v.admin.PreviewBulkJobs(ctx, v.Param("queue"), jobs)
 	if err != nil {
 		return err
 	}
-	p := bulkJobsPage{BulkJobsPreview: preview, Verb: capitalized(v.Param("do")), Rows: jobRows(preview.Sample)}
-	if p.Until = preview.Until.Time().Format(time.RFC3339Nano); !filter.Since.IsZero() {
-		p.Since = filter.Since.Format(time.RFC3339Nano)
+	p := bulkJobsPage{BulkJobsPreview: preview, Verb: capitalized(v.Param("do")), Words: jobs.Words, Rows: jobRows(preview.Sample)}
+	if p.Until = preview.Until.Time().Format(time.RFC3339Nano); !jobs.Filter.Since.IsZero() {
+		p.Since = jobs.Filter.Since.Format(time.RFC3339Nano)
 	}
 	return v.render("bulkjobs", "jobs", p.Verb+" jobs", p)
 }
 
 func startBulkJobs(v *visit) error {
-	filter, filterErr := v.bulkFilter()
+	jobs, filterErr := v.bulkJobs()
 	rate, rateErr := v.rate()
 	if err := cmp.Or(filterErr, rateErr); err != nil {
 		return err
 	}
-	return v.startBulk(api.BulkRequest{Queue: v.Param("queue"), Jobs: &api.BulkJobsRequest{Action: v.Param("do"), Filter: filter}, Rate: rate})
+	return v.startBulk(api.BulkRequest{Queue: v.Param("queue"), Jobs: &jobs, Rate: rate})
 }

@@ -129,6 +129,36 @@ func TestAPurgeNeedsItsPhraseAndSparesLaterFailures(t *testing.T) {
 	s.wantCounts("orders", 0, 13)
 }
 
+func TestAPurgeLeavesPartialMatches(t *testing.T) {
+	t.Parallel()
+	s := withFailures(t)
+	b := s.login(api.RoleManage)
+	b.get("deadletters?q=c-2&bodies=1").want(http.StatusOK, "6 of 25")
+	form := b.get("deadletters/purge?q=c-2&bodies=1").want(http.StatusOK, "Type purge 1", "leaves 5 results", "c-20").form("deadletters/purge")
+	form.Set("confirm", "purge 1")
+	b.finish("deadletters/purge", form).want(http.StatusOK, "Deleted 1 of 1", "leaves 5 results")
+	s.wantCounts("orders", 0, 16)
+	b.get("deadletters/purge?q=*c-2*&bodies=1").want(http.StatusOK, "Type purge 5").lacks("part of a word")
+}
+
+func TestAnAmbiguousSearchGetsNoBulkAction(t *testing.T) {
+	t.Parallel()
+	s := withJobQueue(t)
+	for _, body := range []string{"customer is null", "customer is nullable", "fine"} {
+		s.startJob(api.Outgoing{Body: []byte(body)})
+	}
+	b := s.login(api.RoleOperate)
+	const text = "q=customer+is+null"
+	b.get("jobs/search?"+text).want(http.StatusOK, "Read as a filter", "Choose one").lacks("Cancel matches")
+	b.get("jobs/bulk?do=cancel&"+text).want(http.StatusBadRequest, "a filter or words")
+	b.post("jobs/bulk?do=cancel&until=0&"+text, url.Values{"id": {"0123456789"}, "count": {"3"}}).want(http.StatusBadRequest, "a filter or words")
+	b.get("jobs/search?q=customer+%3D+'ada'").want(http.StatusOK, "Read as a filter").lacks("Choose one")
+	b.get("jobs/search?as=filter&"+text).want(http.StatusOK, "Read as a filter", "Cancel matches")
+	b.get("jobs/bulk?do=cancel&as=filter&"+text).want(http.StatusOK, "Cancel 3 jobs")
+	b.get("jobs/search?as=words&"+text).want(http.StatusOK, "Searched for these words", "Cancel matches")
+	b.get("jobs/bulk?do=cancel&as=words&"+text).want(http.StatusOK, "Cancel 1 job", "leaves 1 result", "nullable")
+}
+
 var textareaPattern = regexp.MustCompile(`(?s)<textarea name="(\w+)"[^>]*>\n(.*?)</textarea>`)
 
 // editor returns the edit form as a browser would post it.

@@ -181,7 +181,7 @@ func TestAnOperatorCannotControlAPurgeOrSkipUndoSteps(t *testing.T) {
 		operator.rejects(403, "Forbidden", "needs manage", "POST "+path, "")
 	}
 	operator.want(422, "POST /v1/deadletters/resubmit?reason=", "")
-	operator.want(202, "POST /v1/deadletters/resubmit", "")
+	operator.want(202, "POST /v1/deadletters/resubmit?all=true", "")
 	if clients := x.want(200, "GET /v1/events?type=api_change", "").column("client"); !strings.Contains(clients, "token:ada") {
 		t.Errorf("changes were recorded for %s", clients)
 	}

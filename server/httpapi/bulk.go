@@ -17,6 +17,13 @@ type bulkResubmitInput struct {
 	param.Filter
 	Queue string     `query:"queue" doc:"Only this queue or dead-letter queue; default all in the token's scope"`
 	Rate  param.Rate `query:"rate" doc:"Such as 50/s or 100/m; default unlimited"`
+	All   bool       `query:"all" doc:"Needed if there is no queue and no filter"`
+}
+
+type bulkPurgeInput struct {
+	param.Filter
+	Queue string `query:"queue" doc:"Only this queue or dead-letter queue; default all in the token's scope"`
+	All   bool   `query:"all" doc:"Needed if there is no queue and no filter"`
 }
 
 func (h *Handler) bulkRoutes() {
@@ -30,13 +37,13 @@ func (h *Handler) bulkRoutes() {
 	}
 	add(g, "POST /v1/deadletters/resubmit", accepted("startBulkResubmit", "Start a bulk action that resubmits what a search finds"),
 		func(ctx context.Context, c *call, in *bulkResubmitInput) (api.BulkAction, error) {
-			return c.inBackground(h.admin.StartBulkAction(ctx, api.BulkRequest{Queue: in.Queue, Filter: in.API(), Rate: in.Rate.PerSecond}))
+			return c.inBackground(h.admin.StartBulkAction(ctx, api.BulkRequest{Queue: in.Queue, Filter: in.API(), Rate: in.Rate.PerSecond, All: in.All}))
 		})
 	purge := accepted("startBulkPurge", "Start a bulk action that deletes what a search finds")
 	purge.need = api.PermissionManage
 	add(g, "POST /v1/deadletters/purge", purge,
-		func(ctx context.Context, c *call, in *searchInput) (api.BulkAction, error) {
-			return c.inBackground(h.admin.StartBulkAction(ctx, api.BulkRequest{Purge: true, Queue: in.Queue, Filter: in.API()}))
+		func(ctx context.Context, c *call, in *bulkPurgeInput) (api.BulkAction, error) {
+			return c.inBackground(h.admin.StartBulkAction(ctx, api.BulkRequest{Purge: true, Queue: in.Queue, Filter: in.API(), All: in.All}))
 		})
 	add(g, "GET /v1/bulk-actions", route{id: "listBulkActions", summary: "List recent bulk actions", need: api.PermissionRead, scope: scopeHandler},
 		func(ctx context.Context, _ *call, _ *none) (list[api.BulkAction], error) {

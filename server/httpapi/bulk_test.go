@@ -1,6 +1,7 @@
 package httpapi_test
 
 import (
+	"strings"
 	"testing"
 
 	"parley/internal/testkit/redistest"
@@ -44,4 +45,29 @@ func TestSearchAndBulkActions(t *testing.T) {
 	x.equal("dead letters", x.want(200, "GET /v1/deadletters", "").get("total"), "0")
 	queues := x.want(200, "GET /v1/queues?limit=2", "")
 	x.equal("health", queues.column("queue")+": "+queues.column("health"), "bank bank-ledger: no_host healthy")
+}
+
+func TestAPurgeTakesOnlyWhatWasMeant(t *testing.T) {
+	t.Parallel()
+	x := newRig(t, httpapi.Options{})
+	x.deadLetter("shop", "cust-42", "Timeout")
+	x.deadLetter("shop", "cust-420", "Timeout")
+	for _, route := range []string{"deadletters/purge", "deadletters/resubmit", "jobs/bulk?action=cancel"} {
+		x.rejects(422, "InvalidValue", "set all", "POST /v1/"+route, "")
+	}
+	const filter = "?text=cust-42&in_bodies=true"
+	for _, c := range [][3]string{
+		{"GET /v1/deadletters" + filter, "dead_letters", "2"},
+		{"POST /v1/queues/shop/resubmit-jobs" + filter + "&dry_run=true", "dead_letters", "1"},
+		{"POST /v1/queues/shop%2F$DeadLetterQueue/purge" + filter + "&dry_run=true", "messages", "1"},
+		{"POST /v1/queues/shop%2F$DeadLetterQueue/purge" + filter, "messages", "1"},
+	} {
+		answer := x.want(200, c[0], "")
+		x.equal(c[0], answer.get(c[1]), c[2])
+		if !strings.Contains(answer.text, `"partial_matches":{"count":1,"words":["cust-420"]}`) {
+			t.Errorf("%s: %s", c[0], answer.text)
+		}
+	}
+	action := "GET /v1/bulk-actions/" + x.want(202, "POST /v1/deadletters/purge?all=true", "").get("id")
+	redistest.Eventually(t, "the purge of the other", func() bool { return x.want(200, action, "").get("handled") == "1" })
 }

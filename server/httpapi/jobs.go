@@ -33,6 +33,8 @@ type jobProgress struct {
 	Letters int64  `json:"dead_letters" doc:"How many the job selects"`
 	Moved   int64  `json:"resubmitted"`
 	Refused int64  `json:"refused"`
+
+	Partial api.PartialMatches `json:"partial_matches,omitzero" doc:"Dead letters that are left, because they have the text only inside a longer word"`
 }
 
 func (h *Handler) jobRoutes() {
@@ -55,7 +57,7 @@ func (h *Handler) jobRoutes() {
 func (h *Handler) startJob(ctx context.Context, c *call, in *startJobInput) (jobProgress, error) {
 	job, err := h.admin.PlanResubmit(ctx, c.deadLetters(), in.API())
 	if err != nil || in.DryRun {
-		return jobProgress{Letters: job.Letters}, err
+		return jobProgress{Letters: job.Letters, Partial: job.Partial}, err
 	}
 	return h.runJob(ctx, c, &job, &runJobInput{in.Rate, in.Wait})
 }
@@ -82,6 +84,7 @@ func (h *Handler) runJob(ctx context.Context, c *call, job *api.ResubmitJob, in 
 	if err != nil {
 		return jobProgress{}, err
 	}
+	partial := job.Partial // the run replaces job with the stored one
 	run, pause := context.WithCancel(ctx)
 	defer pause()
 	deadline := time.Now().Add(wait)
@@ -90,7 +93,7 @@ func (h *Handler) runJob(ctx context.Context, c *call, job *api.ResubmitJob, in 
 			pause()
 		}
 	}})
-	progress := jobProgress{job.Name, err == nil, job.Letters, job.Moved, job.Refused}
+	progress := jobProgress{job.Name, err == nil, job.Letters, job.Moved, job.Refused, partial}
 	if errors.Is(err, context.Canceled) && ctx.Err() == nil {
 		c.respondWith, err = http.StatusAccepted, nil
 	}

@@ -20,15 +20,16 @@ type searchJobsInput struct {
 
 type previewJobsInput struct {
 	param.JobFilter
-	Search string `query:"search" doc:"Words that must all occur, as in searchJobs"`
+	Search string `query:"search" doc:"As in searchJobs, but only whole words count; *word* also matches a part of one"`
 	Action string `query:"action" required:"true" enum:"cancel,retry,rerun,forget" doc:"What to do to the jobs"`
 }
 
 type bulkJobsInput struct {
 	param.JobFilter
-	Search string     `query:"search" doc:"Words that must all occur, as in searchJobs"`
+	Search string     `query:"search" doc:"As in searchJobs, but only whole words count; *word* also matches a part of one"`
 	Action string     `query:"action" required:"true" enum:"cancel,retry,rerun,forget" doc:"What to do to the jobs; forget needs the role manage"`
 	Rate   param.Rate `query:"rate" doc:"Such as 50/s or 100/m; default unlimited"`
+	All    bool       `query:"all" doc:"Needed if there is no queue and no filter"`
 }
 
 type planRerunInput struct {
@@ -60,7 +61,7 @@ func (h *Handler) jobSearchRoutes(g group) {
 		status: http.StatusAccepted,
 	}, func(ctx context.Context, c *call, in *bulkJobsInput) (api.BulkAction, error) {
 		jobs := &api.BulkJobsRequest{Action: in.Action, Filter: in.API(), Words: in.Search}
-		return c.inBackground(h.admin.StartBulkAction(ctx, api.BulkRequest{Queue: in.Queue, Jobs: jobs, Rate: in.Rate.PerSecond}))
+		return c.inBackground(h.admin.StartBulkAction(ctx, api.BulkRequest{Queue: in.Queue, Jobs: jobs, Rate: in.Rate.PerSecond, All: in.All}))
 	})
 	add(g, "POST /v1/queues/{queue}/jobs/{job_id}/forget", route{
 		id: "forgetJob", summary: "Erase the finished jobs with this id, or the one with the uid, from Redis and the history", need: api.PermissionManage, scope: scopeEntity,

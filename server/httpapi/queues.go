@@ -31,6 +31,8 @@ type deletion struct {
 	SessionsWithState int64 `json:"sessions_with_state,omitempty" doc:"After a purge: sessions whose state it leaves"`
 
 	Warning string `json:"service_warning,omitempty" doc:"What a purge costs beyond its messages"`
+
+	Partial api.PartialMatches `json:"partial_matches,omitzero" doc:"Dead letters that are left, because they have the text only inside a longer word"`
 }
 
 type purgeInput struct {
@@ -98,12 +100,12 @@ func (h *Handler) deleteQueue(ctx context.Context, c *call, in *deleteQueueInput
 func (h *Handler) purge(ctx context.Context, path string, in *purgeInput) (deletion, error) {
 	plan, err := h.admin.PlanPurge(ctx, api.PurgeRequest{Path: path, Filter: in.API()})
 	if err != nil || in.DryRun {
-		return deletion{Path: plan.Path, Messages: plan.Messages, DryRun: true, Warning: plan.Warning}, err
+		return deletion{Path: plan.Path, Messages: plan.Messages, DryRun: true, Warning: plan.Warning, Partial: plan.Partial}, err
 	}
 	purged, err := h.admin.Purge(ctx, plan)
 	return deletion{
 		Path: purged.Path, Messages: purged.Purged, Cancelling: purged.Cancelling, Deferred: purged.Deferred, SessionsWithState: purged.SessionsWithState,
-		Warning: purged.Warning,
+		Warning: purged.Warning, Partial: plan.Partial,
 	}, err
 }
 

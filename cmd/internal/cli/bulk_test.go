@@ -1,6 +1,11 @@
 package cli
 
-import "testing"
+import (
+	"fmt"
+	"strconv"
+	"strings"
+	"testing"
+)
 
 func TestSearchAndBulkActionsAcrossQueues(t *testing.T) {
 	t.Parallel()
@@ -40,4 +45,39 @@ func TestSearchAndBulkActionsAcrossQueues(t *testing.T) {
 		t.Errorf("got %v", got[0])
 	}
 	shows(t, s.text("queue", "list", "--unhealthy"), `(?m)^other +no_host +Messages are ready`)
+}
+
+func TestABulkActionTakesOnlyWhatWasMeant(t *testing.T) {
+	t.Parallel()
+	s := newCLI(t)
+	s.apply("queues: [{name: q}, {name: other}, {name: jobs, jobs: {}}]")
+	for i, customer := range []string{"cust-42", "cust-420", "cust-421"} {
+		for _, queue := range []string{"q", "other"} {
+			s.must("send", queue, "--prop", "customer="+customer, "--body", "for-"+customer)
+			s.must("message", "dead-letter", queue, strconv.Itoa(i+1))
+		}
+		s.must("job", "start", "jobs", "--prop", "customer="+customer, "--body", "x")
+	}
+	shell := &remoteHost{&deployment{cli: s}, map[string]string{"PARLEY_REDIS": s.redis, "PARLEY_NAMESPACE": s.ns, "PARLEY_ALL": "true"}}
+	for _, line := range []string{"bulk purge", "bulk resubmit", "job bulk cancel", "job bulk retry", "job bulk rerun"} {
+		shell.fails(2, line+" --yes", "--all")
+	}
+	wantContains(t, s.run(words("job bulk cancel --search cust-42 --dry-run")...).err, "leaves 2 results", "cust-420", "*word*")
+	for _, c := range [][2]string{
+		{"job bulk cancel --search cust-42", "1 map[count:2]"},
+		{"job bulk cancel --all", "2 <nil>"},
+		{"bulk resubmit q --text FOR-cust-42 --bodies", "1 map[count:2]"},
+		{"bulk purge --text cust-42", "1 map[count:4]"},
+		{"bulk purge other --text *cust-42*", "2 <nil>"},
+		{"bulk purge --all", "2 <nil>"},
+	} {
+		r := s.run(words(c[0] + " --yes -o json")...)
+		action := r.object(t)
+		if got := fmt.Sprint(action["handled"], action["partial_matches"]); got != c[1] || action["handled"] != action["dead_letters"] {
+			t.Errorf("%s: got %v, want %s", c[0], action, c[1])
+		}
+		if strings.Contains(r.err, "cust-420") != (action["partial_matches"] != nil) {
+			t.Errorf("%s warned: %s", c[0], r.err)
+		}
+	}
 }

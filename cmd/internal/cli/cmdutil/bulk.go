@@ -48,6 +48,9 @@ func PrintBulk(out *term.Console, cmd *cobra.Command, a api.BulkAction) error {
 	if a.Action == api.JobsForget {
 		pairs = append(pairs, "conversations", a.Conversations)
 	}
+	if a.Partial.Count > 0 {
+		pairs = append(pairs, "remains", a.Partial.Warning())
+	}
 	for _, text := range a.Left {
 		pairs = append(pairs, "remains", text)
 	}
@@ -55,6 +58,20 @@ func PrintBulk(out *term.Console, cmd *cobra.Command, a api.BulkAction) error {
 		pairs = append(pairs, "error", text)
 	}
 	return out.Object(cmd, a, pairs...)
+}
+
+// AllFlag adds --all to a command that starts a bulk action. No variable can set it, since it confirms one command.
+func AllFlag(cmd *cobra.Command, all *bool) {
+	cmd.Flags().BoolVar(all, "all", false, "act on every queue; required if there is no queue and no filter")
+	_ = cmd.Flags().SetAnnotation("all", NoVariable, []string{}) // the flag exists
+}
+
+// RequireAll rejects an action on everything that lacks --all. The shell drops an unquoted variable that is not set.
+func RequireAll(req api.BulkRequest) error {
+	if req.SelectsAll() && !req.All {
+		return Usagef("without a queue or a filter, this covers every queue: name one and check that your shell variables are set, or pass --all")
+	}
+	return nil
 }
 
 // RateFlag is a flag such as 50/s.

@@ -21,25 +21,30 @@ func BulkCommand(d cmdutil.Deps) *cobra.Command {
 }
 
 func (g commands) startBulk(verb, short string) *cobra.Command {
-	var s searchFlags
+	s := searchFlags{wholeWords: true}
+	var all bool
 	var limit cmdutil.RateFlag
 	sure, purge := cmdutil.Confirmation{Out: g.Out}, verb == "purge"
 	cmd := &cobra.Command{
-		Use:   verb + " [PATH] [--text TEXT [--bodies]] [--since T] [--until T] [--where CONDITION] [--group G] [--yes]",
+		Use:   verb + " [PATH] [--text TEXT [--bodies]] [--since T] [--until T] [--where CONDITION] [--group G] [--all] [--yes]",
 		Short: short,
 		Long: short + `, in all queues or in one. Preview them with parley deadletter search.
+--text takes only whole words, so cust-42 leaves cust-420; '*cust-42*' takes both.
 
 The work runs for as long as this command does. Its progress is in Redis, so the console and parley bulk can watch, cancel and resume it
 from anywhere. Messages that fail after it has started are left alone.`,
 		PreRunE: func(_ *cobra.Command, args []string) error {
-			return cmp.Or(s.read(args), sure.Require(verb+"s multiple dead letters"))
+			if err := cmp.Or(s.read(args), sure.Require(verb+"s multiple dead letters")); err != nil {
+				return err
+			}
+			return cmdutil.RequireAll(api.BulkRequest{Queue: s.queue, Filter: s.Filter, All: all})
 		},
 		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, _ []string) error {
 			found, err := g.find(cmd, c, &s)
 			if err != nil {
 				return err
 			}
-			req := api.BulkRequest{Purge: purge, Queue: s.queue, Filter: found.Filter, Rate: limit.PerSecond, Expected: found.Matched}
+			req := api.BulkRequest{Purge: purge, Queue: s.queue, Filter: found.Filter, Rate: limit.PerSecond, Expected: found.Matched, All: all}
 			if !purge {
 				req.Expected -= found.Edited
 			}
@@ -52,6 +57,7 @@ from anywhere. Messages that fail after it has started are left alone.`,
 		}),
 	}
 	s.add(cmd)
+	cmdutil.AllFlag(cmd, &all)
 	if sure.Flag(cmd); !purge {
 		cmd.Flags().Var(&limit, "rate", "rate limit, such as 50/s or 100/m (default: unlimited)")
 	}

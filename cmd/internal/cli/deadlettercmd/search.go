@@ -14,7 +14,8 @@ import (
 // searchFlags select dead letters in one queue or in all.
 type searchFlags struct {
 	cmdutil.DeadLetterFlags
-	queue string
+	queue      string
+	wholeWords bool
 }
 
 func (s *searchFlags) add(cmd *cobra.Command) {
@@ -39,10 +40,13 @@ func (s *searchFlags) read(args []string) error {
 
 func (g commands) find(cmd *cobra.Command, c *cmdutil.Link, s *searchFlags) (api.DeadLetterSearch, error) {
 	progress := g.Out.Progress("searching the dead letters", 0)
-	found, err := c.Admin.SearchDeadLetters(cmd.Context(), api.DeadLetterSearchRequest{Queue: s.queue, Filter: s.Filter})
+	found, err := c.Admin.SearchDeadLetters(cmd.Context(), api.DeadLetterSearchRequest{Queue: s.queue, Filter: s.Filter, WholeWords: s.wholeWords})
 	progress.End()
 	if g.Out.WarnSkipped(found.Skipped); found.Incomplete != "" {
 		g.Out.Warn(found.Incomplete)
+	}
+	if found.Partial.Count > 0 && s.wholeWords {
+		g.Out.Warn(found.Partial.Warning())
 	}
 	c.WarnOfSubscriptions(cmd.Context(), g.Out, s.queue)
 	return found, err
@@ -55,7 +59,8 @@ func (g commands) search() *cobra.Command {
 		Use:   "search [PATH] [--text TEXT [--bodies]] [--since T] [--until T] [--where CONDITION] [--group G] [--newest N]",
 		Short: "Search the dead letters of all queues",
 		Long: `Search the dead-letter queues and transfer dead-letter queues of all queues, or of one. It counts the matches by queue
-and cause, most frequent first; with --newest it lists them instead. parley bulk resubmit and purge take the same filter.`,
+and cause, most frequent first; with --newest it lists them instead. parley bulk resubmit and purge take the same filter,
+but only whole words of --text.`,
 		PreRunE: func(cmd *cobra.Command, args []string) error {
 			if newest < 0 || newest > 1000 {
 				return cmdutil.Usagef("--newest must be 1 to 1000, got %d; parley deadletter export prints all of a queue", newest)

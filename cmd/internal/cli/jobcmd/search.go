@@ -137,7 +137,7 @@ var whySkipped = map[string]string{
 
 func (g commands) bulk() *cobra.Command {
 	var s searchFlags
-	var dryRun bool
+	var dryRun, all bool
 	var rate cmdutil.RateFlag
 	sure := cmdutil.Confirmation{Out: g.Out}
 	cmd := &cobra.Command{
@@ -145,6 +145,7 @@ func (g commands) bulk() *cobra.Command {
 		Short: "Cancel, retry, rerun or erase the jobs that a search finds",
 		Long: `Cancel, retry, rerun or erase the jobs that a search finds, in all queues or in one. Jobs that start later are left alone.
 A rerun also leaves out children, and jobs whose id has been used again.
+--search takes only whole words, so al@example.com leaves sal@example.com; '*al@example.com*' takes both.
 
 forget erases finished jobs as parley job forget does, also from the history, and names what remains. It needs the role manage.
 
@@ -154,7 +155,10 @@ The work runs for as long as this command does. The console and parley bulk can 
 			if err := s.read(args[1:]); err != nil || dryRun {
 				return err
 			}
-			return sure.Require("acts on multiple jobs")
+			if err := sure.Require("acts on multiple jobs"); err != nil || args[0] == api.JobsForget { // forget never takes all
+				return err
+			}
+			return cmdutil.RequireAll(api.BulkRequest{Queue: s.queue, Jobs: &api.BulkJobsRequest{Filter: s.filter, Words: s.words}, All: all})
 		},
 		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, args []string) error {
 			jobs := api.BulkJobsRequest{Action: args[0], Filter: s.filter, Words: s.words}
@@ -167,6 +171,9 @@ The work runs for as long as this command does. The console and parley bulk can 
 			}
 			for _, warning := range preview.Warnings {
 				g.Out.Warn(warning)
+			}
+			if preview.Partial.Count > 0 {
+				g.Out.Warn(preview.Partial.Warning())
 			}
 			if skipped := preview.Matched - preview.Eligible; skipped > 0 {
 				g.Out.Warn(fmt.Sprintf("%s skips %s: %s", jobs.Action, english.Plural(skipped, "matching job"), whySkipped[jobs.Action]))
@@ -181,12 +188,13 @@ The work runs for as long as this command does. The console and parley bulk can 
 				}
 			}
 			jobs.Filter.Until = preview.Until.Time()
-			req := api.BulkRequest{Queue: s.queue, Jobs: &jobs, Rate: rate.PerSecond, Expected: preview.Eligible}
+			req := api.BulkRequest{Queue: s.queue, Jobs: &jobs, Rate: rate.PerSecond, Expected: preview.Eligible, All: all}
 			return cmdutil.RunBulk(g.Out, cmd, c.Admin.StartBulkAction, req)
 		}),
 	}
 	s.add(cmd)
 	sure.Flag(cmd)
+	cmdutil.AllFlag(cmd, &all)
 	cmd.Flags().BoolVar(&dryRun, "dry-run", false, "only count the jobs, and show the newest")
 	cmd.Flags().Var(&rate, "rate", "rate limit, such as 50/s or 100/m (default: unlimited)")
 	return cmd

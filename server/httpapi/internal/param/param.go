@@ -79,7 +79,7 @@ type Filter struct {
 	Reason   string `query:"reason" doc:"Only those with this reason"`
 	Type     string `query:"message_type" doc:"Only those of this message type"`
 	Version  string `query:"version" doc:"A prefix of a module's SHA-256: only those that it handled last"`
-	Text     string `query:"text" doc:"Only those with this text in an id, the type, the reason, an error or a property, ignoring case"`
+	Text     string `query:"text" doc:"Only those with this text in an id, the type, the reason, an error or a property, ignoring case. A purge or a resubmit takes only whole words; *text* also matches a part of one"`
 	InBodies bool   `query:"in_bodies" doc:"Search for text in bodies too"`
 }
 

@@ -17,6 +17,7 @@ PARLEY_BODY_FILE. A flag overrides its variable, and a variable overrides the co
 a file, add _FILE to the variable's name, as in PARLEY_REDIS_FILE.
 
 With --remote URL and PARLEY_TOKEN, commands work through a host's HTTP API instead of Redis: see parley docs remote.
+If PARLEY_REDIS and PARLEY_REMOTE are both set, a flag must choose.
 --env selects staging or production from a config file: see parley docs configuration.`},
 		{"exit-codes", "What each exit code means", `Exit codes:
   0  success

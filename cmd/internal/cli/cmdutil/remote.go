@@ -27,8 +27,6 @@ type Link struct {
 	Opt   ConnectOptions
 	Redis *Connection // nil with --remote
 	Close func()
-
-	IsOtherRedis bool // the remote does not use the host.redis of the config file, which got a warning
 }
 
 // AddRemote adds the flags that name a host in place of Redis.
@@ -55,6 +53,8 @@ func (s *Settings) remoteOptions(f *config.File) (ConnectOptions, error) {
 		return ConnectOptions{}, Usagef("--remote and --redis are both given: give one")
 	case !s.allowsRemote:
 		return ConnectOptions{}, Usagef("this command %s, so it does not work with %s; %s", s.notRemote.reason, s.nameOf("remote"), s.notRemote.remedy)
+	case s.Redis != "" && s.FromEnv["remote"]: // their addresses prove nothing: 127.0.0.1 is another machine for the remote
+		return ConnectOptions{}, Usagef("%s and %s are both set, and this command could use either: unset one, or choose with --redis or --remote", envName("redis"), envName("remote"))
 	}
 	return ConnectOptions{
 		URL: s.remote, urlFrom: s.origin("remote", s.remote, ""), isRemote: true, environment: s.Environment, fileRedis: f.Host.Redis,

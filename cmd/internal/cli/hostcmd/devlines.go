@@ -95,7 +95,7 @@ func (p *devPrinter) ready(opt cmdutil.ConnectOptions, f *config.File, listen, a
 		p.line(&ready, ready.Text)
 	}
 	command, curl := devExample(f, apiURL)
-	// That terminal may be set up for production, and PARLEY_REMOTE overrides PARLEY_REDIS.
+	// That terminal may be set up for production, and commands reject PARLEY_REMOTE beside PARLEY_REDIS.
 	_ = term.Printf(p.w, "\nIn another terminal:\n  export PARLEY_REDIS=%s PARLEY_NAMESPACE=%s PARLEY_REMOTE= PARLEY_ENV=%s\n  parley %s\n\n",
 		english.ShellWord(opt.URL), english.ShellWord(opt.Namespace), f.Environment, command)
 	if apiURL == "" {

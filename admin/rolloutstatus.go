@@ -22,7 +22,7 @@ func (a *Admin) RolloutStatus(ctx context.Context, plugin, digest string) (resul
 		result, err = a.awaitDeployed(ctx, api.Deployed{Plugin: plugin, SHA256: digest, Status: api.RolloutDeployed}, 0, keep)
 	} else {
 		trial := rollout{Admin: a, req: api.DeployRequest{Plugin: plugin}, progress: keep, version: broker.DeployedVersion{Digest: digest}}
-		result, err = trial.awaitTrial(ctx)
+		result, err = trial.awaitTrial(ctx, d.TrialDeadline)
 	}
 	return result, progress, err
 }

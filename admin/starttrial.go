@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"parley/api"
 	"parley/broker"
@@ -20,10 +21,45 @@ func (d *rollout) startTrial(ctx context.Context, current broker.Deployment, sto
 	if current.Digest == "" && d.hosts.awaitFirstDeploy() {
 		return result, errNothingToCompare(plugin)
 	}
-	if err := store(ctx, current, func(current broker.Deployment) broker.Deployment { return current.Try(d.version, d.req.Canary) }); err != nil {
+	deadline, err := d.trialDeadline(ctx, max(d.req.Wait, 0))
+	if err != nil {
 		return result, err
 	}
-	return d.awaitTrial(ctx)
+	err = store(ctx, current, func(current broker.Deployment) broker.Deployment {
+		current = current.Try(d.version, d.req.Canary)
+		current.TrialDeadline = deadline
+		return current
+	})
+	if err != nil {
+		return result, err
+	}
+	return d.awaitTrial(ctx, deadline)
+}
+
+// trialDeadline returns the end of a trial that begins after delay, or zero if it has no timeout.
+func (d *rollout) trialDeadline(ctx context.Context, delay time.Duration) (time.Time, error) {
+	if d.req.TrialTimeout == 0 {
+		return time.Time{}, nil
+	}
+	now, err := d.broker.BulkState().Now(ctx)
+	return now.Add(delay).Add(d.req.TrialTimeout).UTC(), err
+}
+
+// restartTimeout replaces the first deadline, which allows for the wait for the hosts, now that they run the version.
+func (d *rollout) restartTimeout(ctx context.Context, first time.Time) error {
+	deadline, err := d.trialDeadline(ctx, 0)
+	for err == nil && !deadline.IsZero() {
+		var was broker.Deployment
+		if was, err = d.broker.Deployment(ctx, d.req.Plugin); err != nil || was.OnTrial() != d.version.Digest || !was.TrialDeadline.Equal(first) {
+			break
+		}
+		to := was
+		to.TrialDeadline = deadline
+		if _, err := d.broker.ChangeDeployment(ctx, was, to); !errors.Is(err, broker.ErrDeployedMeanwhile) {
+			return err
+		}
+	}
+	return err
 }
 
 func errNothingToCompare(plugin string) error {
@@ -31,7 +67,7 @@ func errNothingToCompare(plugin string) error {
 }
 
 // awaitTrial waits until the hosts try the version, or its trial is over.
-func (d *rollout) awaitTrial(ctx context.Context) (result api.Rollout, err error) {
+func (d *rollout) awaitTrial(ctx context.Context, deadline time.Time) (result api.Rollout, err error) {
 	plugin, digest, isOver := d.req.Plugin, d.version.Digest, false
 	afterPoll := func(p api.RolloutProgress) {
 		if current, err := d.broker.Deployment(ctx, plugin); err == nil {
@@ -47,6 +83,9 @@ func (d *rollout) awaitTrial(ctx context.Context) (result api.Rollout, err error
 		}
 		return isOver || h.OnTrial == digest, ""
 	}})
+	if err == nil && incomplete == "" {
+		err = d.restartTimeout(ctx, deadline)
+	}
 	if err != nil {
 		return result, err
 	}

@@ -120,6 +120,8 @@ type Trial struct {
 	KeptRequests   int64 `json:"kept_requests,omitempty"`
 	KeptUnanswered int64 `json:"kept_unanswered,omitempty"`
 
+	Deadline Time `json:"deadline,omitzero"` // when hosts end it
+
 	Objection string `json:"objection,omitempty"` // what speaks against a canary besides its failures
 
 	// Set only by a deploy.
@@ -143,6 +145,7 @@ func NewTrial(d *broker.Deployment, counts *broker.Trial) *Trial {
 		Requests: counts.CanaryRequests.Units, Unanswered: counts.CanaryRequests.Failed,
 		KeptRequests: counts.CurrentRequests.Units, KeptUnanswered: counts.CurrentRequests.Failed,
 		Compared: counts.Compared, Different: counts.Different, LeftOut: counts.LeftOut, Differences: []FieldDifference{},
+		Deadline: Time(d.TrialDeadline),
 	}
 	switch {
 	case j.SHA256 == "":

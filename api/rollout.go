@@ -21,6 +21,9 @@ type DeployRequest struct {
 	Shadow     bool                     // run it as a shadow
 	Wait       time.Duration            // how long to wait for the hosts to run it
 
+	// TrialTimeout has hosts end the canary or shadow so long after they have started it. With 0 it has no deadline, even if it had one.
+	TrialTimeout time.Duration
+
 	// Commit and Note are recorded with the version, and do not change its digest.
 	Commit string // a git commit in hexadecimal, followed by -dirty if there were uncommitted changes
 	Note   string // at most 1,000 bytes

@@ -29,6 +29,8 @@ type Deployment struct {
 	GivenUp *GivenUp          `json:"given_up,omitempty"` // why the canary was aborted; nil if its trial was ended manually or there was none
 	History []DeployedVersion `json:"history"`            // the versions that are kept, most recently deployed first
 
+	// TrialDeadline is when hosts end the trial, by the broker's clock. Without one it lasts until a promotion, a rollback or an abort.
+	TrialDeadline time.Time `json:"trial_deadline,omitzero"`
 	// OtherSources are other digests that hosts' config files name or have named, latest first. A host that starts with one of them does not replace the
 	// deployed version.
 	OtherSources []string `json:"other_sources,omitempty"`

@@ -69,7 +69,7 @@ type TrialReport struct {
 	Known    int      // how many such partitions, from all hosts, this host already knows
 }
 
-// GivenUp describes a canary that was aborted for failing too often.
+// GivenUp describes a canary that was aborted for failing too often, or at its deadline.
 type GivenUp struct {
 	Digest  string `json:"digest"`
 	Canary  Tally  `json:"canary"`
@@ -121,10 +121,20 @@ func (d Deployment) GiveUp(counts *Trial) Deployment {
 	return d
 }
 
+// TimeOutTrial returns d without the trial whose deadline has passed. A canary counts as aborted.
+func (d Deployment) TimeOutTrial(counts *Trial) Deployment {
+	if d.Canary.Digest == "" {
+		return d.endTrial()
+	}
+	d = d.GiveUp(counts)
+	d.GivenUp.Reason = "its deadline passed without a promotion"
+	return d
+}
+
 // endTrial returns d without a canary or shadow.
 func (d Deployment) endTrial() Deployment {
 	d = d.withAborted(d.Canary.Digest, true) // a promotion replaces its entry afterwards
-	d.Canary, d.Shadow, d.Trial, d.GivenUp, d.Unpromoted = Canary{}, "", 0, nil, ""
+	d.Canary, d.Shadow, d.Trial, d.TrialDeadline, d.GivenUp, d.Unpromoted = Canary{}, "", 0, time.Time{}, nil, ""
 	return d
 }
 

@@ -200,6 +200,9 @@ func (mgr *Manager) followOne(ctx context.Context, v *pluginState, d broker.Depl
 		}
 	}
 	d, err := mgr.registerSource(ctx, v, d)
+	if err == nil {
+		d, err = mgr.enforceTrialDeadline(ctx, v, d)
+	}
 	if t := v.trial; t != nil && d.Revision < t.number { // a trial's number is the revision that began it
 		mgr.Log.Warn("Redis has no record of the trial of a plugin version; the trial ends", slog.String("plugin", v.name), slog.String("sha256", t.next.Digest()))
 	}

@@ -40,6 +40,8 @@ type Store interface {
 	broker.Deployments
 	broker.Workflows
 	workflow.PoisonTracer
+	// QueueClock is as in broker.Receipts.
+	QueueClock(ctx context.Context, queue string) (time.Time, error)
 }
 
 // Manager runs the deployed version of each plugin of one host. Call Load, Start, NewHost, Run and Close in that order.

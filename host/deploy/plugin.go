@@ -29,6 +29,8 @@ type pluginState struct {
 	load *backgroundLoad // nil: none
 	host *host.Host      // nil until that has the plugin
 
+	deadlineTimer *time.Timer // see enforceTrialDeadline
+
 	deployment atomic.Pointer[broker.Deployment] // as last read
 	compiling  atomic.Int32                      // above 0 while a large version compiles
 

@@ -3,6 +3,7 @@ package rollout
 import (
 	"fmt"
 	"math"
+	"time"
 
 	"parley/broker"
 )
@@ -14,6 +15,9 @@ const (
 	Margin    = 0.02 // its failure rate exceeds the current version's by more than this
 	surprise  = 14   // the difference has a probability under one in a million (e^−14) of being chance
 )
+
+// ProvisionalWatch is how long a pipeline watches a Provisional verdict, for the workflows whose signal comes soon, and that then fail.
+const ProvisionalWatch = time.Minute
 
 // doubt takes the place of surprise for a single decision: about one in a thousand.
 const doubt = 5

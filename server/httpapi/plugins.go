@@ -22,6 +22,8 @@ type deployInput struct {
 	Commit    string  `query:"commit" blank:"ok" doc:"The git commit that the module was built from, for the history"`
 	Note      string  `query:"note" blank:"ok" doc:"A note for the history, of at most 1,000 bytes"`
 	Signature string  `header:"Parley-Signature" doc:"The content of the module's .sig file"`
+
+	TrialTimeout param.Duration `query:"trial_timeout" doc:"Hosts end the canary or shadow after this long, such as 10m; default never"`
 }
 
 type rollbackInput struct {
@@ -132,6 +134,7 @@ func (h *Handler) deletePlugin(ctx context.Context, c *call, in *deletePluginInp
 func (h *Handler) deploy(ctx context.Context, c *call, in *deployInput) (api.Rollout, error) {
 	req := api.DeployRequest{
 		Plugin: c.param("plugin"), Module: c.body, Source: in.Source, Commit: in.Commit, Note: in.Note, Allow: in.Allow, Canary: in.Canary, Shadow: in.Shadow,
+		TrialTimeout: in.TrialTimeout.Value,
 	}
 	var err error
 	if req.Wait, err = waitOf(in.Wait, api.DefaultRolloutWait); err != nil {

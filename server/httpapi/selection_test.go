@@ -15,7 +15,7 @@ import (
 var (
 	selectingParameters = strings.Fields(`queue group since until reason message_type version text in_bodies where param status id_prefix search action
 		uid message_id to from plugin sha256 contract session next_session one_per_group conversation sequence_number sequence
-		all prune force dry_run allow canary shadow replace_input rate type_from_event
+		all prune force dry_run allow canary shadow trial_timeout replace_input rate type_from_event
 		startJob.Parley-Message-Id Parley-Delay Parley-Debounce Parley-Scheduled-Time Parley-Ttl Idempotency-Key`)
 	otherParameters = strings.Fields(`wait max parallel source commit note step access_token lock_token
 		Parley-Message-Id Parley-Session-Id Parley-Message-Type Parley-Priority Parley-Properties Parley-Correlation-Id Parley-Subject Parley-To Parley-Reply-To

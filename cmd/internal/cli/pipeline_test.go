@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"parley/internal/testkit/redistest"
 )
@@ -79,6 +80,36 @@ func TestOneCommandFailsWithoutEvidence(t *testing.T) {
 	d.sendMany(200)
 	<-bad.done
 	wantFailure(bad.end(), "aborted")
+	d.wantRuns(source)
+}
+
+func TestATrialHasTheDeadlineOfItsCommand(t *testing.T) {
+	t.Parallel()
+	source := handlerModule(1, "parley_handle")
+	d := trials(t, source)
+	good := d.module("good", variant(source, "2"))
+	timeLeft := func() time.Duration {
+		text, _ := d.must("plugin", "trial", "shop").object(t)["deadline"].(string)
+		deadline, _ := time.Parse(time.RFC3339, text)
+		return max(time.Until(deadline), 0)
+	}
+	d.refused(2, []string{"plugin", "deploy", "shop", "--file", good, "--trial-timeout", "1h"}, "needs --canary or --shadow")
+	pipeline := d.startPromotion(variant(source, "2"), "--wait", "5h", "--trial-timeout", "1h")
+	redistest.Eventually(t, "the timeout to count from the start of the canary", func() bool { return timeLeft().Round(time.Hour) == time.Hour })
+	d.must("plugin", "deploy", "shop", "--file", good, "--canary", "20%")
+	if left := timeLeft(); left != 0 {
+		t.Errorf("a canary without a timeout has %v left", left)
+	}
+	pipeline.end()
+
+	// Whether these commands still see their trial depends on how fast the host is.
+	d.run("plugin", "deploy", "shop", "--file", good, "--canary", "20%", "--trial-timeout", "1s")
+	redistest.Eventually(t, "the host to abort the canary", func() bool {
+		return strings.Contains(d.text("plugin", "trial", "shop"), "its deadline passed without a promotion")
+	})
+	wantContains(t, d.run("plugin", "rollback", "shop").err, "already aborted")
+	d.run("plugin", "deploy", "shop", "--file", good, "--shadow", "--trial-timeout", "1s")
+	redistest.Eventually(t, "the host to end the shadow", func() bool { return strings.Contains(d.run("plugin", "trial", "shop").err, "no canary") })
 	d.wantRuns(source)
 }
 

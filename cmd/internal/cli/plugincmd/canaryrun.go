@@ -22,9 +22,9 @@ import (
 const (
 	defaultMinAttempts  = 100
 	defaultTrialTimeout = 10 * time.Minute
-	trialPollInterval   = time.Second // as often as hosts report their counts
-	waitingGrace        = time.Minute // for the workflows whose signal comes soon, and that then fail
-	failurePolls        = 5           // hosts store their failures about once a second
+	trialPollInterval   = time.Second      // as often as hosts report their counts
+	decisionTime        = 10 * time.Second // after the timeout, before hosts end the trial in place of the command
+	failurePolls        = 5                // hosts store their failures about once a second
 	endTrialTimeout     = 10 * time.Second
 )
 
@@ -36,25 +36,28 @@ type promotionFlags struct {
 }
 
 func (f *promotionFlags) add(flags *pflag.FlagSet) {
-	f.timeout = defaultTrialTimeout
 	flags.BoolVar(&f.enabled, "promote", false, "wait for the canary's results, and promote it or else end its trial and fail")
 	flags.Int64Var(&f.minAttempts, "min-attempts", defaultMinAttempts, "with --promote, how many of the canary's first attempts or workflows must succeed")
-	flags.Var(cmdutil.DurationFlag{To: &f.timeout}, "trial-timeout", "with --promote, how long to wait for those attempts")
+	flags.Var(cmdutil.DurationFlag{To: &f.timeout}, "trial-timeout", "how long a canary or shadow may run without a promotion (default: 10m with --promote, or else no limit)")
 }
 
 func (f *promotionFlags) check(flags *pflag.FlagSet, s *cmdutil.Settings, trial *tryFlags) error {
-	for _, name := range []string{"min-attempts", "trial-timeout"} {
-		if !f.enabled && flags.Changed(name) && !s.FromEnv[name] {
-			return cmdutil.Usagef("--%s needs --promote", name)
-		}
-	}
+	isFlag := func(name string) bool { return flags.Changed(name) && !s.FromEnv[name] }
 	switch {
+	case isFlag("min-attempts") && !f.enabled:
+		return cmdutil.Usagef("--min-attempts needs --promote")
+	case isFlag("trial-timeout") && trial.share == 0 && !trial.shadow:
+		return cmdutil.Usagef("--trial-timeout needs --canary or --shadow")
 	case f.enabled && trial.share == 0:
 		return cmdutil.Usagef("--promote needs --canary, such as --canary 10%%")
 	case f.minAttempts < 1:
 		return cmdutil.Usagef("--min-attempts must be at least 1, got %d", f.minAttempts)
-	case f.timeout <= 0:
+	case f.timeout <= 0 && flags.Changed("trial-timeout"):
 		return cmdutil.Usagef("--trial-timeout must be positive")
+	case f.enabled:
+		f.timeout = cmp.Or(f.timeout, defaultTrialTimeout)
+	case !isFlag("trial-timeout"): // a pipeline's variable is for its promotions
+		f.timeout = 0
 	}
 	return nil
 }
@@ -95,7 +98,7 @@ func failuresText(t *api.Trial) string {
 	return fmt.Sprintf("%s, versus %s on the stable version", api.Failures(t.Units, t.Failed), api.Failures(t.KeptUnits, t.KeptFailed))
 }
 
-// canaryRun takes a canary from its start to its promotion or its end. Only this process promotes, so nothing is promoted if it dies.
+// canaryRun takes a canary from its start to its promotion or its end. Only this process promotes, so nothing is promoted if it dies: hosts then end the trial.
 type canaryRun struct {
 	admin rollouts
 	out   *term.Console
@@ -104,6 +107,7 @@ type canaryRun struct {
 
 func (r canaryRun) deployAndPromote(ctx context.Context, req api.DeployRequest, progress func(api.RolloutProgress)) (api.Rollout, error) {
 	req.SkipTrialIfStable = true // a pipeline also runs for commits that leave the plugin as it is
+	req.TrialTimeout = r.timeout + decisionTime
 	started, err := r.admin.deploy(ctx, req, progress)
 	mayHaveStarted := started.Trial != nil || started.Incomplete != "" || ctx.Err() != nil || isTemporary(err)
 	if started.Deployed != nil || err != nil && !mayHaveStarted {
@@ -175,7 +179,7 @@ func (w *trialWatch) observe(verdict rollout.Verdict) {
 	}
 }
 
-func (w *trialWatch) isComplete() bool { return w.watched > waitingGrace }
+func (w *trialWatch) isComplete() bool { return w.watched > rollout.ProvisionalWatch }
 
 func (w *trialWatch) isLastPoll() bool { return w.hasTimedOut && (w.watched == 0 || w.isComplete()) }
 

@@ -31,7 +31,7 @@ func TestWhichCountsJustifyAPromotion(t *testing.T) {
 }
 
 func TestTheTimeoutDoesNotShortenAWatch(t *testing.T) {
-	fullWatch := int(waitingGrace / trialPollInterval)
+	fullWatch := int(rollout.ProvisionalWatch / trialPollInterval)
 	for verdict, want := range map[rollout.Verdict]int{rollout.TooFew: 0, rollout.Provisional: fullWatch} {
 		watch, polls := trialWatch{hasTimedOut: true}, 0
 		for watch.observe(verdict); !watch.isLastPoll() && polls <= fullWatch; polls++ {

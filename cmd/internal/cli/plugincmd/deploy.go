@@ -51,7 +51,7 @@ With --canary and --promote, the command waits for the result. It promotes the c
 attempts have succeeded, and its failure rate is at most 2 percentage points above the running version's. A workflow
 counts once, by how it ends; one in a long wait counts as a success after a minute, which may outlast the timeout.
 If a host rejects the canary, it is aborted, --trial-timeout passes or the command is interrupted, the trial ends and
-the exit code is 1. So too little traffic fails.
+the exit code is 1. So too little traffic fails. If the command is killed, the hosts end the trial after the timeout.
 
 plugin history shows who deployed a version, its --note, and its git commit: that of a --dir or --file that git tracks,
 with -dirty if there are uncommitted changes, or else the one that CI names, as in GITHUB_SHA. --git-commit overrides both.
@@ -121,7 +121,7 @@ func (g commands) runDeploy(cmd *cobra.Command, c *cmdutil.Link, f *deployFlags,
 	}
 	req := api.DeployRequest{
 		Plugin: name, Module: code, Source: f.from.name(), Signatures: f.from.signatures,
-		Allow: f.allow, Canary: f.trial.share, Shadow: f.trial.shadow, Wait: f.wait, Commit: commit, Note: f.note,
+		Allow: f.allow, Canary: f.trial.share, Shadow: f.trial.shadow, Wait: f.wait, Commit: commit, Note: f.note, TrialTimeout: f.promotion.timeout,
 	}
 	if f.promotion.enabled {
 		return runRollout(g, cmd, name, canaryRun{rolloutsOf(c), g.Out, f.promotion}.deployAndPromote, req)

@@ -69,6 +69,9 @@ example message. For an aborted canary, shows the reason and the jobs that it le
 
 func (g commands) printTrial(cmd *cobra.Command, t *api.Trial) error {
 	pairs := []any{"plugin", t.Plugin, "version", broker.ShortDigest(t.SHA256), "status", rolloutText[t.Status], "may now", orNone(t.Added), "may no more", orNone(t.Dropped)}
+	if !t.Deadline.Time().IsZero() {
+		pairs = append(pairs, "deadline", t.Deadline)
+	}
 	switch t.Status {
 	case api.RolloutRefused:
 		return g.Out.Object(cmd, t, pairs...)

@@ -48,7 +48,8 @@ func (t *toolchain) run(ctx context.Context, dir string, args ...string) ([]byte
 	case ctx.Err() != nil:
 		return nil, ctx.Err()
 	case t.isConfined() && missingPackage.Match(stderr.Bytes()):
-		return nil, errors.New(firstLines(stderr.String(), err) + "; an untrusted build downloads nothing and sees only the folder, so have its author run go mod vendor")
+		return nil, errors.New(firstLines(stderr.String(), err) + "; an untrusted build downloads nothing and sees only the folder, so have its author run go mod vendor. " +
+			"Only if the code is your own, make the module with parley plugin build, and deploy that with --file")
 	case bytes.Contains(stderr.Bytes(), []byte("no required module provides package")):
 		return nil, errors.New(firstLines(stderr.String(), err) + "; a plugin's build ignores go.work, so a local module needs a require and a replace in go.mod")
 	}

@@ -35,7 +35,7 @@ func (ts *Tokens) ForgetNames(ctx context.Context, entities, plugins []string) e
 			err = ts.Revoke(ctx, t.Name)
 		default:
 			text, _ := json.Marshal(t) // it was JSON before
-			err = ts.change(ctx, t.Name, string(text), t.Role, stored[record.Escape(t.Name)], "token_narrowed")
+			err = ts.change(ctx, t.Name, string(text), t.Role, stored[record.Escape(t.Name)], "narrow")
 		}
 		if errors.Is(err, broker.ErrInUse) || errors.Is(err, broker.ErrUnknownToken) { // it has changed meanwhile
 			return ts.ForgetNames(ctx, entities, plugins)

@@ -67,7 +67,7 @@ func errUnknown(name, namespace string) error {
 	return broker.ErrUnknownToken.With("there is no token %q in namespace %q", name, namespace).WithHint("; parley token list shows the tokens")
 }
 
-// change runs the script token. To change a token, replaced has the record that was read, and an event unless it is a rotation.
+// change runs the script token. To change a token, replaced has the record that was read, and "narrow" unless it is a rotation.
 func (ts *Tokens) change(ctx context.Context, name, text, role string, replaced ...any) error {
 	args := []any{ts.conn.Now(), ts.conn.CallNumber(), record.Escape(name), text, record.Escape(role), record.Escape(ts.conn.Actor(ctx)), broker.MaxAccessTokens}
 	a, err := ts.conn.RepeatStrings(ctx, "token", ts.conn.Keys().Key("version"), append(args, replaced...)...)

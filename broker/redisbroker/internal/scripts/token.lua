@@ -3,7 +3,7 @@
 -- KEYS 1: version of the namespace.
 -- ARGV 1: now in ms, '' for the server's  2: unique name of this call, which becomes the revision  3: name of the token, escaped
 --   4: its record as JSON, '' to revoke it  5: its role  6: who asks  7: how many tokens there may be  8: for a rotation, the record that it replaces
---   9: token_narrowed, if that is the change instead
+--   9: 'narrow', if the change is that instead
 -- RETURNS DONE; or, with nothing changed, EXISTS, FULL, NOENT or CHANGED.
 local now = clock(ARGV[1])
 local N = sub(KEYS[1], 1, -8)
@@ -19,7 +19,8 @@ elseif ARGV[8] then
   if stored ~= ARGV[8] then return 'CHANGED' end
   call('HDEL', tokens, name) -- a leaked secret must be replaceable on a full Redis too
   call('HSET', tokens, name, record)
-  fields = {ARGV[9] or 'token_rotated', 'queue', '', 'time', int(now), 'name', name, 'client', ARGV[6]}
+  fields = {'token_rotated', 'queue', '', 'time', int(now), 'name', name, 'client', ARGV[6]}
+  if ARGV[9] then fields = {'token_narrowed', 'queue', '', 'time', int(now), 'name', name, 'client', ARGV[6]} end
 else
   if stored then return 'EXISTS' end
   if call('HLEN', tokens) > tonumber(ARGV[7]) then return 'FULL' end -- one field is the revision

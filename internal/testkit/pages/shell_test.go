@@ -20,7 +20,7 @@ const patience = 5 * time.Minute
 // setup makes the session that of a reader who has just Parley and the Redis that everybody expects. What would change the machine
 // is only checked. In a clone Go works in the tree itself: what it has compiled there once it need not compile again.
 const setup = `
-redis-cli() { command redis-cli -u "$PARLEY_REDIS" "$@"; }
+redis-cli() { command redis-cli -u "${PARLEY_REDIS:-$default_redis}" "$@"; }
 go() { if [[ -f go.mod && ! -L go.mod || ${!#} = *.go ]]; then command go "$@"; else command go "$1" -C "$PARLEY_TREE" "${@:2}"; fi; }
 default_redis=$PARLEY_REDIS
 unset() { builtin unset "$@"; export PARLEY_REDIS="${PARLEY_REDIS:-$default_redis}"; }

@@ -5,7 +5,6 @@ package pluginbuild
 import (
 	"bytes"
 	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"

@@ -34,6 +34,8 @@ var timeOfDay = map[string]string{
 	"broker/redisbroker/internal/turn/turnparse.go":      "how long ago a delivery arrived, for its queue wait",
 	"broker/redisbroker/internal/conn/clock.go":          "how long ago the server's clock was seen",
 	"broker/redisbroker/internal/conn/durable.go":        "how long an outage lasts",
+	"broker/redisbroker/internal/conn/replicated.go":     "how long a call may wait",
+	"broker/redisbroker/internal/server/replicas.go":     "how long replicas take, and how long a pause lasts",
 	"broker/redisbroker/internal/conn/function.go":       "when to try again to load a function",
 	"broker/redisbroker/internal/send/gather.go":         "how long a sender waits for its callers",
 	"broker/redisbroker/internal/conn/outage.go":         "how long ago an outage was",

@@ -51,5 +51,5 @@ func (cl *Client) reportLostReplicas(node string, wanted, confirmed int) {
 	defer cancel()
 	node = cmp.Or(node, cl.URL())
 	cl.Log("a replica has stopped confirming writes; calls go on without it", "server", node, "wanted", wanted, "confirmed", confirmed)
-	_ = cl.NamespaceEvent(ctx, "type", "replica_lost", "server", record.Escape(node), "wanted", wanted, "confirmed", confirmed) // the log has it too
+	_ = cl.NamespaceEvent(ctx, "type", "replica_lost", "queue", "", "server", record.Escape(node), "wanted", wanted, "confirmed", confirmed)
 }

@@ -21,6 +21,8 @@ type SendOptions struct {
 	// AnyContent accepts a repeat whose messages differ from those of the first send. Otherwise that is ErrIdempotencyKeyReused.
 	// Trace context is never compared.
 	AnyContent bool
+	// ForgetOnPurge ends the key's window when an operator purges or deletes the send's message, so that a repeat is stored again.
+	ForgetOnPurge bool
 	// MessageKeys has a further idempotency key for each message, so that one which was sent before, alone or in another batch, is dropped as a
 	// duplicate. It needs IdempotencyKey and AnyContent.
 	MessageKeys []string

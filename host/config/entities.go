@@ -54,7 +54,7 @@ func (e Environment) ParseEntities(name string, data []byte) (*File, error) {
 	return f, nil
 }
 
-// dropHostKeys removes what only a host's own config file can set. The warnings that depend on it are kept.
+// dropHostKeys removes what only a host's own config file can set. The warnings and sizes that depend on it are kept.
 func (f *File) dropHostKeys() {
 	warnings := f.Warnings()
 	for _, k := range []struct {
@@ -78,6 +78,7 @@ func (f *File) dropHostKeys() {
 				"from its own config file; to change that, edit that file", f.name, f.line(templatesKey, i)))
 		}
 	}
+	f.remoteDeliverySizes = f.deliverySizes()
 	f.Host, f.Plugins, f.Webhooks, f.Databases, f.remoteWarnings = Host{}, nil, nil, nil, warnings
 }
 

@@ -25,13 +25,10 @@ func (f *File) origin() broker.Origin {
 
 // digest covers only the keys that the file states, so that it stays the same in a release with more keys or other defaults.
 func (f *File) digest(types []broker.MessageType) string {
-	stated := []any{f.Revision, types, f.Contracts, f.Queues, f.Topics, f.Services, f.Priorities, f.Notify, f.Schedules}
+	stated := []any{f.Revision, types, f.Contracts, f.Queues, f.Topics, f.Services, f.Priorities, f.Notify, f.Schedules, f.deliverySizes()}
 	for i := range f.PluginTemplates {
 		t := &f.PluginTemplates[i]
 		stated = append(stated, t.Name, t.Queue, t.MaxPlugins, t.ModuleBytes)
-	}
-	for i := range f.Webhooks { // they affect the size that a queue takes
-		stated = append(stated, f.Webhooks[i].Queue, f.Host.API.MaxBody)
 	}
 	hash := sha256.New()
 	if err := json.MarshalWrite(hash, stated, json.Deterministic(true), json.OmitZeroStructFields(true)); err != nil {

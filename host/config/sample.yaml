@@ -134,7 +134,7 @@ queues:
       multiplier: 2                # Factor by which the backoff grows with each retry. Default: 2.
       jitter: 0                    # Largest fraction of the backoff that is subtracted at random, 0 to 1. Default: 0.
     lock_duration: 60s             # Lock time of a message received outside a host, 1s to 5m. Default: 60s.
-    max_message_size: 256KiB       # Limit on the body plus the sender's properties. Default: 256KiB.
+    max_message_size: 256KiB       # Limit on the body plus the sender's properties. If a webhook of this file feeds the queue, it defaults to what the API takes. Default: 256KiB.
     max_state_size: 0              # Limit on the state of a session or conversation group; a commit that grows it further fails. Default: 0 (no limit).
     max_size: 0                    # Limit on all messages, dead letters included; a send that does not fit is rejected. Default: 0 (no limit).
     # What happens to a handler's send to a full queue. dead_letter: it becomes a transfer dead letter. wait: it waits in transmission,

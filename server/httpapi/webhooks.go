@@ -162,7 +162,7 @@ func (h *Handler) deliver(ctx context.Context, c *call, _ *none) (api.Receipt, e
 }
 
 func (h *Handler) storeDelivery(ctx context.Context, c *call, hook *endpoint, delivery webhook.Delivery) (api.Sent, error) {
-	opt := api.SendOptions{IdempotencyWindow: webhookWindow, AnyContent: true, StoreWhileOff: true}
+	opt := api.SendOptions{IdempotencyWindow: webhookWindow, AnyContent: true, StoreWhileOff: true, ForgetOnPurge: true}
 	switch hook.Deduplicate {
 	case "id":
 		if delivery.ID == "" {

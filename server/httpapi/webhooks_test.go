@@ -1,6 +1,7 @@
 package httpapi_test
 
 import (
+	"cmp"
 	"crypto/hmac"
 	"crypto/sha256"
 	"encoding/base64"
@@ -10,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"parley/api"
 	"parley/broker"
 	"parley/server/httpapi"
 )
@@ -56,6 +58,88 @@ func TestGitHubDeliveries(t *testing.T) {
 		anybody.want(201, "POST /hooks/gh-body", "d", github("new", id, "d")...)
 	}
 	x.equal("stored", x.bodies("shop"), "a b c d c")
+}
+
+func TestAPurgedDeliveryCanBeDeliveredAgain(t *testing.T) {
+	t.Parallel()
+	const (
+		purge      = "POST /v1/queues/%s/purge"
+		deadLetter = "POST /v1/queues/%s/messages/1/dead-letter"
+		purgeDead  = "POST /v1/queues/%s%%2F$DeadLetterQueue/purge"
+	)
+	const topic, subscription = "topics: [{name: in, requires_duplicate_detection: true, subscriptions: [{name: s%s}]}]", "in%2FSubscriptions%2Fs"
+	for name, c := range map[string]struct {
+		entities, path string
+		hook           httpapi.Webhook
+		deletion       []string
+	}{
+		"a queue":             {deletion: []string{purge}},
+		"by body":             {hook: httpapi.Webhook{Deduplicate: "body"}, deletion: []string{purge}},
+		"one message":         {deletion: []string{"DELETE /v1/queues/%s/messages/1"}},
+		"dead letters":        {deletion: []string{deadLetter, purgeDead}},
+		"some dead letters":   {deletion: []string{deadLetter, purgeDead + "?text=d1"}},
+		"after a resubmit":    {deletion: []string{deadLetter, "POST /v1/queues/%s/deadletters/1/resubmit", purge}},
+		"duplicate detection": {entities: "queues: [{name: in, requires_duplicate_detection: true}]", deletion: []string{deadLetter, purgeDead}},
+		"jobs":                {entities: "queues: [{name: in, jobs: {}}]", deletion: []string{purge}},
+		"a subscription":      {entities: fmt.Sprintf(topic, ""), path: subscription, deletion: []string{purge}},
+		"a rule's copy":       {entities: fmt.Sprintf(topic, ", rules: [{name: r, sql: '1=1', action: 'SET a = 1'}]"), path: subscription, deletion: []string{purge}},
+		"an early signal": {
+			entities: "queues: [{name: in, jobs: {}}]", hook: httpapi.Webhook{Signal: &httpapi.WebhookSignal{Name: "paid", Job: "order"}}, deletion: []string{purge},
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			c.hook.Name, c.hook.Queue, c.hook.Signing = "gh", "in", httpapi.Signing{Provider: "github", Secrets: []string{"key"}}
+			x, path := newRig(t, httpapi.Options{Webhooks: []httpapi.Webhook{c.hook}}), cmp.Or(c.path, "in")
+			x.want(200, "POST /v1/apply", "name: hooks\n"+cmp.Or(c.entities, "queues: [{name: in}]"))
+			const body = `{"order": "o-1"}`
+			deliverTwice := func() {
+				for range 2 {
+					x.want(201, "POST /hooks/gh", body, github("key", "d1", body)...)
+				}
+			}
+			waiting := func() string { return x.want(200, fmt.Sprintf(purge, path)+"?dry_run=true", "").get("messages") }
+			deliverTwice()
+			x.equal("at first", waiting(), "1")
+			for _, line := range c.deletion {
+				x.want(200, fmt.Sprintf(line, path), "")
+			}
+			x.equal("after the deletion", waiting(), "0")
+			deliverTwice()
+			x.equal("after the redelivery", waiting(), "1")
+			if audit, err := x.client.Broker().Audit(t.Context()); err != nil || len(audit.Differences) > 0 {
+				t.Errorf("the audit: %+v, %v", audit, err)
+			}
+		})
+	}
+}
+
+func TestAPurgeForgetsOnlyTheDeliveriesThatItDeletes(t *testing.T) {
+	t.Parallel()
+	x := newRig(t, hooks())
+	sendAll := func() {
+		for _, id := range []string{"handled", "moved", "purged"} {
+			x.want(201, "POST /hooks/gh", id, github("new", id, id)...)
+		}
+		x.do(sendToShop, "of a client", "Idempotency-Key: k")
+	}
+	sendAll()
+	got, err := x.client.Receive(t.Context(), api.ReceiveRequest{Path: "shop", Max: 1})
+	must(t, err)
+	must(t, x.client.Complete(t.Context(), got[0]))
+	x.want(200, "POST /v1/queues/shop/messages/2/dead-letter", "")
+	x.want(200, "POST /v1/queues/shop/deadletters/2/resubmit?to=bank", "")
+	x.equal("purged", x.want(200, "POST /v1/queues/shop/purge", "").get("messages"), "2")
+	sendAll()
+	x.equal("stored again", x.bodies("shop"), "purged")
+}
+
+func TestADefaultQueueTakesTheLargestDelivery(t *testing.T) {
+	t.Parallel()
+	x := newRig(t, httpapi.Options{Webhooks: []httpapi.Webhook{{Name: "gh", Queue: "in", Signing: httpapi.Signing{Provider: "github", Secrets: []string{"key"}}}}})
+	x.want(200, "POST /v1/apply", "{name: hooks, queues: [{name: in}], webhooks: [{name: gh, provider: github, secret: 'env:S', queue: in}]}")
+	body := strings.Repeat("x", httpapi.DefaultMaxBody)
+	x.want(201, "POST /hooks/gh", body, github("key", "d1", body)...)
 }
 
 func TestATokenHolderCannotSuppressADelivery(t *testing.T) {

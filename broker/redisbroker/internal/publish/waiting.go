@@ -99,6 +99,7 @@ func (p *Publisher) waiting(ctx context.Context, name string, list []redis.XMess
 		}
 		header, _ := record.ParseHeader(head)
 		msgs = append(msgs, &Message{Outgoing: out, Stored: stored, omitted: omitted, at: m.EnqueuedAt, Unnamed: header.Again != "", UID: m.UID(name), number: m.SequenceNumber, ref: x.ID, header: head, after: *skipped})
+		msgs[len(msgs)-1].delivery = record.DeliveryIn(header.Properties)
 	}
 	return msgs, p.progress(ctx, name, msgs)
 }

@@ -140,7 +140,7 @@ func decodeProperties(m *broker.Message, list string) (originalSize string) {
 			m.Unjournaled = true
 			continue
 		}
-		if k == senderProperty {
+		if k == senderProperty || k == deliveryProperty {
 			continue
 		}
 		if k == compressedMark {

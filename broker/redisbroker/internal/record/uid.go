@@ -26,6 +26,27 @@ func WithUID(rest, uid string) string {
 	return rest + "&" + uidProperty + "=" + uid
 }
 
+// deliveryProperty has the digest of an idempotency key, for scripts/lazy/delivery.lua.
+const deliveryProperty = "parley.delivery"
+
+// WithDelivery appends the digest of a key that a purge forgets to the rest of a header, unless it is "".
+func WithDelivery(rest, digest string) string {
+	if digest == "" {
+		return rest
+	}
+	if !strings.HasSuffix(rest, "|") {
+		rest += "&"
+	}
+	return rest + deliveryProperty + "=" + digest
+}
+
+// DeliveryIn returns the digest that WithDelivery has added to a list of properties, or "".
+func DeliveryIn(properties string) string {
+	_, after, _ := strings.Cut("&"+properties, "&"+deliveryProperty+"=")
+	digest, _, _ := strings.Cut(after, "&")
+	return digest
+}
+
 // senderProperty has the owner of a scheduled message, for cancel.lua.
 const senderProperty = "parley.sender"
 

@@ -1,5 +1,5 @@
 -- discard: delete some dead letters for good. What a receiver holds stays.
--- lib: names base numbering entry lock stored foreign waits notify park giveback dialog transmit gate fairindex
+-- lib: names base numbering entry lock stored foreign waits notify park giveback dialog transmit gate fairindex delivery
 -- KEYS 1: meta of the dead-letter queue.
 -- ARGV 1: now in ms, '' for the server's  2: number of this call, never the same twice  3: for an event: how many are to go, '' none  4: the greatest
 --   number that one of them has in the dead-letter queue itself, perhaps with the plan's numbering  5: its path  6: who asked  7: the numbers that they had in their queue.
@@ -24,6 +24,7 @@ for i = 7, #ARGV do
   if h then at, handed = dead_at(d, id) end
   if at then
     uncount_dead(d, id, size_of(h, b), at, handed)
+    forget_delivery(d, h)
     ids[#ids + 1] = id
     reasons[id] = fields(h)[13]
   end

@@ -1,5 +1,5 @@
 -- purge: delete up to n waiting messages of a queue or sub-queue; those in a unit of work, deferred or parked with one stay.
--- lib: names base numbering entry lock stored foreign waits notify park attempt dead giveback lists dialog transmit gate scheduled fairindex
+-- lib: names base numbering entry lock stored foreign waits notify park attempt dead giveback lists dialog transmit gate scheduled fairindex delivery
 -- KEYS 1: meta of the queue or sub-queue.
 -- ARGV 1: now in ms, '' for the server's  2: number at most; 0 to look only  3: sequence number to start after  4: greatest sequence number
 --   that may go, '' any, perhaps with the plan's numbering  5: how many scheduled messages to pass over, -1 all  6: for an event: how many are to go, '' none  7: its path
@@ -54,6 +54,7 @@ local function purge_entry(lane, id, h, b)
   end
   if who then unfile(c, g, owner, ref) end
   local stays = c.jobs and job_deleted(c, h)
+  forget_delivery(c, h)
   drop(c, ref, h, b)
   if who == 'retry' then c.retrying = c.retrying - 1 else c.ready = c.ready - 1 end
   local strands_workflow = conv and conv.st == 'CO' and fields(h)[6] == 'S' and serves_workflow(c, owner)
@@ -111,6 +112,7 @@ local function purge_scheduled(pass)
   for _, number in ipairs(numbers) do
     if up_to == '' or tonumber(number) <= tonumber(up_to) then
       local _, _, rest = take_scheduled(c, number)
+      forget_delivery_of_rest(c, rest or '')
       local stays = c.jobs and job_deleted(c, rest or '')
       if not stays then deleted = deleted + 1 end
     else

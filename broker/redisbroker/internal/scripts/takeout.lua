@@ -1,7 +1,7 @@
 -- takeout: take one waiting message out of a queue or sub-queue, whatever its status: delete it, or make a dead letter of it. Its neighbours keep
 -- their places and their counts. What nothing in a conversation's sequence can do without is refused (G2): only the message that comes next may
 -- become a dead letter, and none is deleted.
--- lib: names base numbering entry lock stored foreign waits notify park attempt dead giveback lists dialog transmit gate scheduled fairindex
+-- lib: names base numbering entry lock stored foreign waits notify park attempt dead giveback lists dialog transmit gate scheduled fairindex delivery
 -- KEYS 1: meta of the queue or sub-queue.
 -- ARGV 1: now in ms, '' for the server's  2: flags (d direct writes)  3: number of this call, never the same twice  4: sequence number, perhaps with its id  5: what
 --   becomes of it: X nothing, D a dead letter  6: reason  7: description  8: for the event: the path  9: who asked
@@ -149,6 +149,8 @@ if buries then
   note_unattempted(queue, ARGV[6], id, m.h)
   event(queue, now, 'message_dead_lettered', 'sequence_number', number, 'message_id', id, 'reason', ARGV[6], 'client', ARGV[9])
 else
+  local has_moved = (ARGV[12] or '') ~= '' -- only a move to another queue depends on earlier writes
+  if not has_moved then forget_delivery(c, m.h) end
   event(queue, now, 'message_deleted', 'path', ARGV[8], 'sequence_number', number, 'message_id', id, 'client', ARGV[9])
 end
 if m.g ~= '' then resume_group(c, m.g, m.who == 'retry') end

@@ -22,6 +22,7 @@ type idempotency struct {
 	fingerprint string // of the messages
 	firstID     string // generated message ids derive from it, so that a repeat can report those of the first send
 	seed        string // of the uids
+	delivery    string // digest if a purge forgets the key, or else ""
 
 	parts []*idempotency // one for each message, from SendOptions.MessageKeys
 }
@@ -40,6 +41,9 @@ func newIdempotency(opt *broker.SendOptions, msgs []broker.Outgoing) (*idempoten
 	}
 	sum := sha256.Sum256([]byte(opt.IdempotencyKey))
 	k := &idempotency{digest: base64.RawURLEncoding.EncodeToString(sum[:18]), window: window}
+	if opt.ForgetOnPurge {
+		k.delivery = k.digest
+	}
 	if k.fingerprint = strconv.Itoa(len(msgs)); !opt.AnyContent {
 		k.fingerprint = fingerprint(msgs)
 	}

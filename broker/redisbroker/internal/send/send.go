@@ -156,7 +156,7 @@ func (ss *Senders) encodeOutgoing(job *sendJob, m *broker.Outgoing, q *broker.Qu
 		rest = record.WithSender(rest, job.owner)
 	}
 	if job.key != nil {
-		rest = record.WithUID(rest, job.key.uid(len(job.ids)))
+		rest = record.WithUID(record.WithDelivery(rest, job.key.delivery), job.key.uid(len(job.ids)))
 	} else {
 		rest = record.WithUID(rest, record.NewUID())
 	}

@@ -41,13 +41,16 @@ func (ss *Senders) sendSignal(ctx context.Context, queue string, opt broker.Send
 
 // encodeSignal adds m as the job's signal.
 func (j *sendJob) encodeSignal(m *broker.Outgoing, r *broker.Receipt) {
-	uid := record.NewUID()
+	uid, rest := record.NewUID(), record.RestOf(m, m.MessageID)
+	if j.key != nil {
+		rest = record.WithDelivery(rest, j.key.delivery)
+	}
 	if j.signal.Key != "" {
 		uid = record.SignalKey(j.signal)
 	} else if j.key != nil {
 		uid = j.key.uid(len(j.ids))
 	}
-	rest := record.WithUID(record.WithSignal(record.RestOf(m, m.MessageID), j.signal.Name), uid)
+	rest = record.WithUID(record.WithSignal(rest, j.signal.Name), uid)
 	j.args = append(j.args, "", rest, m.Body, record.SignalWait(m), "", "")
 	j.ids, r.MessageID = append(j.ids, m.MessageID), m.MessageID
 	j.timed, j.alone = true, true

@@ -2,6 +2,7 @@
 -- earlysignals: signals and cancels that wait for their job. Each has a sequence number of the queue.
 -- early: number → arrival time, wait in ms, rest of the header and body, a line each. early:all has the numbers in order,
 -- early:due by their next check, and early:job:<id> those of one job. meta.early and meta.earlybytes count them.
+-- lib: delivery
 local SOONEST_CHECK, LATEST_CHECK = 1000, 60000 -- ms. Checks find jobs that a receipt restored
 
 local function numbers_key(c, id) return c.P .. JOB_KEY.early_of_job .. id end
@@ -97,7 +98,9 @@ end
 function purge_early_signals(c, up_to, limit)
   local numbers = call('ZRANGEBYSCORE', c.P .. JOB_KEY.early_all, '-inf', up_to, 'LIMIT', '0', int(limit))
   for i, number in ipairs(numbers) do
-    remove_early_signal(c, number, early_signal(c, number))
+    local signal = early_signal(c, number)
+    if signal then forget_delivery_of_rest(c, signal.rest) end
+    remove_early_signal(c, number, signal)
     if i == limit or exhausted() then return i, true end
   end
   return #numbers, false

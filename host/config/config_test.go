@@ -211,7 +211,7 @@ func TestADigestFollowsTheDefinitionsAndNothingElse(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		return f.origin().Digest
+		return f.digest(nil)
 	}
 	seen := map[string]string{"": "an error"}
 	for _, text := range []string{

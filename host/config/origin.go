@@ -10,9 +10,8 @@ import (
 	"parley/broker"
 )
 
-// origin identifies the file among those that define entities in a namespace.
-func (f *File) origin() broker.Origin {
-	types, _ := f.messageTypes() // Definitions reports the error
+// origin identifies the file among those that define entities in a namespace. types are its message types, with their schemas.
+func (f *File) origin(types []broker.MessageType) broker.Origin {
 	o := broker.Origin{Source: f.path(), Digest: f.digest(types), NameOnly: f.nameOnlyEntries()}
 	switch {
 	case f.remote:

@@ -32,7 +32,6 @@ func (c *checker) queues() {
 func (c *checker) settings(q *Queue, filled *broker.QueueSettings, at ...any) {
 	to := func(path ...any) []any { return slices.Concat(at, path) }
 	c.atLeast(q.MaxDelivery, 1, to("max_delivery_count")...)
-	c.atLeast(q.Durable, 0, to("durable")...)
 	c.atLeast(q.Poison.Rollbacks, 1, to("poison_message_handling", "rollbacks")...)
 	c.oneOf(q.Poison.Scope, []string{"message", "queue"}, to("poison_message_handling", "scope")...)
 	c.oneOf(q.Status, []string{"active", "disabled", "send_disabled", "receive_disabled"}, to("status")...)

@@ -26,7 +26,7 @@ func TestSampleIsAccepted(t *testing.T) {
 	want[0].OnDeadLetter = "park" // the default has exceptions, and so no value of its own
 	want[3].Jobs, want[3].OnDeadLetter = broker.DefaultJobs(), "park"
 	want[3].Jobs.History = broker.JobHistory{Database: "shop", Keep: broker.DefaultJobHistoryKeep} // its database has no default
-	const largestDelivery = 4<<20 + 64<<10 // webhooks feed these two
+	const largestDelivery = 4<<20 + 64<<10                                                         // webhooks feed these two
 	want[1].MaxMessageSize, want[3].MaxMessageSize = largestDelivery, largestDelivery
 	if diff := cmp.Diff(want, d.Queues[:len(want)]); diff != "" {
 		t.Errorf("the sample's queues are not the defaults (-want +got):\n%s", diff)
@@ -61,6 +61,25 @@ func TestSampleNamesEveryKey(t *testing.T) {
 		}
 	}
 	walk(reflect.TypeFor[File]())
+}
+
+func TestOnlyAStatedZeroSkipsTheReplicas(t *testing.T) {
+	f, err := Parse("t.yaml", []byte("queues: [{name: a}, {name: b, durable: auto}, {name: c, durable: 0}, {name: d, durable: 2}]\ntopics: [{name: e, durable: 0}]\n"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	d, err := f.Definitions(nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, q := range d.Queues {
+		if q.SkipReplicas != (q.Name == "c" || q.Name == "e") || q.Durable != map[string]int{"d": 2}[q.Name] {
+			t.Errorf("%s: durable %d, skips replicas: %v", q.Name, q.Durable, q.SkipReplicas)
+		}
+	}
+	if _, err := Parse("t.yaml", []byte("queues: [{name: a, durable: -1}]")); err == nil || !strings.Contains(err.Error(), "auto or a number") {
+		t.Errorf("durable -1: %v", err)
+	}
 }
 
 func TestDefaultsDependOnTheService(t *testing.T) {

@@ -148,8 +148,9 @@ queues:
     # Default: park, but not for a system message, a call, a workflow's dialog, or with forward_dead_letters_to.
     on_dead_letter: park
     auto_end: on                   # End this side of a conversation when the handler commits the other side's end message. Default: on.
-    # Replicas that must acknowledge each send and commit within 1 s. An unacknowledged send fails with UnknownWhetherStored. Default: 0.
-    durable: 0
+    # auto: sends wait for the replicas that the master has. A number: each send and commit waits 1 s for so many, and a send without them
+    # fails with UnknownWhetherStored. With 0, a planned failover can lose sends. Default: auto.
+    durable: auto
     expected_duration: 0s          # For handlers that poll or run long: until then, neither a postponed message nor a running attempt is an incident. At least 15m. Default: 0s (not stated).
     priority_aging: 0s             # A waiting group gains one priority level per interval. Default: 0s (never).
     rate_limit:
@@ -205,7 +206,7 @@ topics:
   - name: github                   # Required. Same rules as a queue's name; a queue and a topic cannot share one.
     max_message_size: 256KiB       # As for a queue. Default: 256KiB.
     default_message_time_to_live: 0s   # The shortest TTL of message, topic and subscription applies. Default: 0s (never expire).
-    durable: 0                     # As for a queue. Default: 0.
+    durable: auto                  # As for a queue. Default: auto.
     requires_duplicate_detection: off   # As for a queue. Not allowed on a subscription. Default: off.
     duplicate_detection_history_time_window: 10m   # As for a queue. Default: 10m.
     validate_messages: off         # As for a queue. Not allowed on a subscription. Default: off.

@@ -40,6 +40,32 @@ func (s Switch) String() string {
 // MarshalText writes what UnmarshalText reads.
 func (s Switch) MarshalText() ([]byte, error) { return []byte(s.String()), nil }
 
+// Replicas is a number of replicas, or auto for those that the master has.
+type Replicas int
+
+const autoReplicas Replicas = -1
+
+// UnmarshalText reads auto or a number from 0.
+func (r *Replicas) UnmarshalText(text []byte) error {
+	if strings.EqualFold(string(text), "auto") {
+		*r = autoReplicas
+		return nil
+	}
+	n, err := parseWhole(string(text))
+	if *r = Replicas(n); err != nil || n < 0 || n > math.MaxInt32 {
+		return fmt.Errorf("must be auto or a number of replicas such as 1, got %q", text)
+	}
+	return nil
+}
+
+// MarshalText writes what UnmarshalText reads.
+func (r Replicas) MarshalText() ([]byte, error) {
+	if r == autoReplicas {
+		return []byte("auto"), nil
+	}
+	return strconv.AppendInt(nil, int64(r), 10), nil
+}
+
 // Size is a number of bytes, written with or without one of the units B, KiB,
 // MiB and GiB.
 type Size int64

@@ -111,7 +111,7 @@ func TestRefusalsInFull(t *testing.T) {
 		{"UTF-16", "\xff\xfen\x00", "InvalidValue: f.yaml:1: the byte 0xff is not valid UTF-8; save the file as UTF-8"},
 		{"a fraction of a message", "queues:\n- name: a\n  max_delivery_count: 1.5\n", `InvalidValue: f.yaml:3: max_delivery_count must be a whole number such as 10, got "1.5"`},
 		{"a number that some read as octal", "queues:\n- name: a\n  max_delivery_count: 010\n", `InvalidValue: f.yaml:3: max_delivery_count must be a whole number such as 10, got "010"`},
-		{"a number that is too great", "queues:\n- name: a\n  durable: 99999999999999999999\n", `InvalidValue: f.yaml:3: durable must be a whole number such as 10, got "99999999999999999999"`},
+		{"a number that is too great", "queues:\n- name: a\n  max_delivery_count: 99999999999999999999\n", `InvalidValue: f.yaml:3: max_delivery_count must be a whole number such as 10, got "99999999999999999999"`},
 		{"a key that is no text of ours", "queues:\n- name: a\n  5: x\n", `InvalidValue: f.yaml:3: unknown key "5"; expected one of: name, retention, archive, `},
 		{"a list for a text", "queues:\n- name: [a]\n", "InvalidValue: f.yaml:2: name must be a string, got a sequence (a list)"},
 		{"a text with a colon between brackets", "services:\n- {name: a, queue: b, contracts: [a: b]}\n", "InvalidValue: f.yaml:2: contracts must be a string, got a mapping (key: value); quote a string that contains a colon"},

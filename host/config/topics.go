@@ -22,7 +22,6 @@ func (c *checker) topics() {
 			c.bad(fmt.Sprintf("%q is a queue and a topic; give one of them another name", t.Name), "topics", i, "name")
 		}
 		c.messageSize(t.MaxMessageSize, "topics", i, "max_message_size")
-		c.atLeast(t.Durable, 0, "topics", i, "durable")
 		c.oneOf(t.FilterDialect, []string{"parley", broker.DialectAzure}, "topics", i, "filter_dialect")
 		all := t.settings()
 		c.flowControl(&all[0], "topics", i)

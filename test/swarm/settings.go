@@ -90,7 +90,7 @@ var settings = []setting{
 	{key: "on_dead_letter", of: messageQueue, percent: 35, draw: drawOnDeadLetter},
 	{key: "forward_dead_letters_to", of: messageQueue, percent: 10, draw: drawMorgue},
 	{key: "dead_letter_retention", of: anyQueue, percent: 10, live: true, draw: oneOf("1h", "30d")},
-	{key: "durable", of: anyQueue | topic, percent: 100, draw: when(func(p *plan, e *entity) bool { return p.has["replica"] && e.topic == nil }, 1)},
+	{key: "durable", of: anyQueue | topic, percent: 100, draw: drawDurable},
 	{key: "priority_aging", of: worker | sink, percent: 10, draw: oneOf("50ms", "1h")},
 	{key: "status", of: anyQueue, percent: 5, draw: oneOf("active")},
 	{key: "validate_messages", of: anyQueue | topic, percent: 10, draw: when(noSubscription, "on")},
@@ -217,6 +217,19 @@ func drawExpiry(_ *plan, _ dice, e *entity) any {
 	}
 	e.drops = false
 	return "on"
+}
+
+// drawDurable lets some queues lose sends in a failover, while others wait for the replica and repeat theirs.
+func drawDurable(p *plan, d dice, e *entity) any {
+	switch {
+	case e.topic != nil:
+		return nil
+	case p.has["replica"]:
+		return 1
+	case p.has["failover"]:
+		return pick[any](d, 0, "auto")
+	}
+	return nil
 }
 
 func drawOnDeadLetter(_ *plan, d dice, e *entity) any {

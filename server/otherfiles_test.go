@@ -1,6 +1,7 @@
 package server
 
 import (
+	"errors"
 	"fmt"
 	"testing"
 
@@ -38,6 +39,11 @@ func (n *sharedNamespace) serve(yaml string) *reloadRig {
 // apply prunes too.
 func (n *sharedNamespace) apply(yaml string) {
 	n.t.Helper()
+	noError(n.t, n.tryApply(yaml))
+}
+
+func (n *sharedNamespace) tryApply(yaml string) error {
+	n.t.Helper()
 	f, err := config.Parse("applied.yaml", []byte(yaml))
 	noError(n.t, err)
 	a := admin.New(n.client)
@@ -45,9 +51,10 @@ func (n *sharedNamespace) apply(yaml string) {
 	noError(n.t, err)
 	defs.Origin.Prune, defs.Origin.Relayed = true, true
 	plan, err := a.PlanApply(n.t.Context(), defs)
-	noError(n.t, err)
-	_, err = a.Apply(n.t.Context(), plan)
-	noError(n.t, err)
+	if err == nil {
+		_, err = a.Apply(n.t.Context(), plan)
+	}
+	return err
 }
 
 // settings are zero if the queue does not exist.
@@ -95,6 +102,18 @@ func TestAnEarlierFileDoesNotUndoThatOfALiveHost(t *testing.T) {
 	newer.stop()
 	n.loseAll(stale)
 	n.wantDeliveries("after a restore by the host with the earlier file", 2)
+}
+
+func TestASecondFileDoesNotResetAQueueUntilItHasTakenItOver(t *testing.T) {
+	n := newSharedNamespace(t)
+	n.apply("name: shop\n" + deliveries(3))
+	if err := n.tryApply("name: billing\nqueues: [{name: q, max_size: 16MiB}]"); !errors.Is(err, broker.ErrInUse) {
+		t.Errorf("the second file: %v", err)
+	}
+	n.wantDeliveries("after the second file", 3)
+	n.apply("name: billing\n" + deliveries(3))
+	n.apply("name: billing\n" + deliveries(4))
+	n.wantDeliveries("after the move", 4)
 }
 
 func TestAnEarlierFileDoesNotUndoAnApply(t *testing.T) {

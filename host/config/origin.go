@@ -12,7 +12,7 @@ import (
 
 // origin identifies the file among those that define entities in a namespace. types are its message types, with their schemas.
 func (f *File) origin(types []broker.MessageType) broker.Origin {
-	o := broker.Origin{Source: f.path(), Digest: f.digest(types), NameOnly: f.nameOnlyEntries()}
+	o := broker.Origin{Source: f.path(), Digest: f.digest(types), NameOnly: f.nameOnlyEntries(), IsNamed: f.Name != ""}
 	switch {
 	case f.remote:
 		o.Source, o.Relayed = cmp.Or(f.Name, f.name), true

@@ -2,6 +2,7 @@ package define
 
 import (
 	"reflect"
+	"path/filepath"
 	"slices"
 
 	"parley/broker"
@@ -23,6 +24,17 @@ func (p *plan) leavesSettings(d broker.Definition, m catalog.Mark) bool {
 	// The defaults change when a queue gets a service, and a queue that nobody has configured follows them.
 	hasDefaults := broker.Altered(old, broker.DefaultQueue(old.Name, false)) == ""
 	return m.IsStated || !hasDefaults || broker.Altered(old, d) == ""
+}
+
+// checkTakeover rejects a change to a queue that another named file has configured, and that this one lists for the first time. A file
+// that is known by its path may be the same one, moved.
+func (p *plan) checkTakeover(c *broker.Change, m catalog.Mark) error {
+	isAnothers := m.IsStated && !filepath.IsAbs(m.SetBy) && slices.Contains(m.Sources, m.SetBy) && !slices.Contains(m.Sources, p.origin.Source)
+	if !isAnothers || !p.origin.IsNamed {
+		return nil
+	}
+	return broker.ErrInUse.With("queue %q has its settings from the file named %s, and this file would change them: %s. List only its name here. "+
+		"To move it to this file, first apply it with the settings that it has", c.Name, m.SetBy, c.Detail)
 }
 
 // addName plans such an entry. The file becomes an owner, so that the other file's prune leaves the queue.

@@ -264,4 +264,11 @@ func TestANewNamespaceNeedsMoreThanSnapshots(t *testing.T) {
 	if _, err := b.Migration().Plan(t.Context()); !errors.Is(err, broker.ErrInvalid) {
 		t.Errorf("the migration: %v", err)
 	}
+	must(t, admin.FlushAll(t.Context()).Err())
+	if err := b.Restore(t.Context()); !errors.Is(err, broker.ErrInvalid) {
+		t.Errorf("a running host's restore: %v", err)
+	}
+	must(t, admin.ConfigSet(t.Context(), "appendonly", "yes").Err())
+	must(t, b.Restore(t.Context()))
+	must(t, sendOne(t, b, "m"))
 }

@@ -34,6 +34,7 @@ func TestApplyCanCheckThatPluginsStart(t *testing.T) {
 	s.refused(2, check("source: missing.wasm"), "missing.wasm")
 	s.refused(2, check("source: "+writeFile(t, "p.wasm", string(handlerModule(1, "parley_hxndle")))), "parley_handle")
 	s.refused(2, check("source: "+good+", secrets: {KEY: 'env:NO_SUCH_VARIABLE'}"), "NO_SUCH_VARIABLE")
+	s.refused(2, []string{"apply", "--check-plugins", "-f", writeFile(t, "f.yaml", "queues: [{name: q}]\nplugins: [{name: p, queue: x, source: "+good+"}]")}, "would not start")
 	// Its start function is unreachable.
 	const traps = "\x00asm\x01\x00\x00\x00\x01\x08\x02\x60\x00\x01\x7f\x60\x00\x00\x03\x03\x02\x00\x01\x05\x03\x01\x00\x01" +
 		"\x07\x28\x03\x0dparley_handle\x00\x00\x0b_initialize\x00\x01\x06memory\x02\x00\x0a\x0a\x02\x04\x00\x41\x00\x0b\x03\x00\x00\x0b"

@@ -82,7 +82,7 @@ func hasGrantFindings(f *config.File) (found bool) {
 }
 
 // checkQueues only warns of a plugin's or webhook's missing queue, because another file may define it before a host starts.
-// Before a migration no file of this release can.
+// --check-plugins asks whether a host would start now, and so does the check before a migration.
 func (p *applying) checkQueues(f *config.File, known *broker.Definitions) error {
 	defined := f.QueueNames()
 	for _, t := range f.Topics {
@@ -103,7 +103,7 @@ func (p *applying) checkQueues(f *config.File, known *broker.Definitions) error 
 		check(f.Webhooks[i].Queue, "webhooks", i, "queue")
 	}
 	for _, err := range missing {
-		if p.isUpgrade {
+		if p.checkPlugins {
 			return err
 		}
 		p.warn(textOf(err))

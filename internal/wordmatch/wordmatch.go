@@ -57,8 +57,9 @@ func endsInWord(text string) bool {
 	return inWord(r)
 }
 
-// beginsInWord also counts an escape of JSON, as in jos\u00e9.
+// beginsInWord also counts an escape of JSON, as in jos\u00e9. Dots that no word follows end a sentence.
 func beginsInWord(text string) bool {
+	text = strings.TrimLeft(text, ".")
 	r, _ := utf8.DecodeRuneInString(strings.TrimPrefix(text, "'"))
 	return inWord(r) || strings.HasPrefix(text, `\u`)
 }

@@ -12,6 +12,8 @@ func TestFind(t *testing.T) {
 		{"al@example.com", "sal@example.com and al@example.com", whole},
 		{"al@example.com", "to sal@example.com and val@example.com", "sal@example.com"},
 		{"al@example.com", "al@example.com.au", "al@example.com.au"},
+		{"al@example.com", `"write to al@example.com."`, whole},
+		{"al@example.com", "ask al@example.com... or not", whole},
 		{"al@example.com", "x.al@example.com", "x.al@example.com"},
 		{"al@example.com", "x+al@example.com", "x+al@example.com"},
 		{"al@example.com", "éal@example.com", "éal@example.com"},

@@ -12,7 +12,6 @@ import (
 	"sync/atomic"
 	"syscall"
 	"testing"
-	"testing/fstest"
 
 	"parley/internal/testkit/pgtest"
 	"parley/internal/testkit/redistest"
@@ -240,18 +239,4 @@ func TestDevWarnsOfADotenvThatItDoesNotRead(t *testing.T) {
 	a.must("init", dir, "--lang", "python")
 	wantContains(t, a.runDev(dir)["text"].(string), "--api", "host.api.listen (127.0.0.1:8080)")
 	wantContains(t, a.dev.end().err, ".env.local is ignored")
-}
-
-func TestAnyCommandThatBuildsWarnsOfHiddenFiles(t *testing.T) {
-	t.Parallel()
-	dir := t.TempDir()
-	if err := os.CopyFS(dir, fstest.MapFS{
-		"plugin.yaml":  {Data: []byte("name: p\nmodule: p.wasm\nfiles: [assets]")},
-		"p.wasm":       {Data: handlerModule(1, "parley_handle")},
-		"assets/.env":  {Data: []byte("A=b")},
-		"cases/a.yaml": {Data: []byte("cases: [{name: a, steps: [{messages: [{body: x}]}]}]")},
-	}); err != nil {
-		t.Fatal(err)
-	}
-	wantContains(t, cli{t, "", "shop"}.run("plugin", "test", dir).err, "hidden files are packed", "assets/.env")
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"path"
 	"slices"
 	"strings"
 	"sync"
@@ -141,12 +142,16 @@ func TestAPlannedClusterFailoverLosesNoSend(t *testing.T) {
 	}
 }
 
-// A command that starts after the promotion finds a master without replicas, which the Sentinel may still name.
+// A command that starts after the promotion finds the old master, which the Sentinel may still name, and which its other replica still follows.
 func TestAClientThatConnectsDuringASentinelFailoverLosesNoSend(t *testing.T) {
 	tier.Slow(t)
 	master := redistest.Start(t)
 	replica := master.StartReplica(t)
+	master.StartReplica(t, redistest.Config("replica-priority 0"))
 	s := redistest.StartSentinel(t, master)
+	redistest.Eventually(t, "the Sentinel knows both replicas", func() bool {
+		return strings.Count(fmt.Sprint(s.Client(t).Do(t.Context(), "SENTINEL", "REPLICAS", path.Base(s.URL())).Val()), "master-link-status:ok") == 2
+	})
 	fx := realTime(t, s.URL())
 	defineQueues(t, fx.b, 0, "work")
 	s.Failover(t)

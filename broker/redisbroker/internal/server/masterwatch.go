@@ -3,9 +3,9 @@ package server
 import (
 	"context"
 	"net"
+	"slices"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/redis/go-redis/v9"
@@ -39,21 +39,26 @@ func (l *Line) isFailingOver(ctx context.Context) bool {
 	if l.target.MasterName == "" {
 		return false
 	}
-	var isReplaced atomic.Bool
+	ctx, cancel := context.WithTimeout(ctx, masterPoll) // a silent Sentinel must not delay every command
+	defer cancel()
+	masters := make([]map[string]string, len(l.target.Addrs))
 	var asking sync.WaitGroup
-	for _, addr := range l.target.Addrs {
+	for i, addr := range l.target.Addrs {
 		asking.Go(func() {
 			sentinel := l.sentinelAt(addr)
 			defer func() { _ = sentinel.Close() }()
-			master, err := sentinel.Master(ctx, l.target.MasterName).Result() // the old one, until the failover has ended
-			_, isOurs := l.conns.dialed.Load(net.JoinHostPort(master["ip"], master["port"]))
-			if err == nil && isOurs == strings.Contains(master["flags"], "failover_in_progress") {
-				isReplaced.Store(true)
-			}
+			masters[i] = sentinel.Master(ctx, l.target.MasterName).Val() // the old one, until the failover has ended
 		})
 	}
 	asking.Wait()
-	return isReplaced.Load()
+	latest := int64(0) // Sentinels with an earlier epoch have not heard of the last failover
+	for _, master := range masters {
+		latest = max(latest, number(master["config-epoch"]))
+	}
+	return slices.ContainsFunc(masters, func(master map[string]string) bool {
+		_, isOurs := l.conns.dialed.Load(net.JoinHostPort(master["ip"], master["port"]))
+		return number(master["config-epoch"]) == latest && isOurs == strings.Contains(master["flags"], "failover_in_progress")
+	})
 }
 
 // pollSentinel tracks one Sentinel. They learn of a failover one after the other, and go-redis may ask the last of them where to connect.

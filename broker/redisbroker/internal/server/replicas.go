@@ -63,8 +63,8 @@ func (s *Server) WatchReplicas(ctx, life context.Context, onLoss func(server str
 	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
 	defer cancel()
 	r.probeAll(ctx)
-	if m := r.masters[""]; m != nil && m.awaited == 0 && s.opt.Line != nil && s.opt.Line.isFailingOver(ctx) {
-		m.awaited = 1 // its replica has left before this client could see it
+	if m := r.masters[""]; m != nil && s.opt.Line != nil && s.opt.Line.isFailingOver(ctx) {
+		m.awaited++ // the promoted replica may have left before this client could see it
 	}
 	go func() {
 		for PauseFor(life, probeEvery); life.Err() == nil; PauseFor(life, probeEvery) {

@@ -216,7 +216,7 @@ func hostMemoryFindings(hosts []broker.HostReport) []api.Finding {
 	return []api.Finding{f}
 }
 
-const appendOnlyAdvice = "run CONFIG SET appendonly yes and CONFIG REWRITE on it"
+const appendOnlyAdvice = "run CONFIG SET appendonly yes on it, and then CONFIG REWRITE; without a config file, start it with --appendonly yes from now on"
 
 // persistenceFinding: how much is lost with the server depends on when it
 // writes to disk.

@@ -42,6 +42,6 @@ func (s *Server) RequirePersistence(ctx context.Context) error {
 		return nil
 	}
 	return broker.ErrInvalid.With("Redis at %s keeps only snapshots, so a crash would lose up to an hour of accepted messages; nothing was changed. "+
-		"Run CONFIG SET appendonly yes on it, and keep that for its next start with CONFIG REWRITE or --appendonly yes. "+
+		"Run CONFIG SET appendonly yes on it, and then CONFIG REWRITE; without a config file, start it with --appendonly yes from now on. "+
 		`If its data may be lost, run CONFIG SET save "" instead`, strings.Join(masters, " and "))
 }

@@ -67,22 +67,26 @@ func TestAPurgedDeliveryCanBeDeliveredAgain(t *testing.T) {
 		deadLetter = "POST /v1/queues/%s/messages/1/dead-letter"
 		purgeDead  = "POST /v1/queues/%s%%2F$DeadLetterQueue/purge"
 	)
+	const forward = "queues: [{name: in, forward_to: to%s}, {name: to}]"
 	const topic, subscription = "topics: [{name: in, requires_duplicate_detection: true, subscriptions: [{name: s%s}]}]", "in%2FSubscriptions%2Fs"
 	for name, c := range map[string]struct {
 		entities, path string
 		hook           httpapi.Webhook
 		deletion       []string
 	}{
-		"a queue":             {deletion: []string{purge}},
-		"by body":             {hook: httpapi.Webhook{Deduplicate: "body"}, deletion: []string{purge}},
-		"one message":         {deletion: []string{"DELETE /v1/queues/%s/messages/1"}},
-		"dead letters":        {deletion: []string{deadLetter, purgeDead}},
-		"some dead letters":   {deletion: []string{deadLetter, purgeDead + "?text=d1"}},
-		"after a resubmit":    {deletion: []string{deadLetter, "POST /v1/queues/%s/deadletters/1/resubmit", purge}},
-		"duplicate detection": {entities: "queues: [{name: in, requires_duplicate_detection: true}]", deletion: []string{deadLetter, purgeDead}},
-		"jobs":                {entities: "queues: [{name: in, jobs: {}}]", deletion: []string{purge}},
-		"a subscription":      {entities: fmt.Sprintf(topic, ""), path: subscription, deletion: []string{purge}},
-		"a rule's copy":       {entities: fmt.Sprintf(topic, ", rules: [{name: r, sql: '1=1', action: 'SET a = 1'}]"), path: subscription, deletion: []string{purge}},
+		"a queue":                  {deletion: []string{purge}},
+		"by body":                  {hook: httpapi.Webhook{Deduplicate: "body"}, deletion: []string{purge}},
+		"one message":              {deletion: []string{"DELETE /v1/queues/%s/messages/1"}},
+		"dead letters":             {deletion: []string{deadLetter, purgeDead}},
+		"some dead letters":        {deletion: []string{deadLetter, purgeDead + "?text=d1"}},
+		"after a resubmit":         {deletion: []string{deadLetter, "POST /v1/queues/%s/deadletters/1/resubmit", purge}},
+		"duplicate detection":      {entities: "queues: [{name: in, requires_duplicate_detection: true}]", deletion: []string{deadLetter, purgeDead}},
+		"jobs":                     {entities: "queues: [{name: in, jobs: {}}]", deletion: []string{purge}},
+		"a subscription":           {entities: fmt.Sprintf(topic, ""), path: subscription, deletion: []string{purge}},
+		"a rule's copy":            {entities: fmt.Sprintf(topic, ", rules: [{name: r, sql: '1=1', action: 'SET a = 1'}]"), path: subscription, deletion: []string{purge}},
+		"a forward":                {entities: fmt.Sprintf(forward, ""), path: "to", deletion: []string{purge}},
+		"one forwarded message":    {entities: fmt.Sprintf(forward, ", requires_duplicate_detection: true"), path: "to", deletion: []string{"DELETE /v1/queues/%s/messages/1"}},
+		"a subscription's forward": {entities: fmt.Sprintf(topic, ", forward_to: to") + "\nqueues: [{name: to}]", path: "to", deletion: []string{deadLetter, purgeDead + "?text=d1"}},
 		"an early signal": {
 			entities: "queues: [{name: in, jobs: {}}]", hook: httpapi.Webhook{Signal: &httpapi.WebhookSignal{Name: "paid", Job: "order"}}, deletion: []string{purge},
 		},

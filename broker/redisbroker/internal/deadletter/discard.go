@@ -32,7 +32,8 @@ func (d *DeadLetters) Discard(ctx context.Context, path string, w broker.DeadLet
 		}
 		deleted += record.Int(a[0])
 		tell, numbers, bytes = "", nil, 0
-		return true
+		stopped = d.forgetForwarded(ctx, a[1:])
+		return stopped == nil
 	}
 	w.Bodies = false
 	err = d.messages.WalkDead(ctx, path, w, func(m *broker.Message) bool {

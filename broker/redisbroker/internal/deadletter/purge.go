@@ -51,6 +51,9 @@ func (d *DeadLetters) PurgePlanned(ctx context.Context, plan broker.PurgePlan) (
 		}
 		tell = ""
 		total += record.Int(a[0])
+		if err := d.forgetForwarded(ctx, a[3:]); err != nil {
+			return total, err
+		}
 		pass = a[2]
 		if a[1] == "0" && pass == "-1" {
 			return total, nil

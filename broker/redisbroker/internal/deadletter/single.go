@@ -90,7 +90,7 @@ func (d *DeadLetters) takeOut(ctx context.Context, path string, seq int64, becom
 	}
 	switch a[0] {
 	case "OK":
-		return nil
+		return d.forgetForwarded(ctx, a[1:])
 	case "OTHER":
 		return broker.CheckMessageID(ctx, path, seq, otherID)
 	case record.Renumbered:

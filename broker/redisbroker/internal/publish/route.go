@@ -176,7 +176,7 @@ func (t *topic) form(m *Message, out *broker.Outgoing, rule string) form {
 	}
 	f := form{rest: record.WithUID(record.WithDelivery(record.RestOf(out, out.MessageID), m.delivery), uid), ttl: record.Duration(ttl)}
 	if out.Properties[broker.PropertyHops] != "" {
-		f.rest = record.RestOfForwarded(*out, uid)
+		f.rest = record.RestOfForwarded(*out, uid, m.delivery)
 	}
 	if m.Unnamed && out.MessageID == m.MessageID || out.Properties[broker.PropertyDeadLetterSource] != "" { // no queue further on may drop it as a duplicate
 		f.rest = record.Unnamed(f.rest)

@@ -56,14 +56,14 @@ func Properties(m *broker.Outgoing) string {
 }
 
 // RestOfForwarded is RestOf for a message that was forwarded. The forwarding properties come last, where the scripts look for them.
-func RestOfForwarded(m broker.Outgoing, uid string) string {
+func RestOfForwarded(m broker.Outgoing, uid, delivery string) string {
 	var noted strings.Builder
 	m.Properties = maps.Clone(m.Properties)
 	for _, name := range []string{broker.PropertyEnqueuedNumber, broker.PropertyHops} {
 		writeProperty(&noted, name, "", m.Properties[name])
 		delete(m.Properties, name)
 	}
-	return WithUID(RestOf(&m, m.MessageID), uid) + "&" + noted.String()
+	return WithUID(WithDelivery(RestOf(&m, m.MessageID), delivery), uid) + "&" + noted.String()
 }
 
 // Context encodes m's trace context as a property list. That is all that a system message inherits from its cause.

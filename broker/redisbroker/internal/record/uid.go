@@ -29,18 +29,18 @@ func WithUID(rest, uid string) string {
 // deliveryProperty has the digest of an idempotency key, for scripts/lazy/delivery.lua.
 const deliveryProperty = "parley.delivery"
 
-// WithDelivery appends the digest of a key that a purge forgets to the rest of a header, unless it is "".
-func WithDelivery(rest, digest string) string {
-	if digest == "" {
+// WithDelivery appends a key that a purge forgets to the rest of a header, unless it is "": its digest, a dot, and its queue or topic.
+func WithDelivery(rest, delivery string) string {
+	if delivery == "" {
 		return rest
 	}
 	if !strings.HasSuffix(rest, "|") {
 		rest += "&"
 	}
-	return rest + deliveryProperty + "=" + digest
+	return rest + deliveryProperty + "=" + delivery
 }
 
-// DeliveryIn returns the digest that WithDelivery has added to a list of properties, or "".
+// DeliveryIn returns what WithDelivery has added to a list of properties, or "".
 func DeliveryIn(properties string) string {
 	_, after, _ := strings.Cut("&"+properties, "&"+deliveryProperty+"=")
 	digest, _, _ := strings.Cut(after, "&")

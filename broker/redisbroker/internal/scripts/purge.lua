@@ -4,12 +4,13 @@
 -- ARGV 1: now in ms, '' for the server's  2: number at most; 0 to look only  3: sequence number to start after  4: greatest sequence number
 --   that may go, '' any, perhaps with the plan's numbering  5: how many scheduled messages to pass over, -1 all  6: for an event: how many are to go, '' none  7: its path
 --   8: who asked.
--- RETURNS how many were deleted, and the number to go on after, 0 when the end is reached; then the scheduled ones for the next call to pass over. Of a look, how
---   many wait, the greatest number there is, how many jobs of the queue are being cancelled, its numbering, and how many Errors and
+-- RETURNS how many were deleted, and the number to go on after, 0 when the end is reached; then the scheduled ones for the next call to pass over,
+--   and any lines of forget_delivery. Of a look, how many wait, the greatest number there is, how many jobs of the queue are being cancelled, its numbering, and how many Errors and
 --   timers are in the first page of those. RENUMBERED.
 local now = clock(ARGV[1])
 local c = open(sub(KEYS[1], 1, -5))
 if not c then return {0, '0', -1} end
+local forwarded = {}
 if ARGV[2] == '0' then
   local cancelling = call('ZCARD', (c.kind == 'q' and c.P or sub(c.P, 1, -3)) .. JOB_KEY.cancelling)
   local not_yet_due = c.kind == 'q' and c.scheduled + call('HLEN', c.P .. JOB_KEY.early) or 0
@@ -54,7 +55,7 @@ local function purge_entry(lane, id, h, b)
   end
   if who then unfile(c, g, owner, ref) end
   local stays = c.jobs and job_deleted(c, h)
-  forget_delivery(c, h)
+  forget_delivery(c, h, forwarded)
   drop(c, ref, h, b)
   if who == 'retry' then c.retrying = c.retrying - 1 else c.ready = c.ready - 1 end
   local strands_workflow = conv and conv.st == 'CO' and fields(h)[6] == 'S' and serves_workflow(c, owner)
@@ -131,4 +132,4 @@ if pass >= 0 then
 end
 if c.kind == 'd' and last == '0' and park().forget_lost(c) then pass = 0 end -- so that the caller asks again
 flush()
-return {deleted, last, pass}
+return {deleted, last, pass, forwarded[1] and table.concat(forwarded, '\n')}

@@ -6,13 +6,14 @@
 -- ARGV 1: now in ms, '' for the server's  2: flags (d direct writes)  3: number of this call, never the same twice  4: sequence number, perhaps with its id  5: what
 --   becomes of it: X nothing, D a dead letter  6: reason  7: description  8: for the event: the path  9: who asked
 --   10: changed properties of the dead letter  11: the limit of its properties, in bytes  12: the numbering that the queue must have, '' any.
--- RETURNS OK, the same again when the call is repeated within a minute; GONE when no such message is there; HELD when somebody has it, or has the
+-- RETURNS OK and any line of forget_delivery, OK again when the call is repeated within a minute; GONE when no such message is there; HELD when somebody has it, or has the
 --   group that its dead letter would end or park, with the reader's name, the end of its lease and its record in win; SEQUENCE, of what must not be
 --   deleted, with the conversation; EARLIER with the conversation, the place in it and the place that comes next; LARGE past that limit;
 --   OTHER if the number has another id; NOENT; RENUMBERED.
 local now = clock(ARGV[1])
 local c = open(sub(KEYS[1], 1, -5))
 if not c then return {'NOENT'} end
+local forwarded = {}
 c.direct = find(ARGV[2], 'd', 1, true) ~= nil
 local P, buries = c.P, ARGV[5] == 'D'
 local number, expected_id = split_number(ARGV[4])
@@ -150,10 +151,10 @@ if buries then
   event(queue, now, 'message_dead_lettered', 'sequence_number', number, 'message_id', id, 'reason', ARGV[6], 'client', ARGV[9])
 else
   local has_moved = (ARGV[12] or '') ~= '' -- only a move to another queue depends on earlier writes
-  if not has_moved then forget_delivery(c, m.h) end
+  if not has_moved then forget_delivery(c, m.h, forwarded) end
   event(queue, now, 'message_deleted', 'path', ARGV[8], 'sequence_number', number, 'message_id', id, 'client', ARGV[9])
 end
 if m.g ~= '' then resume_group(c, m.g, m.who == 'retry') end
 call('SET', done, 'OK', 'EX', '60')
 flush()
-return {'OK'}
+return {'OK', forwarded[1]}

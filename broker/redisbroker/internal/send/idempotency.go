@@ -22,7 +22,7 @@ type idempotency struct {
 	fingerprint string // of the messages
 	firstID     string // generated message ids derive from it, so that a repeat can report those of the first send
 	seed        string // of the uids
-	delivery    string // digest if a purge forgets the key, or else ""
+	delivery    string // see record.WithDelivery; "" unless a purge forgets the key
 
 	parts []*idempotency // one for each message, from SendOptions.MessageKeys
 }
@@ -75,6 +75,9 @@ func (k *idempotency) derive(queue *catalog.QueueEntry, now time.Time) {
 	period := now.UnixMicro() / (k.window / 2).Microseconds()
 	k.seed = broker.DeriveUID(k.digest, fmt.Sprintln(queue.Settings.Name, queue.Created, k.fingerprint, k.window, period))
 	k.firstID = k.seed[:generatedIDLength]
+	if k.delivery != "" {
+		k.delivery = k.digest + "." + record.Escape(queue.Settings.Name)
+	}
 	for i, part := range k.parts {
 		part.derive(queue, now)
 		part.firstID = generatedID(k.firstID, i)

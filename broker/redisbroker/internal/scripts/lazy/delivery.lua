@@ -1,11 +1,13 @@
 -- link: lazy
 -- delivery: a webhook's message has the digest of its idempotency key (lib/idempotency.lua) in the property parley.delivery.
+-- A dot and the name of the queue or topic that has the key follow.
 
 -- forget_delivery lets the sender deliver a message again that an operator deletes from c. The key is the queue's, or that of a subscription's topic.
-function forget_delivery(c, header)
+-- For a message that was forwarded to c, it adds a line to the table forwarded, so that the caller forgets the key in its own hash slot.
+function forget_delivery(c, header, forwarded)
   if not find(header, 'parley.delivery=', 1, true) then return end
   local parts = fields(header)
-  local digest = string.match('&' .. (parts[9] or ''), '&parley%.delivery=([^&]+)')
+  local delivery, digest = string.match('&' .. (parts[9] or ''), '&parley%.delivery=(([^&.]+)[^&]*)')
   if not digest then return end
   local target, queue = string.match(c.P, '^[^}]*}:'), c.kind == 'q' and c.P or sub(c.P, 1, -3)
   charge(1, 0)
@@ -13,6 +15,7 @@ function forget_delivery(c, header)
   if is_signal({rest = header}) then return end -- its id is that of its job
   local id = string.match(parts[7], '^[^,]*')
   call('ZREM', queue .. 'dd', id)
+  if forwarded and find(header, '&parley.hops=', 1, true) then forwarded[#forwarded + 1] = delivery .. '|' .. id end
   if queue ~= target then call('ZREM', target .. 'dd', id) end
 end
 

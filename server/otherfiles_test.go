@@ -116,6 +116,33 @@ func TestASecondFileDoesNotResetAQueueUntilItHasTakenItOver(t *testing.T) {
 	n.wantDeliveries("after the move", 4)
 }
 
+func TestAWebhookFitsTheQueueOfAnotherFile(t *testing.T) {
+	const owner = "name: shop\nqueues: [{name: q, max_delivery_count: 3%s}]"
+	for _, lists := range []string{"q", "other"} {
+		t.Run(lists, func(t *testing.T) {
+			n := newSharedNamespace(t)
+			hooks := "name: hooks\nqueues: [{name: " + lists + "}]\nwebhooks: [{name: gh, provider: github, secret: 'env:S', queue: q}]"
+			const fitted = 4<<20 + broker.MaxHeaderSize
+			for i, step := range []struct {
+				file string
+				want int
+			}{
+				{fmt.Sprintf(owner, ""), broker.DefaultMaxMessageSize},
+				{hooks, fitted},
+				{fmt.Sprintf(owner, ""), fitted},
+				{fmt.Sprintf(owner, ", max_message_size: 256KiB"), 256 << 10},
+				{hooks, 256 << 10},
+				{fmt.Sprintf(owner, ""), fitted},
+			} {
+				if n.apply(step.file); n.settings("q").MaxMessageSize != step.want {
+					t.Errorf("after step %d, max_message_size is %d, want %d", i, n.settings("q").MaxMessageSize, step.want)
+				}
+				n.wantDeliveries("after an apply", 3)
+			}
+		})
+	}
+}
+
 func TestAnEarlierFileDoesNotUndoAnApply(t *testing.T) {
 	n := newSharedNamespace(t)
 	const first = "name: shop\nqueues: [{name: q, max_delivery_count: 1}, {name: pruned}]"

@@ -1,8 +1,6 @@
 package jobhistory
 
 import (
-	"bytes"
-	"encoding/json"
 	"maps"
 	"math"
 	"slices"
@@ -74,26 +72,9 @@ func textOf(job *broker.Job, inputBytes int) string {
 			}
 		}
 		body := m.Body[:min(len(m.Body), inputBytes)]
-		input = slices.Concat(input, []string{m.CorrelationID, m.Subject, string(body)}, unescapedStrings(body))
+		input = slices.Concat(input, []string{m.CorrelationID, m.Subject, string(body)}, wordmatch.UnescapedStrings(body))
 	}
 	return fold(strings.Join(always, " ")) + inputMark + fold(strings.Join(input, " "))
-}
-
-// unescapedStrings returns the strings that JSON has escaped, so that "José" finds "Jos\u00e9".
-func unescapedStrings(body []byte) (found []string) {
-	if bytes.IndexByte(body, '\\') < 0 {
-		return nil
-	}
-	for tokens := json.NewDecoder(bytes.NewReader(body)); ; {
-		from := tokens.InputOffset()
-		token, err := tokens.Token()
-		if err != nil {
-			return found
-		}
-		if text, isString := token.(string); isString && bytes.IndexByte(body[from:tokens.InputOffset()], '\\') >= 0 {
-			found = append(found, text)
-		}
-	}
 }
 
 var separators = strings.NewReplacer("\x00", " ", inputMark, " ")

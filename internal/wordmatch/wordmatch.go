@@ -53,14 +53,14 @@ func inWord(r rune) bool {
 
 // endsInWord looks past an apostrophe, which may be that of o'brien or a quote.
 func endsInWord(text string) bool {
-	r, _ := utf8.DecodeLastRuneInString(strings.TrimSuffix(text, "'"))
+	r, _ := utf8.DecodeLastRuneInString(strings.TrimSuffix(strings.TrimSuffix(text, "'"), "’"))
 	return inWord(r)
 }
 
 // beginsInWord also counts an escape of JSON, as in jos\u00e9. Dots that no word follows end a sentence.
 func beginsInWord(text string) bool {
 	text = strings.TrimLeft(text, ".")
-	r, _ := utf8.DecodeRuneInString(strings.TrimPrefix(text, "'"))
+	r, _ := utf8.DecodeRuneInString(strings.TrimPrefix(strings.TrimPrefix(text, "'"), "’"))
 	return inWord(r) || strings.HasPrefix(text, `\u`)
 }
 

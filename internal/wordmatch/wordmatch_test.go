@@ -18,6 +18,7 @@ func TestFind(t *testing.T) {
 		{"al@example.com", "x+al@example.com", "x+al@example.com"},
 		{"al@example.com", "éal@example.com", "éal@example.com"},
 		{"brien@example.com", "o'brien@example.com", "o'brien@example.com"},
+		{"al@example.com", "d’al@example.com", "d’al@example.com"},
 		{"al", "al@example.com", "al@example.com"},
 		{"cust-42", "cust-420", "cust-420"},
 		{"cust-42", "cust-42-b", "cust-42-b"},

@@ -3,6 +3,7 @@ package plugintemplate
 import (
 	"bytes"
 	"context"
+	"crypto/rand"
 	"embed"
 	"errors"
 	"io/fs"
@@ -91,6 +92,9 @@ func (p Project) files(kind projectKind) (own map[string][]byte, variables []str
 	word := regexp.MustCompile(`\b` + templateName + `\b`)
 	for file, text := range own {
 		own[file] = word.ReplaceAllLiteral(text, []byte(p.Name))
+	}
+	if config, exists := own["parley.yaml"]; exists { // two teams' folders can have one name, and a prune must tell their files apart
+		own["parley.yaml"] = bytes.Replace(config, []byte("\nname: "+p.Name), []byte("\nname: "+p.Name+"-"+strings.ToLower(rand.Text()[:6])), 1)
 	}
 	if variables = []string{"SHIPPING_KEY=change-me"}; !kind.isPlugin {
 		variables = append(variables, "SHIPPING_URL=https://api.example.com")

@@ -53,10 +53,11 @@ func TestAnotherBuildOfAWheelGetsIntoTheLockFile(t *testing.T) {
 	}
 }
 
-func TestAProjectsConfigFileHasItsName(t *testing.T) {
+func TestAProjectsConfigFileHasANameOfItsOwn(t *testing.T) {
 	for lang, kind := range projectKinds {
 		own, _, err := Project{Language: lang, Name: "billing"}.files(kind)
-		if text := string(own["parley.yaml"]); err != nil || !strings.Contains(text, "\nname: billing ") {
+		other, _, _ := Project{Language: lang, Name: "billing"}.files(kind)
+		if text := string(own["parley.yaml"]); err != nil || !strings.Contains(text, "\nname: billing-") || text == string(other["parley.yaml"]) {
 			t.Errorf("%s: got %v and\n%s", lang, err, text)
 		}
 	}

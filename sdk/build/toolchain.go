@@ -48,7 +48,8 @@ func (t *toolchain) run(ctx context.Context, dir string, args ...string) ([]byte
 	case ctx.Err() != nil:
 		return nil, ctx.Err()
 	case t.isConfined() && missingPackage.Match(stderr.Bytes()):
-		return nil, errors.New(firstLines(stderr.String(), err) + "; an untrusted build downloads nothing and sees only the folder, so have its author run go mod vendor. " +
+		return nil, errors.New(firstLines(stderr.String(), err) + "; an untrusted build downloads nothing and sees only the folder, so have its author " +
+			"require and replace the SDK in go.mod as parley plugin new does, and run parley plugin sdk and go mod vendor. " +
 			"Only if the code is your own, make the module with parley plugin build, and deploy that with --file")
 	case bytes.Contains(stderr.Bytes(), []byte("no required module provides package")):
 		return nil, errors.New(firstLines(stderr.String(), err) + "; a plugin's build ignores go.work, so a local module needs a require and a replace in go.mod")
@@ -60,7 +61,7 @@ func (t *toolchain) run(ctx context.Context, dir string, args ...string) ([]byte
 	return nil, errors.New(firstLines(stderr.String(), err))
 }
 
-var missingPackage = regexp.MustCompile(`no required module provides|GOPROXY=off|missing go.sum entry|is not in std`)
+var missingPackage = regexp.MustCompile(`no required module provides|GOPROXY=off|missing go.sum entry|inconsistent vendoring|is not in std`)
 
 // unportedLibrary finds a package of another module that lacks a declaration, or all of its files, on this platform.
 var unportedLibrary = regexp.MustCompile(`(?m)^# (\S+)\n.*(?:@v\d|vendor[/\\]).*\.go:\d+:\d+: undefined: |imports (\S+): build constraints exclude all Go files in .*(?:@v\d|vendor[/\\])`)

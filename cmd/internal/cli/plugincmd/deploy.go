@@ -247,7 +247,7 @@ func (g commands) printDeployed(cmd *cobra.Command, d *api.Deployed) error {
 var rolloutText = map[string]string{
 	api.RolloutDeployed: "deployed", api.RolloutUnchanged: "unchanged: this version runs already", api.RolloutRolledBack: "rolled back",
 	api.RolloutTrialEnded: "the trial has ended", api.RolloutRefused: "rejected by every host",
-	api.TrialCanary: "canary", api.TrialShadow: "shadow", api.TrialAborted: "aborted: too many failures",
+	api.TrialCanary: "canary", api.TrialShadow: "shadow", api.TrialAborted: "aborted",
 }
 
 // hostsText counts hosts by version, and names the versions other than digest.

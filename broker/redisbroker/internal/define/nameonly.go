@@ -1,8 +1,8 @@
 package define
 
 import (
-	"reflect"
 	"path/filepath"
+	"reflect"
 	"slices"
 
 	"parley/broker"

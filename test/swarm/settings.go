@@ -227,7 +227,7 @@ func drawDurable(p *plan, d dice, e *entity) any {
 	case p.has["replica"]:
 		return 1
 	case p.has["failover"]:
-		return pick[any](d, 0, "auto")
+		return pick[any](d, 0, nil) // auto by omission, which the last release takes too
 	}
 	return nil
 }

@@ -24,6 +24,11 @@ func awaitedReplicas(t *testing.T, b *Broker) int {
 	return n
 }
 
+func awaitReplicaCounted(t *testing.T, b *Broker) {
+	t.Helper()
+	redistest.Eventually(t, "the client awaits the replica", func() bool { return awaitedReplicas(t, b) == 1 })
+}
+
 func waitsSoFar(t *testing.T, s *redistest.Server) (calls int) {
 	t.Helper()
 	_, stats, _ := strings.Cut(s.Client(t).Info(t.Context(), "commandstats").Val(), "cmdstat_wait:")
@@ -95,7 +100,7 @@ func sendThrough(t *testing.T, b *Broker, successor *redistest.Server, failOver 
 	t.Helper()
 	defineQueues(t, b, 0, "work")
 	must(t, sendOne(t, b, "first"))
-	redistest.Eventually(t, "the client awaits the replica", func() bool { return awaitedReplicas(t, b) == 1 })
+	awaitReplicaCounted(t, b)
 	stop := keepSending(t, b, "m")
 	failOver()
 	length := func() int64 { return successor.Client(t).XLen(t.Context(), b.conn.Keys().Prefix("work")+"s:5").Val() }
@@ -174,28 +179,43 @@ func TestAClientThatConnectsDuringASentinelFailoverLosesNoSend(t *testing.T) {
 // The old master stays up and writable, as it does for a while in a planned failover.
 func TestACallThatOnlyTheOldMasterHasIsRepeatedOnTheNewOne(t *testing.T) {
 	t.Parallel()
-	master := redistest.Start(t)
-	replica := master.StartReplica(t)
-	front := redistest.NewFront(t, master.Addr())
-	b := realTime(t, front.URL()).b
-	defineQueues(t, b, 0, "work")
-	_, err := b.access.Create(t.Context(), broker.AccessToken{Name: "leaked"}, 0)
-	must(t, err)
-	must(t, replica.Client(t).Do(t.Context(), "REPLICAOF", "NO", "ONE").Err())
-	var calls sync.WaitGroup
-	var sendErr, revokeErr error
-	calls.Go(func() { sendErr = sendOne(t, b, "m") })
-	calls.Go(func() { revokeErr = b.access.Revoke(t.Context(), "leaked") })
-	old := master.Client(t)
-	redistest.Eventually(t, "the old master has a call", func() bool {
-		return old.XLen(t.Context(), b.conn.Keys().Prefix("work")+"s:5").Val() == 1 || !old.HExists(t.Context(), b.conn.Keys().Key("tokens"), "leaked").Val()
-	})
-	front.Switch(replica.Addr())
-	calls.Wait()
-	must(t, errors.Join(sendErr, revokeErr))
-	wantStoredOnce(t, b, replica, []string{"m"})
-	if replica.Client(t).HExists(t.Context(), b.conn.Keys().Key("tokens"), "leaked").Val() {
-		t.Error("the revoked token is back")
+	for name, c := range map[string]struct {
+		call  func(*testing.T, *Broker) error
+		check func(*testing.T, *Broker, *redistest.Server)
+	}{
+		"a send": {
+			func(t *testing.T, b *Broker) error { return sendOne(t, b, "m") },
+			func(t *testing.T, b *Broker, successor *redistest.Server) {
+				wantStoredOnce(t, b, successor, []string{"m"})
+			},
+		},
+		"a revocation": {
+			func(t *testing.T, b *Broker) error { return b.access.Revoke(t.Context(), "leaked") },
+			func(t *testing.T, b *Broker, successor *redistest.Server) {
+				if successor.Client(t).HExists(t.Context(), b.conn.Keys().Key("tokens"), "leaked").Val() {
+					t.Error("the revoked token is back")
+				}
+			},
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			master := redistest.Start(t)
+			replica := master.StartReplica(t)
+			front := redistest.NewFront(t, master.Addr())
+			b := realTime(t, front.URL()).b
+			defineQueues(t, b, 0, "work")
+			_, err := b.access.Create(t.Context(), broker.AccessToken{Name: "leaked"}, 0)
+			must(t, err)
+			awaitReplicaCounted(t, b)
+			must(t, replica.Client(t).Do(t.Context(), "REPLICAOF", "NO", "ONE").Err())
+			before, result := waitsSoFar(t, master), make(chan error, 1)
+			go func() { result <- c.call(t, b) }()
+			redistest.Eventually(t, "the call returns or pauses", func() bool { return len(result) > 0 || waitsSoFar(t, master) > before+1 })
+			front.Switch(replica.Addr())
+			must(t, <-result)
+			c.check(t, b, replica)
+		})
 	}
 }
 
@@ -215,7 +235,7 @@ func TestAReplicaThatStallsPausesSendsOnceAndFailsNone(t *testing.T) {
 		t.Errorf("the events are %q, and %d replicas are awaited", losses, awaitedReplicas(t, b))
 	}
 	replica.Resume(t)
-	redistest.Eventually(t, "the replica is awaited again", func() bool { return awaitedReplicas(t, b) == 1 })
+	awaitReplicaCounted(t, b)
 }
 
 func TestASendWaitsOnlyForReplicasThatExistAndAreWanted(t *testing.T) {

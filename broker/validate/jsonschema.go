@@ -19,6 +19,11 @@ const (
 	refusedURL = base + "refused"
 )
 
+// A decoded body can take fifty times its size, so a process checks the large ones one at a time.
+const largeBody = 256 << 10
+
+var largeChecks = make(chan struct{}, 1)
+
 // nowhere is the loader of everything that is not in the collection.
 type nowhere struct{}
 
@@ -51,6 +56,14 @@ func compileJSON(schemas [][]byte) (checkFunc, error) {
 	}
 	free <- first
 	return func(ctx context.Context, body []byte) error {
+		if len(body) > largeBody {
+			select {
+			case largeChecks <- struct{}{}:
+				defer func() { <-largeChecks }()
+			case <-ctx.Done():
+				return ctx.Err()
+			}
+		}
 		value, depth, failed := decodeJSON(body)
 		if failed != nil {
 			return failed

@@ -236,6 +236,9 @@ func (s *sender) cut() []*sendJob {
 	}
 	jobs := s.pending[:i:i]
 	s.pending = s.pending[i:]
+	if len(s.pending) == 0 {
+		s.pending = nil // its array would keep the bodies of a burst alive
+	}
 	return jobs
 }
 

@@ -42,6 +42,7 @@ func followGuide(t *testing.T, tree string, env []string) {
 func compareProjects(t *testing.T, reader, example string) {
 	t.Helper()
 	written, kept := sources(t, reader), sources(t, example)
+	written["parley.yaml"] = randomSuffix.ReplaceAllString(written["parley.yaml"], "$1")
 	for name, text := range written {
 		switch {
 		case kept[name] == text:
@@ -58,6 +59,9 @@ func compareProjects(t *testing.T, reader, example string) {
 		t.Errorf("the example has %s, which the guide does not write", name)
 	}
 }
+
+// randomSuffix matches the name that parley init gives a config file.
+var randomSuffix = regexp.MustCompile(`(?m)^(name: shop)-\w{6}\b`)
 
 // notCompared matches what tools generate in a project, and the README, of which the example has its own.
 var notCompared = regexp.MustCompile(`^(README\.md|\.env|\.parley|node_modules|package-lock\.json|parley-sdk|dist|\w+\.(log|wasm))$`)

@@ -80,6 +80,7 @@ var routedBackpressureRules = slices.Concat(
 	onEachRoute("a large send gets in between the small ones of a busy sender (FC-11)", func(e *env, first, last string) {
 		e.overtakesFlood(first, last)
 	}),
+	roomRules,
 	[]test{
 		{"a large send gets in between the small ones of a busy sender (FC-11)", func(e *env) {
 			e.setWait(plainQueue)
@@ -114,6 +115,17 @@ var routedBackpressureRules = slices.Concat(
 			e.equal("taken", []any{e.queue("old").Counts.Transmission, e.queue(plainQueue).Holds}, "[10 [{full_target old}]]")
 			e.status("new", broker.QueueActive)
 			e.keepUntil("all arrive", func() bool { return e.queue("new").Counts.Ready == 13 })
+		}},
+		{"an empty forward takes a send above a mebibyte (FC-10)", func(e *env) {
+			e.chain("old", "new")
+			for _, queue := range []string{plainQueue, "old", "new"} {
+				e.alter(queue, func(q *broker.QueueSettings) { q.MaxMessageSize = 2 << 20 })
+			}
+			e.setWait(plainQueue)
+			e.send(plainQueue, "m")
+			e.readerConsumer(plainQueue)(1)[0](broker.Effect{Kind: broker.EffectSendTo, Queue: "old", Message: broker.Outgoing{Body: make([]byte, 1<<20+1)}})
+			e.keepFor(2 * time.Second)
+			e.equal("arrived", []any{e.queue("new").Counts.Ready, e.queue(plainQueue).Holds}, "[1 []]")
 		}},
 		{"a forward dead-letters what did not come from a sender that waits (FC-10)", func(e *env) {
 			e.chain("old", "new")

@@ -25,9 +25,16 @@ local P, src, FIRST, FIELDS = c.P, ARGV[2], 6, 14
 local may_wait, is_own = find(flags, 'w', 1, true), sub(src, 1, #P) == P
 local is_relayed = may_wait and (c.topic or c.gate and c.fwd)
 
-local function claim_of(i)
+local name = ARGV[4] == '' and src or src .. '#' .. ARGV[4]
+local hw = call('HGET', P .. 'hw', name)
+-- first: where the run of the last one began. served_at: when that came, if sends were waiting for room here.
+local high, digest, first, served_at = string.match(hw or '', '^([^|]*)|?([^|]*)|?([^|]*)|?(.*)$')
+
+-- claim_of_run dates from the commit of the first entry, or from the source's last turn if that is later. A source whose clock is ahead loses no turn by it.
+local function claim_of_run()
   if is_own then return first_claim() end
-  return may_wait and {source = src, since = tonumber(string.match(ARGV[i], '^%d+'))}
+  local committed_at = may_wait and tonumber(string.match(ARGV[FIRST], '^%d+'))
+  return may_wait and {source = src, since = math.max(committed_at <= now and committed_at or 0, tonumber(served_at) or 0)}
 end
 
 -- message is the entry for a queue that begins at ARGV[i]. A delay that is over is negative, which keeps the order of those that are due.
@@ -35,16 +42,13 @@ local function message(i)
   local delay = ARGV[i + 5]
   if delay ~= '' then delay = int(tonumber(delay) - math.max(now - tonumber(ARGV[i + 7]), 0)) end
   return {owner = ARGV[i + 3], ttl = ARGV[i + 4], delay = delay, rest = ARGV[i + 11], body = ARGV[i + 12],
-    forwarded = find(ARGV[i + 11], '&parley.hops=', 1, true), is_relayed = is_relayed, claim = c.room and claim_of(i)}
+    forwarded = find(ARGV[i + 11], '&parley.hops=', 1, true), is_relayed = is_relayed, claim = c.room and claim_of_run()}
 end
 
 local function needs_no_room(i) return c.jobs and (ARGV[i + 2] ~= 'Q' or helps_job_end(c, message(i))) end
 local is_move = find(flags, 'm', 1, true)
 local is_despite_full = not is_move and needs_no_room(FIRST) and redis_is_full(c)
 if is_move or is_despite_full then call('HDEL', P .. 'meta', '_') end
-local name = ARGV[4] == '' and src or src .. '#' .. ARGV[4]
-local hw = call('HGET', P .. 'hw', name)
-local high, digest, first = string.match(hw or '', '^([^|]*)|?([^|]*)|?(.*)$') -- first: where the run of the last one began
 
 -- seen is where the entries go on of which the last one that came is one: it came in one run with those before it.
 local function seen()
@@ -60,7 +64,7 @@ if not at then return {'1', 'behind'} end
 -- passed notes how far the stream has come. That is written for a repeat, too: a server may let a WAIT behind it wait for its own writes only. The
 -- first era's mark is the highest of all, so that a source that forgets an era finds out.
 local function passed()
-  call('HSET', P .. 'hw', name, high .. '|' .. digest .. '|' .. first)
+  call('HSET', P .. 'hw', name, high .. '|' .. digest .. '|' .. first .. (may_wait and c.room and '|' .. the_time_text or ''))
   if name == src then return end
   local all = call('HGET', P .. 'hw', src)
   if not all or id_after(high, string.match(all, '^[^|]*')) then call('HSET', P .. 'hw', src, high .. '|-') end
@@ -79,7 +83,7 @@ elseif ARGV[FIRST + 2] == 'Q' then
   reason, text = refusal(c, c.name, now, message(FIRST))
 end
 local function awaits_room(i, rejection) return may_wait and can_await_room(c, message(i), rejection) end
-local function reserve(i) reserve_room(c, claim_of(i), bytes_of(ARGV[i + 11], ARGV[i + 12])) end
+local function reserve(i) reserve_room(c, claim_of_run(), bytes_of(ARGV[i + 11], ARGV[i + 12])) end
 if reason and awaits_room(FIRST, reason) then
   reserve(FIRST)
   flush()
@@ -128,6 +132,7 @@ while at < #ARGV and ARGV[at + 2] ~= '' do
   at = at + FIELDS
 end
 if is == 'full' then
+  served_at = now
   reserve(at)
 elseif may_wait and c.room then
   cancel_reservation(c, src)

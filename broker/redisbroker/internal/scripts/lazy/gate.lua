@@ -71,7 +71,7 @@ function no_room(c, now, size, claim)
     has = quota_used(c)
   end
   if has + size > c.maxsize then return fmt('%s is full: it has %d of %d bytes', c.name, has, c.maxsize) end
-  local reserved = c.room and reserved_bytes(c, claim, c.maxsize - open(c.P .. 'd:').bytes - open(c.P .. 't:').bytes) or 0
+  local reserved = c.room and reserved_bytes(c, claim, freeable_room(c)) or 0
   if has + reserved + size > c.maxsize then
     return fmt('%s is full: it has %d of %d bytes, and %d are reserved for sends that wait', c.name, has, c.maxsize, reserved)
   end

@@ -116,30 +116,37 @@ func TestASecondFileDoesNotResetAQueueUntilItHasTakenItOver(t *testing.T) {
 	n.wantDeliveries("after the move", 4)
 }
 
-func TestAWebhookFitsTheQueueOfAnotherFile(t *testing.T) {
-	const owner = "name: shop\nqueues: [{name: q, max_delivery_count: 3%s}]"
-	for _, lists := range []string{"q", "other"} {
-		t.Run(lists, func(t *testing.T) {
-			n := newSharedNamespace(t)
-			hooks := "name: hooks\nqueues: [{name: " + lists + "}]\nwebhooks: [{name: gh, provider: github, secret: 'env:S', queue: q}]"
-			const fitted = 4<<20 + broker.MaxHeaderSize
-			for i, step := range []struct {
-				file string
-				want int
-			}{
-				{fmt.Sprintf(owner, ""), broker.DefaultMaxMessageSize},
-				{hooks, fitted},
-				{fmt.Sprintf(owner, ""), fitted},
-				{fmt.Sprintf(owner, ", max_message_size: 256KiB"), 256 << 10},
-				{hooks, 256 << 10},
-				{fmt.Sprintf(owner, ""), fitted},
-			} {
-				if n.apply(step.file); n.settings("q").MaxMessageSize != step.want {
-					t.Errorf("after step %d, max_message_size is %d, want %d", i, n.settings("q").MaxMessageSize, step.want)
-				}
-				n.wantDeliveries("after an apply", 3)
-			}
-		})
+func TestFilesThatShareAQueueDoNotUndoEachOther(t *testing.T) {
+	n := newSharedNamespace(t)
+	n.apply("name: shop\n" + deliveries(3))
+	n.apply("name: billing\n" + deliveries(3))
+	n.apply("name: shop\n" + deliveries(4))
+	for _, count := range []int{3, 5} {
+		if err := n.tryApply("name: billing\n" + deliveries(count)); !errors.Is(err, broker.ErrInUse) {
+			t.Errorf("a file that has not seen the change, with %d: %v", count, err)
+		}
+	}
+	x := n.serve("name: billing\n" + deliveries(5))
+	n.wantDeliveries("after its host has started", 4)
+	if x.logged("as the file named shop set it") != 1 {
+		t.Error("the host does not say what it has left")
+	}
+	n.loseAll(x)
+	n.wantDeliveries("after its host has restored", 4)
+	x.stop()
+	n.apply("name: billing\n" + deliveries(4))
+	n.apply("name: billing\nqueues: [{name: q}]")
+	n.wantDeliveries("after one of them only names it", 4)
+	n.apply("name: shop\nqueues: [{name: q}]")
+	n.wantDeliveries("after both only name it", broker.DefaultQueue("q", false).MaxDelivery)
+}
+
+func TestASecondFileDoesNotTakeOverASchedule(t *testing.T) {
+	n := newSharedNamespace(t)
+	const file = "name: %s\nqueues: [{name: %[1]s}]\nschedules: [{name: nightly, cron: '@daily', queue: %[1]s}]"
+	n.apply(fmt.Sprintf(file, "shop"))
+	if err := n.tryApply(fmt.Sprintf(file, "billing")); !errors.Is(err, broker.ErrInUse) {
+		t.Errorf("the second file: %v", err)
 	}
 }
 

@@ -12,12 +12,8 @@ import (
 
 // origin identifies the file among those that define entities in a namespace. types are its message types, with their schemas.
 func (f *File) origin(types []broker.MessageType) broker.Origin {
-	o := broker.Origin{Source: f.path(), Digest: f.digest(types), NameOnly: f.nameOnlyEntries(), IsNamed: f.Name != "", DeliverySizes: f.deliverySizes()}
-	for i := range f.Queues {
-		if q := &f.Queues[i]; q.MaxMessageSize != nil {
-			o.StatedSizes = append(o.StatedSizes, q.Name)
-		}
-	}
+	o := broker.Origin{Source: f.path(), Digest: f.digest(types), NameOnly: f.nameOnlyEntries(), IsNamed: f.Name != ""}
+	o.DeliverySizes, o.StatedSizes = f.deliverySizes(), f.statedSizes()
 	switch {
 	case f.remote:
 		o.Source, o.Relayed = cmp.Or(f.Name, f.name), true

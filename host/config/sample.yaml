@@ -134,7 +134,7 @@ queues:
       multiplier: 2                # Factor by which the backoff grows with each retry. Default: 2.
       jitter: 0                    # Largest fraction of the backoff that is subtracted at random, 0 to 1. Default: 0.
     lock_duration: 60s             # Lock time of a message received outside a host, 1s to 5m. Default: 60s.
-    max_message_size: 256KiB       # Limit on the body plus the sender's properties. If a webhook of this file feeds the queue, it defaults to what the API takes. Default: 256KiB.
+    max_message_size: 256KiB       # Limit on the body plus the sender's properties. If a webhook feeds the queue, it defaults to what the API takes. Default: 256KiB.
     max_state_size: 0              # Limit on the state of a session or conversation group; a commit that grows it further fails. Default: 0 (no limit).
     max_size: 0                    # Limit on all messages, dead letters included; a send that does not fit is rejected. Default: 0 (no limit).
     # What happens to a handler's send to a full queue. dead_letter: it becomes a transfer dead letter. wait: it waits in transmission,
@@ -166,7 +166,7 @@ queues:
     # Reject a send whose body is invalid for its message type. Dialog messages are always validated. Default: off.
     validate_messages: off
     requires_session: off          # Reject messages without a session id. Cannot be changed later. Default: off.
-    requires_duplicate_detection: off   # Deduplication: drop a message whose id was sent before. Cannot be changed later. Default: off.
+    requires_duplicate_detection: off   # Deduplication: drop a message whose id was sent before. Default: off.
     duplicate_detection_history_time_window: 10m   # How long an id is remembered, 20s to 168h. Default: 10m.
     forward_to: ""                 # Forward every message to this queue. Default: none.
     forward_dead_letters_to: ""    # Forward dead letters to this queue. Default: none.

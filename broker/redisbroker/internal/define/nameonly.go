@@ -1,7 +1,6 @@
 package define
 
 import (
-	"path/filepath"
 	"reflect"
 	"slices"
 
@@ -18,35 +17,31 @@ func isSetBy(m catalog.Mark, source string) bool {
 func (p *plan) leavesSettings(d broker.Definition, m catalog.Mark) bool {
 	wanted, _ := d.(broker.QueueSettings)
 	old, exists := p.was.Get(d.Ref()).(broker.QueueSettings)
-	if !exists || !p.nameOnly[old.Name] || (old.Topic == nil) != (wanted.Topic == nil) || isSetBy(m, p.origin.Source) {
+	if !exists || !p.nameOnly[old.Name] || (old.Topic == nil) != (wanted.Topic == nil) {
 		return false
+	}
+	if isSetBy(m, p.origin.Source) {
+		return len(p.othersThatState(m)) > 0
 	}
 	// The defaults change when a queue gets a service, and a queue that nobody has configured follows them.
 	hasDefaults := broker.Altered(old, broker.DefaultQueue(old.Name, false)) == ""
 	return m.IsStated || !hasDefaults || broker.Altered(old, d) == ""
 }
 
-// checkTakeover rejects a change to a queue that another named file has configured, and that this one lists for the first time. A file
-// that is known by its path may be the same one, moved.
-func (p *plan) checkTakeover(c *broker.Change, m catalog.Mark) error {
-	isAnothers := m.IsStated && !filepath.IsAbs(m.SetBy) && slices.Contains(m.Sources, m.SetBy) && !slices.Contains(m.Sources, p.origin.Source)
-	if !isAnothers || !p.origin.IsNamed {
-		return nil
-	}
-	return broker.ErrInUse.With("queue %q has its settings from the file named %s, and this file would change them: %s. List only its name here. "+
-		"To move it to this file, first apply it with the settings that it has", c.Name, m.SetBy, c.Detail)
-}
-
 // addName plans such an entry. The file becomes an owner, so that the other file's prune leaves the queue.
 func (p *plan) addName(d broker.Definition, m catalog.Mark) {
 	r := d.Ref()
 	c := broker.Change{Action: broker.ActionNone, Kind: string(r.Kind), Name: r.Name}
-	if p.named[r] = p.was.Get(r); broker.Altered(p.named[r], d) != "" {
+	p.named[r] = p.was.Get(r)
+	if broker.Altered(p.named[r], d) != "" {
 		c.Detail = "this file only names it, so it keeps its settings"
 	}
 	p.changes = append(p.changes, c)
 	now := m
-	now.Sources = p.withOwnSource(m)
+	now.Sources, now.StatedBy = p.withOwnSource(m), slices.DeleteFunc(slices.Clone(m.StatedBy), func(s string) bool { return s == p.origin.Source })
+	if others := p.othersThatState(m); len(others) > 0 && !slices.Contains(others, m.SetBy) {
+		now.SetBy = others[0]
+	}
 	if m.By == "" || m.By == p.origin.Source { // keeps out its own earlier revisions, which may have settings
 		p.stampRevision(r, &now)
 	}

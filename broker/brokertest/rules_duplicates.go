@@ -85,19 +85,17 @@ var duplicateRules = []test{
 		e.equal("sent once more", e.told(message("a")), "[duplicate]")
 		e.equal("received", w.drain(), "[a]")
 	}},
-	{"whether a queue detects duplicates cannot be altered, the window can (EN-6)", func(e *env) {
+	{"duplicate detection can be turned off and on, and ids count from then; the window can be altered too", func(e *env) {
 		e.detect(time.Hour)
 		e.told(message("a"))
-		for _, queue := range []string{onceQueue, plainQueue} {
-			info := e.queue(queue)
-			info.DetectDuplicates = !info.DetectDuplicates
-			_, err := e.h.Broker.Apply(e.ctx, broker.Definitions{Queues: []broker.QueueSettings{info.QueueSettings}}, false)
-			e.wantErr("alter "+queue, err, broker.ErrImmutable)
-		}
-		e.equal("as it was", e.told(message("a")), "[duplicate]")
+		e.alter(onceQueue, func(q *broker.QueueSettings) { q.DetectDuplicates = false })
+		e.equal("while it is off", e.told(message("a")), "[2]")
+		e.detect(time.Hour)
+		e.equal("when it is on again", e.told(message("a")), "[3]")
+		e.equal("and once more", e.told(message("a")), "[duplicate]")
 		e.detect(broker.ShortestDuplicateWindow)
 		e.advance(broker.ShortestDuplicateWindow)
-		e.equal("a shorter window counts for what is known", e.told(message("a")), "[2]")
+		e.equal("a shorter window counts for what is known", e.told(message("a")), "[4]")
 		for _, window := range []time.Duration{broker.ShortestDuplicateWindow - 1, broker.LongestDuplicateWindow + 1} {
 			q := broker.DefaultQueue("new", false)
 			q.DetectDuplicates, q.DuplicateWindow = true, window

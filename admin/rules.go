@@ -66,7 +66,7 @@ func (a *Admin) TestRules(ctx context.Context, subscription string, m api.Outgoi
 	}
 	verdicts := make([]api.RuleVerdict, len(q.Subscription.Rules))
 	for i, r := range q.Subscription.Rules {
-		if verdicts[i], err = evaluateRule(r, sent, q.Subscription.DropFailures); err != nil {
+		if verdicts[i], err = evaluateRule(r, sent, m.Body, q.Subscription.DropFailures); err != nil {
 			return nil, err
 		}
 	}
@@ -93,12 +93,13 @@ func (a *Admin) subscription(ctx context.Context, path string) (*broker.QueueSet
 		near.Hint(path, names, "its path is TOPIC/Subscriptions/NAME: see parley subscription list"))
 }
 
-func evaluateRule(r broker.Rule, m *filter.Message, dropFailures bool) (api.RuleVerdict, error) {
+func evaluateRule(r broker.Rule, m *filter.Message, body []byte, dropFailures bool) (api.RuleVerdict, error) {
 	v := api.RuleVerdict{Rule: api.NewRule(r)}
 	rule, err := filter.Compile(r)
 	if err != nil {
 		return v, err
 	}
+	m.SetBody(filter.BodyPathsOf(rule), func() ([]byte, error) { return body, nil })
 	verdict, failed := rule.Filter.Evaluate(m)
 	v.Verdict, v.Explanation = verdict.String(), rule.Filter.Explain(m).String()
 	if failed != nil {

@@ -54,7 +54,7 @@ func (c Condition) Compile() (*Matcher, error) {
 	if err != nil {
 		return nil, invalid("parameter %v", err)
 	}
-	where, err := filter.CompileSQL(c.Where, parameters)
+	where, err := filter.CompileSearch(c.Where, parameters)
 	if err != nil {
 		return nil, invalid("where: %v", err)
 	}

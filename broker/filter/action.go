@@ -60,7 +60,10 @@ func (p *parser) statement() (s statement, err error) {
 		return s, err
 	}
 	at := p.token.at
-	if s.property, err = p.reference(); err != nil || !set {
+	if s.property, err = p.reference(); err == nil && s.property.op == opBody {
+		err = p.wrong(at, "the name of a property; an action cannot change the body")
+	}
+	if err != nil || !set {
 		return s, err
 	}
 	if s.property.op == opNamed {
@@ -80,7 +83,7 @@ func (a *Action) Apply(m *Message) (*Message, error) {
 	changed.acting = true
 	for _, s := range a.statements {
 		if err := s.apply(changed); err != nil {
-			return nil, &Failure{RuleActionException, failureOf(err).Description}
+			return nil, &Failure{Reason: RuleActionException, Description: failureOf(err).Description}
 		}
 	}
 	changed.acting = false

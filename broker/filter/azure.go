@@ -23,21 +23,19 @@ func (m *Message) UseAzureDialect(number int64) {
 }
 
 // compare is the verdict of a comparison in the dialect of m, and false when the operands cannot be compared. Azure follows C#: null is a value
-// that equals only itself, different types are an error also for =, and strings have no order.
+// that equals only itself, and strings have no order.
 func (m *Message) compare(by op, a, b Value) (Verdict, bool) {
 	a, b = a.beside(b), b.beside(a)
 	equality := by == opEqual || by == opNotEqual
 	typesDiffer := a.kind != b.kind && (!a.number() || !b.number())
 	switch {
-	case m.strict && typesDiffer && !a.absent() && !b.absent():
+	case typesDiffer && !a.absent() && !b.absent():
 		return Unknown, false
 	case !m.azure || a.kind == KindMissing || b.kind == KindMissing:
 	case !equality && (a.kind == KindString || b.kind == KindString):
 		return Unknown, false
 	case a.kind == KindNull || b.kind == KindNull:
 		return verdict(equality && (a.kind == b.kind) == (by == opEqual)), true
-	case typesDiffer:
-		return Unknown, false
 	}
 	return compare(by, a, b)
 }

@@ -11,8 +11,8 @@ import (
 func TestDialects(t *testing.T) {
 	out := broker.Outgoing{Properties: map[string]string{"city": "Oslo"}}
 	for condition, want := range map[string][2]string{ // in Parley's dialect, and in Azure's
-		"city = 7":                               {"false", "error"},
-		"city <> 7":                              {"true", "error"},
+		"city = 7":                               {"error", "error"},
+		"city <> 7":                              {"error", "error"},
 		"city IN (7, 'Oslo')":                    {"true", "error"},
 		"city IN ('Oslo', 7)":                    {"true", "true"},
 		"city < 'Rome'":                          {"true", "error"},

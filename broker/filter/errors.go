@@ -38,6 +38,8 @@ const (
 type Failure struct {
 	Reason      string // FilterException or RuleActionException
 	Description string // which part failed, the values it saw, and why
+
+	isMismatch bool // a test for equality has met two types
 }
 
 // Error is the reason with the description.
@@ -45,7 +47,7 @@ func (f *Failure) Error() string { return f.Reason + ": " + f.Description }
 
 // fail returns the Failure of a filter's node n. An action replaces the reason with its own.
 func fail(n *node, format string, args ...any) error {
-	return &Failure{FilterException, first(n.String(), 2*longestShown) + ": " + fmt.Sprintf(format, args...)}
+	return &Failure{Reason: FilterException, Description: first(n.String(), 2*longestShown) + ": " + fmt.Sprintf(format, args...)}
 }
 
 // failureOf returns an evaluation error as the *Failure that it always is.
@@ -53,5 +55,5 @@ func failureOf(err error) *Failure {
 	if f := new(Failure); errors.As(err, &f) {
 		return f
 	}
-	return &Failure{FilterException, err.Error()}
+	return &Failure{Reason: FilterException, Description: err.Error()}
 }

@@ -1,6 +1,7 @@
 package filter
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 )
@@ -40,12 +41,17 @@ func (e *Explanation) explain(n *node, m *Message, depth int) Part {
 	case opAnd, opOr:
 		part.Verdict = n.neutral()
 		for _, below := range n.parts {
-			if part.Err != nil || n.decided(part.Verdict) {
+			if m.endsEvaluation(part.Err) || n.decided(part.Verdict) {
 				*e = append(*e, Part{Depth: depth + 1, Text: below.String(), Verdict: Unknown, Passed: true})
 				continue
 			}
 			judged := e.explain(below, m, depth+1)
-			part.Verdict, part.Err = n.with(part.Verdict, judged.Verdict), judged.Err
+			part.Verdict, part.Err = n.with(part.Verdict, judged.Verdict), cmp.Or(part.Err, judged.Err)
+			if m.endsEvaluation(judged.Err) {
+				part.Err = judged.Err
+			} else if n.decided(part.Verdict) {
+				part.Err = nil
+			}
 		}
 	case opNot:
 		judged := e.explain(n.parts[0], m, depth+1)

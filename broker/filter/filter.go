@@ -8,7 +8,7 @@ import (
 	"unicode/utf8"
 )
 
-// Filter is a condition on the properties of a message.
+// Filter is a condition on a message.
 type Filter struct{ root *node }
 
 // CompileSQL reads an SQL condition such as color = 'red' AND quantity > @least. parameters are the values of its @names, without the @; nil when it
@@ -25,13 +25,22 @@ func CompileSQL(text string, parameters map[string]Value) (*Filter, error) {
 	return &Filter{root}, nil
 }
 
+// CompileSearch is CompileSQL for a search of stored messages, which reads no bodies.
+func CompileSearch(text string, parameters map[string]Value) (*Filter, error) {
+	f, err := CompileSQL(text, parameters)
+	if err == nil && BodyPathsOf(Rule{Filter: f}) != nil {
+		return nil, fmt.Errorf("only the rules of a subscription can read body.PATH; a search takes properties, and a rule can copy a value to one: SET tenant = body.tenant")
+	}
+	return f, err
+}
+
 // Everything is the filter that every message passes.
 func Everything() *Filter { return &Filter{&node{op: opAlways}} }
 
 // Nothing is the filter that no message passes.
 func Nothing() *Filter { return &Filter{&node{op: opNever}} }
 
-// Correlation lists values that a message must all match, in value and type: 2 is neither "2" nor 2.0. Empty fields match anything.
+// Correlation lists values that a message must all match, in value and type: 2 is neither "2" nor 2.0, which are errors. Empty fields match anything.
 type Correlation struct {
 	ContentType, CorrelationID, Subject, MessageID, ReplyTo, ReplyToSessionID, SessionID, To string
 

@@ -24,6 +24,7 @@ func FuzzFilter(f *testing.F) {
 	for _, text := range []string{
 		"a = 5 AND (b = 'red' OR NOT c > 1.5E3)", "a-1 - -(2 - 3) * -c <> +4 / (5 % 3)", "sys.To IN ('it''s', @s) AND user.[a]]b] NOT IN (1)",
 		`b NOT LIKE '%\_' ESCAPE '\' OR "x" IS NOT NULL OR EXISTS(p('and'))`, "p(b + newid()) = NULL", "((((", "NOT NOT (a) = TRUE", "--9223372036854775808 = -(-0)", "a = '",
+		"body.a.0.[x y].in-1 = body._b OR EXISTS(body.\"c]\")",
 	} {
 		f.Add(text)
 	}

@@ -10,10 +10,11 @@ import (
 // must not be modified meanwhile.
 type Message struct {
 	system [systems]Value
-	user   []property // by key, then by name
-	azure  bool       // see UseAzureDialect
-	strict bool       // see CompareStrictly
-	acting bool       // an action is changing it
+	user   []property                           // by key, then by name
+	body   func() (map[string]bodyValue, error) // see SetBody
+	azure  bool                                 // see UseAzureDialect
+	strict bool                                 // see CompareStrictly
+	acting bool                                 // an action is changing it
 }
 
 // property is a user property, set by the sender.
@@ -40,8 +41,7 @@ func (m *Message) Set(name string, v Value) {
 	}
 }
 
-// CompareStrictly makes common mistakes fail instead of not matching: = across types, text without single quotes, and a name without its
-// brackets.
+// CompareStrictly makes common mistakes fail instead of not matching: text without single quotes, and a name without its brackets.
 func (m *Message) CompareStrictly() { m.strict = true }
 
 // SetSystem sets a system property. v must have the type documented at the constant s.
@@ -96,7 +96,7 @@ func (m *Message) find(key, name string) *property {
 
 // clone is a copy that can be changed without the original.
 func (m *Message) clone() *Message {
-	return &Message{system: m.system, user: slices.Clone(m.user), azure: m.azure}
+	return &Message{system: m.system, user: slices.Clone(m.user), body: m.body, azure: m.azure}
 }
 
 // remove deletes all properties whose lower-case name is key.

@@ -2,7 +2,7 @@ package filter
 
 import "strings"
 
-// reference reads a property: NAME, user.NAME, sys.NAME or property(NAME) (RU-10).
+// reference reads a property: NAME, user.NAME, sys.NAME, body.PATH or property(NAME) (RU-10).
 func (p *parser) reference() (*node, error) {
 	if p.token.kind != tokenName && (p.token.kind != tokenWord || p.token.word() != "") {
 		return nil, p.unnamed("the name of a property")
@@ -26,10 +26,12 @@ func (p *parser) propertyOrFunction() (*node, error) {
 		return p.function(name)
 	case !p.token.is("."):
 		return userProperty(name.text), nil
+	case strings.EqualFold(name.text, bodyScope):
+		return p.bodyPath()
 	}
 	system := strings.EqualFold(name.text, "sys")
 	if !system && !strings.EqualFold(name.text, "user") {
-		return nil, p.wrong(name.at, "sys or user in front of the point; a name with a point in it stands in brackets, as in [order.id]")
+		return nil, p.wrong(name.at, "body, sys or user in front of the point; a name with a point in it stands in brackets, as in [order.id]")
 	}
 	if err := p.next(); err != nil {
 		return nil, err

@@ -44,6 +44,7 @@ const (
 	opConstant // also a parameter, which has a name
 	opUser
 	opSystem
+	opBody
 	opNamed
 	opNewID
 )
@@ -66,7 +67,8 @@ type node struct {
 	negated bool     // NOT IN, NOT LIKE, IS NOT NULL
 	system  System   // of a system property
 	name    string   // of a property or parameter, as it was written
-	key     string   // the name in lower case
+	key     string   // the name in lower case, or a path into the body as it is printed
+	path    []string // the keys of that path
 	value   Value    // of a constant
 	parts   []*node  // operands. For IN: the value, then the list. For LIKE: the value, the pattern and the escape
 	pattern *pattern // of LIKE, when it is the same for every message
@@ -80,7 +82,9 @@ func constant(v Value) *node { return &node{op: opConstant, value: v} }
 // condition is true for what has a verdict, false for what has a value.
 func (n *node) condition() bool { return n.op <= lastCondition }
 
-func (n *node) property() bool { return n.op == opUser || n.op == opSystem || n.op == opNamed }
+func (n *node) property() bool {
+	return n.op == opUser || n.op == opSystem || n.op == opBody || n.op == opNamed
+}
 
 // judge evaluates a condition.
 func (n *node) judge(m *Message) (Verdict, error) {
@@ -97,28 +101,31 @@ func (n *node) judge(m *Message) (Verdict, error) {
 		v, err := n.isLike(m)
 		return v.notIf(n.negated), err
 	case opIsNull:
-		v, err := n.parts[0].evaluate(m)
+		v, err := n.parts[0].presence(m)
 		return verdict(v.absent() != n.negated), err
 	case opExists:
-		v, err := n.parts[0].evaluate(m)
+		v, err := n.parts[0].presence(m)
 		return verdict(v.kind != KindMissing), err
 	case opSame:
 		v, err := n.parts[0].evaluate(m)
-		return verdict(v.kind == n.parts[1].value.kind && equal(v, n.parts[1].value)), err
+		wanted := n.parts[1].value
+		if v.kind != wanted.kind && !v.absent() && !m.azure {
+			return Unknown, n.mismatch(v, wanted)
+		}
+		return verdict(v.kind == wanted.kind && equal(v, wanted)), err
 	case opAlways, opNever:
 		return verdict(n.op == opAlways), nil
 	}
 	return n.compareParts(m)
 }
 
-// join evaluates AND and OR from left to right and short-circuits, so a failure in a later part goes unnoticed (RU-14). In a
-// strict comparison a later part may still decide.
+// join evaluates AND and OR from left to right and short-circuits, so a failure in a later part goes unnoticed (RU-14).
 func (n *node) join(m *Message) (Verdict, error) {
 	var failure error
 	joined := n.neutral()
 	for _, part := range n.parts {
 		v, err := part.judge(m)
-		if err != nil && !m.strict {
+		if m.endsEvaluation(err) {
 			return Unknown, err
 		}
 		if err != nil {
@@ -129,6 +136,18 @@ func (n *node) join(m *Message) (Verdict, error) {
 		}
 	}
 	return joined, failure
+}
+
+// endsEvaluation reports whether err is one that no later part can overrule. After a mismatch one can, as in qty = 9 OR qty = '9'.
+func (m *Message) endsEvaluation(err error) bool {
+	return err != nil && !m.strict && (m.azure || !failureOf(err).isMismatch)
+}
+
+// mismatch is the failure of a comparison whose operands have different types, or no order.
+func (n *node) mismatch(a, b Value) error {
+	f := failureOf(fail(n, "%s does not compare %s with %s", n.op.sign(), a.shown(), b.shown()))
+	f.isMismatch = n.op == opEqual || n.op == opNotEqual || n.op == opIn || n.op == opSame
+	return f
 }
 
 // neutral is the verdict of AND or OR before its first part.
@@ -156,7 +175,7 @@ func (n *node) compareParts(m *Message) (Verdict, error) {
 	}
 	v, ok := m.compare(n.op, a, b)
 	if !ok {
-		return Unknown, fail(n, "%s does not compare %s with %s", n.op.sign(), a.shown(), b.shown())
+		return Unknown, n.mismatch(a, b)
 	}
 	return v, nil
 }
@@ -171,19 +190,24 @@ func (n *node) operand(m *Message, part *node, left Value) (Value, error) {
 	return v, err
 }
 
-// isIn evaluates IN as an OR of equality tests, except that a missing left side decides at once.
+// isIn evaluates IN as an OR of equality tests, except that a missing left side decides at once. A list may mix types, if one of them fits.
 func (n *node) isIn(m *Message) (Verdict, error) {
 	wanted, err := n.parts[0].evaluate(m)
 	if err != nil || m.unknown(wanted) {
 		return Unknown, err
 	}
-	var failure error
-	found := False
+	var failure, mismatch error
+	found, hasFittingType := False, false
 	for _, part := range n.parts[1:] {
 		v, err := n.operand(m, part, wanted)
 		same, ok := m.compare(opEqual, wanted, v)
-		if err == nil && !ok {
-			err = fail(n, "IN does not compare %s with %s", wanted.shown(), v.shown())
+		hasFittingType = hasFittingType || ok && !v.absent()
+		switch {
+		case err != nil || ok:
+		case m.azure:
+			err = n.mismatch(wanted, v)
+		default:
+			same, mismatch = False, cmp.Or(mismatch, n.mismatch(wanted, v))
 		}
 		if err != nil && !m.strict {
 			return Unknown, err
@@ -194,6 +218,9 @@ func (n *node) isIn(m *Message) (Verdict, error) {
 		if found = max(found, same); found == True {
 			return True, nil
 		}
+	}
+	if !hasFittingType && mismatch != nil {
+		return Unknown, cmp.Or(failure, mismatch)
 	}
 	return found, failure
 }
@@ -217,6 +244,12 @@ func (n *node) evaluate(m *Message) (Value, error) {
 			return Value{}, fail(n, "there is no such system property, only sys.%s", strings.Join(systemNames[:], ", sys."))
 		}
 		return m.System(n.system), nil
+	case opBody:
+		v, err := n.inBody(m)
+		if v.structure != "" {
+			return Value{}, fail(n, "it is %s; name a value in it, or use EXISTS", v.structure)
+		}
+		return v.Value, err
 	case opNamed:
 		name, err := n.parts[0].evaluate(m)
 		if err != nil || name.absent() {

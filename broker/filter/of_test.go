@@ -20,7 +20,7 @@ func TestOf(t *testing.T) {
 	}
 	seen := Of(m)
 	for text, want := range map[string]Verdict{
-		"n = 9": True, "text = 9": False, "text = '9'": True, "EXISTS(raw)": True, "EXISTS([parley.schedule])": False, "EXISTS(traceparent)": False,
+		"n = 9": True, "text = '9'": True, "EXISTS(raw)": True, "EXISTS([parley.schedule])": False, "EXISTS(traceparent)": False,
 		"sys.Label = 'order' AND sys.ContentType = 'text/plain' AND sys.MessageId = 'm' AND sys.SessionId = 's'": True,
 		"sys.To IS NULL": True, "sys.SequenceNumber = 7 AND sys.DeliveryCount = 2": True, "sys.State = 'Scheduled'": True,
 		"sys.ScheduledEnqueueTimeUtc > sys.ExpiresAtUtc AND sys.ExpiresAtUtc > sys.EnqueuedTimeUtc": True, "sys.TimeToLive = @minute": True,

@@ -24,7 +24,7 @@ func (n *node) strength() int {
 		return 6
 	case opPlus, opMinus:
 		return 7
-	case opConstant, opUser, opSystem, opNamed, opNewID, opExists:
+	case opConstant, opUser, opSystem, opBody, opNamed, opNewID, opExists:
 		return 8
 	}
 	return 4 // a comparison
@@ -56,7 +56,7 @@ func (n *node) print(b *strings.Builder, least int) {
 		b.WriteString(map[op]string{opExists: "EXISTS(", opNamed: "property("}[n.op])
 		n.parts[0].print(b, 0)
 		b.WriteByte(')')
-	case opConstant, opUser, opSystem:
+	case opConstant, opUser, opSystem, opBody:
 		b.WriteString(n.leaf())
 	case opNewID, opAlways, opNever:
 		b.WriteString(n.op.sign())
@@ -101,6 +101,8 @@ func (n *node) leaf() string {
 		return "@" + n.name
 	case n.op == opConstant:
 		return n.value.String()
+	case n.op == opBody:
+		return n.key
 	case n.op == opSystem:
 		return "sys." + quoted(n.name)
 	}

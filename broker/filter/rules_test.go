@@ -51,8 +51,8 @@ func TestRU_7_correlation_filters(t *testing.T) {
 		{"one of two", filter.Correlation{CorrelationID: "c-1", To: "bank"}, "FF"},
 		{"a property of the sender", filter.Correlation{Properties: properties{"Color": filter.String("red")}}, "TF"},
 		{"a number", filter.Correlation{Properties: properties{"quantity": filter.Int(5)}}, "TF"},
-		{"a string that looks like the number", filter.Correlation{Properties: properties{"quantity": filter.String("5")}}, "FF"},
-		{"a number of another type", filter.Correlation{Properties: properties{"quantity": filter.Float(5)}}, "FF"},
+		{"a string that looks like the number", filter.Correlation{Properties: properties{"quantity": filter.String("5")}}, "EF"},
+		{"a number of another type", filter.Correlation{Properties: properties{"quantity": filter.Float(5)}}, "EF"},
 		{"one of the sender's is missing", filter.Correlation{To: "shop", Properties: properties{"missing": filter.Int(5)}}, "FF"},
 	} {
 		f, err := filter.CompileCorrelation(tc.wanted)
@@ -99,7 +99,7 @@ func TestRU_16_actions_set_and_remove(t *testing.T) {
 		{"SET size = at", "size = '2026-12-24T12:00:00Z'"},
 		{"SET span = '1h'", "span = @hour"},
 		{"SET size = span", "size = '1h30m0s'"},
-		{"SET raw = 'hi'", "raw <> 'hi'"},
+		{"SET was = raw; SET raw = 'ho'", "raw <> was"},
 		{"SET [order id] = 2; SET p('a]b') = 3", "[order id] = 2 AND [a]]b] = 3"},
 		{"SET sys.Label = color + '-' + sys.Label", "sys.Label = 'red-orders'"},
 		{"SET sys.SessionId = 5", "sys.SessionId = '5'"},

@@ -35,20 +35,16 @@ func (v Verdict) notIf(negated bool) Verdict {
 }
 
 // compare is the verdict of a comparison, and false when the types have no such order. Numbers are compared as in C#: an integer compared with
-// a float is promoted. Other types that differ are not equal.
+// a float is promoted. Other types do not differ.
 func compare(by op, a, b Value) (Verdict, bool) {
 	if a.absent() || b.absent() {
 		return Unknown, true
 	}
-	numbers := a.number() && b.number()
 	if by == opEqual || by == opNotEqual {
-		return verdict((numbers || a.kind == b.kind) && equal(a, b)).notIf(by == opNotEqual), true
+		return verdict(equal(a, b)).notIf(by == opNotEqual), true
 	}
-	switch {
-	case numbers && (a.kind == KindFloat || b.kind == KindFloat):
+	if a.kind == KindFloat || b.kind == KindFloat {
 		return ordered(by, a.float(), b.float()), true
-	case a.kind != b.kind && !numbers:
-		return Unknown, false
 	}
 	switch a.kind {
 	case KindInt, KindDuration:

@@ -228,9 +228,9 @@ func TestRU_10_names_of_properties(t *testing.T) {
 func TestRU_11_constants_and_their_types(t *testing.T) {
 	judge(t, []row{
 		{"quantity = 5.0", "T", "U"},
-		{"quantity = '5'", "F", "U"},
-		{"quantity <> '5'", "T", "U"},
-		{"size = 9", "F", "U"},
+		{"quantity = '5'", "E", "U"},
+		{"quantity <> '5'", "E", "U"},
+		{"size = 9", "E", "U"},
 		{"size = '9'", "T", "U"},
 		{"size > 8", "E", "U"},
 		{"size > '10'", "T", "U"},
@@ -242,8 +242,8 @@ func TestRU_11_constants_and_their_types(t *testing.T) {
 		{"urgent = TRUE", "T", "U"},
 		{"urgent = false", "F", "U"},
 		{"urgent <> FALSE", "T", "U"},
-		{"urgent = 1", "F", "U"},
-		{"urgent = 'true'", "F", "U"},
+		{"urgent = 1", "E", "U"},
+		{"urgent = 'true'", "E", "U"},
 		{"urgent > FALSE", "E", "U"},
 		{"name = 'O''Hara'", "T", "U"},
 		{"empty = ''", "T", "U"},
@@ -251,10 +251,10 @@ func TestRU_11_constants_and_their_types(t *testing.T) {
 		{"color = NULL", "U", "U"},
 		{"note = NULL", "U", "U"},
 		{"NULL = NULL", "U", "U"},
-		{"at = color", "F", "U"},
+		{"at = color", "E", "U"},
 		{"at > '2026-01-01'", "E", "U"},
 		{"raw = raw", "T", "U"},
-		{"raw = 'hi'", "F", "U"},
+		{"raw = 'hi'", "E", "U"},
 		{"raw < raw", "E", "U"},
 	})
 }

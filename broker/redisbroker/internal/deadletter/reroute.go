@@ -26,7 +26,7 @@ func (d *DeadLetters) prepare(ctx context.Context, path string, letters []*broke
 	for i, m := range letters {
 		var header string
 		if stay[i] == nil && needsRule(m) {
-			if header, stay[i] = d.topics.Reroute(ctx, queue, m); broker.Unanswered(stay[i]) {
+			if header, stay[i] = d.reroute(ctx, path, queue, m); broker.Unanswered(stay[i]) {
 				return nil, nil, stay[i]
 			}
 		}
@@ -35,6 +35,27 @@ func (d *DeadLetters) prepare(ctx context.Context, path string, letters []*broke
 		}
 	}
 	return args, stay, nil
+}
+
+func (d *DeadLetters) reroute(ctx context.Context, path, subscription string, m *broker.Message) (header string, err error) {
+	topic, _, _ := broker.SplitSubscription(subscription)
+	if m, err = d.forRules(ctx, path, m, topic); err != nil {
+		return "", err
+	}
+	return d.topics.Reroute(ctx, subscription, m)
+}
+
+// forRules returns the dead letter m of path with its body, if that was left out and a rule of the topic reads it.
+func (d *DeadLetters) forRules(ctx context.Context, path string, m *broker.Message, topic string) (*broker.Message, error) {
+	readsBody, err := d.topics.ReadsBody(ctx, topic)
+	if !readsBody || m.Body != nil || m.Omitted == 0 {
+		return m, err
+	}
+	list, err := d.messages.Peek(ctx, path, m.SequenceNumber, 1)
+	if len(list) == 0 || list[0].SequenceNumber != m.SequenceNumber { // it has just gone, so nothing is resubmitted
+		return m, err
+	}
+	return &list[0], nil
 }
 
 // resubmitBytes is the most that resubmitting m, whose body is left out, adds to a script call's work.

@@ -93,6 +93,10 @@ func (d *DeadLetters) wants(ctx context.Context, where string, m *broker.Message
 	if to.Topic == nil {
 		return nil
 	}
+	m, err := d.forRules(ctx, where, m, target)
+	if err != nil {
+		return err
+	}
 	if wanted, err := d.topics.Wants(ctx, target, m); err != nil || wanted {
 		return err
 	}

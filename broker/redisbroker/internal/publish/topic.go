@@ -19,6 +19,8 @@ type topic struct {
 
 	azure       bool // filter_dialect is azure
 	needsNumber bool // a rule may read a sequence number, which the Azure dialect sets
+
+	bodyPaths *filter.BodyPaths // nil if no rule reads the body
 }
 
 // subscription is one of the subscriptions of a topic.
@@ -59,6 +61,7 @@ func (p *Publisher) topic(ctx context.Context, name string) (*topic, error) {
 func newTopic(settings *broker.QueueSettings, subs []broker.QueueSettings, version string) (*topic, error) {
 	t := &topic{name: settings.Name, version: version, settings: *settings, rest: -1, subs: make([]subscription, len(subs))}
 	t.azure = settings.Topic != nil && settings.Topic.FilterDialect == broker.DialectAzure
+	var all []filter.Rule
 	for i := range subs {
 		_, name, _ := broker.SplitSubscription(subs[i].Name)
 		s := subscription{name: name, sessions: subs[i].RequiresSession}
@@ -75,7 +78,14 @@ func newTopic(settings *broker.QueueSettings, subs []broker.QueueSettings, versi
 		if settings.Topic != nil && name == settings.Topic.Unrouted {
 			t.rest = i
 		}
-		t.subs[i] = s
+		t.subs[i], all = s, append(all, s.rules...)
 	}
+	t.bodyPaths = filter.BodyPathsOf(all...)
 	return t, nil
+}
+
+// ReadsBody reports whether Wants and Reroute need a message's body for the rules of a topic.
+func (p *Publisher) ReadsBody(ctx context.Context, name string) (bool, error) {
+	t, err := p.topic(ctx, name)
+	return err == nil && t.bodyPaths != nil, err
 }

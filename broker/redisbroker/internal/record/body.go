@@ -113,8 +113,8 @@ func (b Body) CapDamagedSize(limit int) Body {
 	return b
 }
 
-// original decompresses the body. It allocates only when the mark and the frame agree on the size, and then no more than that.
-func (b Body) original() ([]byte, error) {
+// Original decompresses the body. It allocates only when the mark and the frame agree on the size, and then no more than that.
+func (b Body) Original() ([]byte, error) {
 	if err := b.checkSize(); err != nil {
 		return nil, err
 	}
@@ -133,7 +133,7 @@ func (b Body) Restore(m *broker.Message) bool {
 	if b.size == "" {
 		return true
 	}
-	body, err := b.original()
+	body, err := b.Original()
 	if err == nil {
 		m.Body = body
 		return true

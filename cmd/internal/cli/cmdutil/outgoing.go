@@ -29,12 +29,25 @@ type MessageFlags struct {
 func (o *MessageFlags) Flags(out *term.Console, cmd *cobra.Command) {
 	o.out = out
 	f := cmd.Flags()
-	f.StringVar(&o.body, "body", "", "the body as text (default: standard input, unless it is a terminal)")
-	f.StringVar(&o.File, "body-file", "", `file with the body; "-" is standard input`)
+	o.BodyFlags(cmd, "the body as text (default: standard input, unless it is a terminal)")
 	f.StringVar(&o.Kind, "type", "", "message type (default "+broker.TypeDefault+")")
 	f.StringArrayVar(&o.Props, "prop", nil, "a property: key=text, key:=9 for a number, key:=true, or key:=@2026-11-30T00:00:00Z for a timestamp; repeat for each key")
 	StandardFlags(cmd, &o.Standard)
+}
+
+// BodyFlags adds --body, which usage describes, and --body-file.
+func (o *MessageFlags) BodyFlags(cmd *cobra.Command, usage string) {
+	cmd.Flags().StringVar(&o.body, "body", "", usage)
+	cmd.Flags().StringVar(&o.File, "body-file", "", `file with the body; "-" is standard input`)
 	Selects(cmd, "body-file")
+}
+
+// OptionalBody is ReadBody for a command that reads standard input only if it is told to.
+func (o *MessageFlags) OptionalBody(cmd *cobra.Command) ([]byte, error) {
+	if o.File == "" {
+		return []byte(o.body), nil
+	}
+	return o.ReadBody(cmd)
 }
 
 // Message builds the message; rest is what follows the entity or handle:

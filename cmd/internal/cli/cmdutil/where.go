@@ -29,7 +29,7 @@ func (c *ConditionFlags) Check() error {
 	if err != nil {
 		return Usagef("--param: %v", err)
 	}
-	if _, err := filter.CompileSQL(c.Where, parameters); err != nil {
+	if _, err := filter.CompileSearch(c.Where, parameters); err != nil {
 		return Usagef("--where: %v", err)
 	}
 	return nil

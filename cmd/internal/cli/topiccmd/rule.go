@@ -57,12 +57,15 @@ func (g commands) testRules() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "test SUBSCRIPTION",
 		Short: "Evaluate a subscription's rules against a message, without sending it",
-		Long: `Evaluate a subscription's rules against a message, without sending it. Specify properties as for send. Shows the result
-of each part of each filter, with the values and types that it compared.`,
+		Long: `Evaluate a subscription's rules against a message, without sending it. Specify properties and a body as for send. Shows
+the result of each part of each filter, with the values and types that it compared.`,
 		Args: cmdutil.Exactly("SUBSCRIPTION"),
-		PreRunE: func(*cobra.Command, []string) error {
+		PreRunE: func(cmd *cobra.Command, _ []string) (err error) {
 			out = broker.Outgoing{MessageID: m.ID, SessionID: m.Session, TTL: m.TTL, StandardProperties: m.Standard}
 			if err := cmdutil.SetProperties(&out, m.Props); err != nil {
+				return err
+			}
+			if out.Body, err = m.OptionalBody(cmd); err != nil {
 				return err
 			}
 			return broker.CheckOutgoing(&out, broker.GreatestMessageSize)
@@ -77,6 +80,7 @@ of each part of each filter, with the values and types that it compared.`,
 	}
 	f := cmd.Flags()
 	f.StringArrayVar(&m.Props, "prop", nil, "a property, as for send: key=text, key:=9, key:=true, or key:=@2026-11-30T00:00:00Z")
+	m.BodyFlags(cmd, "the body as text, for rules that read it")
 	cmdutil.StandardFlags(cmd, &m.Standard)
 	f.StringVar(&m.ID, "id", "", "message id")
 	f.StringVar(&m.Session, "session", "", "session id")

@@ -20,7 +20,8 @@ type PartialMatches struct {
 func (p *PartialMatches) Add(count int64, words ...string) {
 	p.Count += count
 	for _, word := range words {
-		if word = english.Truncate(word, 80); len(p.Words) < maxPartialExamples && !slices.Contains(p.Words, word) {
+		word = english.Truncate(word, 80)
+		if len(p.Words) < maxPartialExamples && !slices.Contains(p.Words, word) {
 			p.Words = append(p.Words, strings.Clone(word)) // or it would pin a whole body in memory
 		}
 	}

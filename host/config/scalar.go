@@ -52,9 +52,10 @@ func (r *Replicas) UnmarshalText(text []byte) error {
 		return nil
 	}
 	n, err := parseWhole(string(text))
-	if *r = Replicas(n); err != nil || n < 0 || n > math.MaxInt32 {
+	if err != nil || n < 0 || n > math.MaxInt32 {
 		return fmt.Errorf("must be auto or a number of replicas such as 1, got %q", text)
 	}
+	*r = Replicas(n)
 	return nil
 }
 

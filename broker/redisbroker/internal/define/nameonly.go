@@ -28,7 +28,7 @@ func (p *plan) leavesSettings(d broker.Definition, m catalog.Mark) bool {
 	return m.IsStated || !hasDefaults || broker.Altered(old, d) == ""
 }
 
-// addName plans such an entry. The file becomes an owner, so that the other file's prune leaves the queue.
+// addName plans an entry that leaves the settings. The file becomes an owner, so that the other file's prune leaves the queue.
 func (p *plan) addName(d broker.Definition, m catalog.Mark) {
 	r := d.Ref()
 	c := broker.Change{Action: broker.ActionNone, Kind: string(r.Kind), Name: r.Name}

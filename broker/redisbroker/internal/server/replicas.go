@@ -107,7 +107,8 @@ func (r *Replicas) probe(ctx context.Context, name string, node Client) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	m.near, m.awaited = near, max(m.awaited, near)
-	if m.late++; near == connected || connected < m.awaited {
+	m.late++
+	if near == connected || connected < m.awaited {
 		m.late = 0
 	} else if m.late >= lateProbes && m.pause == nil {
 		if m.late == lateProbes {
@@ -132,7 +133,8 @@ func (r *Replicas) identify(ctx context.Context, name string, node Client) (m *m
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if m = r.masters[name]; m != nil && m.runID == runID {
+	m = r.masters[name]
+	if m != nil && m.runID == runID {
 		return m, connected, nil
 	}
 	if m != nil && m.awaited > 0 && !r.server.cluster && r.server.opt.Line != nil {

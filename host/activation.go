@@ -89,6 +89,16 @@ func (a *activation) wakeAnother(r *readerControl) {
 	a.startReader(false)
 }
 
+// endBatchWait has the readers run the messages that they hold for a batch.
+func (a *activation) endBatchWait() {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	for _, r := range a.readers {
+		r.isHurried.Store(true)
+		r.wake()
+	}
+}
+
 // mayStart reports whether readers may start at all. The caller holds mu.
 func (a *activation) mayStart() bool {
 	return !a.draining && !a.paused && a.max > 0 && a.mayReceive()
@@ -245,6 +255,7 @@ func (a *activation) describe(i *MonitorInfo) {
 	i.State = Inactive
 	for _, r := range a.readers {
 		i.Slots += int(r.grantedSlots.Load())
+		i.IsGathering = i.IsGathering || r.isGathering.Load()
 		switch phase(r.phase.Load()) {
 		case phaseReceiving:
 			i.State = ReceivesOccurring

@@ -40,6 +40,7 @@ type MonitorInfo struct {
 	Readers       int  // readers open here
 	Slots         int  // slots they were granted
 	Running       int  // attempts that run now
+	IsGathering   bool // a reader holds messages for a batch
 	Window        int  // maximum units prefetched per slot, derived from measured latency
 	UnitTime      time.Duration
 	Waiting       int64 // ready messages at the last settle-and-fetch call

@@ -176,6 +176,13 @@ func (h *Host) SetRunner(queue string, r Runner) (old Runner, err error) {
 	return m.setRunner(r), nil
 }
 
+// EndBatchWait runs the messages of queue that wait for a batch on this host, without waiting for more.
+func (h *Host) EndBatchWait(queue string) {
+	if m, err := h.monitor(queue); err == nil {
+		m.endBatchWait()
+	}
+}
+
 // EndBackoffs soon retries the messages that this host postponed for an unavailable destination, including those that wait for a Retry-After.
 func (h *Host) EndBackoffs() {
 	for _, m := range h.allMonitors() {

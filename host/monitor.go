@@ -36,6 +36,7 @@ func (m *monitor) pause(paused bool)       { m.activation.pause(paused) }
 func (m *monitor) maxSlots() int           { return m.activation.maxSlots() }
 func (m *monitor) setMax(slots int)        { m.activation.setMax(slots) }
 func (m *monitor) claimFreedSlots()        { m.activation.claimFreedSlots() }
+func (m *monitor) endBatchWait()           { m.activation.endBatchWait() }
 func (m *monitor) drain()                  { m.activation.drain() }
 func (m *monitor) remove(onDrained func()) { m.activation.remove(onDrained) }
 

@@ -13,6 +13,8 @@ type readerControl struct {
 	retired     chan struct{} // closed by retire
 
 	hasFreeSlot  atomic.Bool // wake-ups go to such a reader
+	isGathering  atomic.Bool // it holds messages for a batch
+	isHurried    atomic.Bool // its next turn ends their wait
 	grantedSlots atomic.Int32
 	phase        atomic.Int32 // a phase, for State
 

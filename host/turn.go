@@ -53,6 +53,9 @@ func (d *delivery) buildRequest() {
 	d.req.Top, d.req.Run = d.top, d.runLength()
 	if d.batchWait != nil {
 		d.req.Batch, d.req.BatchWait = offer, *d.batchWait
+		if d.control.isHurried.Swap(false) {
+			d.req.BatchWait = 0
+		}
 	}
 	d.req.Settle = d.req.Settle[:0]
 	for i := range d.sent {
@@ -71,6 +74,7 @@ func (d *delivery) applyReply(reply *broker.TurnReply, now time.Time) {
 		}
 	}
 	d.alone, s.gatherEnd = reply.Alone, time.Time{}
+	d.control.isGathering.Store(reply.Gathered > 0)
 	if reply.Gathered > 0 {
 		s.gatherEnd = now.Add(reply.BatchWait)
 	}

@@ -207,6 +207,37 @@ func TestBusyPluginsGiveWayInAMemoryBudget(t *testing.T) {
 	r.check()
 }
 
+// The wait is longer than the test may take, so a message is handled only if its plugin runs the batch before it gives way.
+func TestPluginsThatWaitForABatchRunItBeforeTheyGiveWay(t *testing.T) {
+	t.Parallel()
+	tier.Slow(t)
+	tier.NoRace(t)
+	r := startBudgetRun(t, 64, 12, "{}, top: 100, batch_wait: 5m", mebibyteModule)
+	r.sendToEach(0, r.plugins, 1)
+	redistest.Eventually(t, "each message to be handled, or its plugin to fit", func() bool {
+		var handled, gathered int
+		for n := range r.plugins {
+			if counts := r.info(nthPlugin(n)).Counts; counts.Total == 0 {
+				handled++
+			} else if counts.Ready == 0 {
+				gathered++
+			}
+		}
+		return handled > 0 && handled+gathered == r.plugins
+	})
+}
+
+func TestNoUnloadRestartsTheWaitForABatch(t *testing.T) {
+	t.Parallel()
+	tier.Slow(t)
+	tier.NoRace(t)
+	r := startBudgetRun(t, 64, 12, "{}, top: 100, batch_wait: 15s", mebibyteModule)
+	r.sendToEach(0, r.plugins, 1)
+	for n := range r.plugins {
+		r.awaitAtMost(n, 0)
+	}
+}
+
 func TestALargeLoadWaitsForNoAttemptAndBlocksNoPlugin(t *testing.T) {
 	t.Parallel()
 	tier.Slow(t)

@@ -34,6 +34,33 @@ var batchRules = []test{
 		w.commit(w.one("c", "d", "e"))
 		e.audit()
 	}},
+	{"the wait for others belongs to the message, and a new reader does not restart it (BA-1)", func(e *env) {
+		first := e.gathered("a")
+		e.h.Advance(600 * time.Millisecond)
+		_, err := first.turn(broker.TurnRequest{})
+		e.must(err)
+		e.h.Advance(100 * time.Millisecond)
+		second := e.openBatching(plainQueue, 1, 10, time.Second)
+		e.equal("left of its wait", second.receive().BatchWait, 300*time.Millisecond)
+		e.h.Advance(300 * time.Millisecond)
+		second.commit(second.one("a"))
+		e.send(plainQueue, "b")
+		e.h.Advance(time.Second)
+		second.one("b")
+	}},
+	{"a turn with a shorter batch_wait applies it to the messages that already wait (BA-1)", func(e *env) {
+		w := e.gathered("a", "b")
+		w.batchWait = new(time.Duration)
+		w.one("a", "b")
+	}},
+	{"a backlog that is older than batch_wait still comes in full batches (BA-1)", func(e *env) {
+		_, err := e.h.Broker.Send(e.ctx, plainQueue, slices.Repeat([]broker.Outgoing{{Body: make([]byte, 2<<10)}}, 600)...)
+		e.must(err)
+		e.h.Advance(time.Second)
+		w := e.openBatching(plainQueue, 1, 300, time.Second)
+		first := w.receive().Units[0]
+		e.equal("sizes", []int{len(first.Messages), len(w.settleTake(commit(first)).Units[0].Messages)}, "[300 300]")
+	}},
 	{"a batch has at most 8 MiB (BA-1)", func(e *env) {
 		e.alter(plainQueue, func(q *broker.QueueSettings) { q.MaxMessageSize = 4 << 20 })
 		for range 3 {

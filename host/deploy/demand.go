@@ -234,7 +234,9 @@ func (mgr *Manager) observe(ctx context.Context) {
 		if v == nil || v.onDemand == nil || v.host == nil {
 			continue
 		}
-		mgr.step(ctx, v, life.Observed{IsRunning: m.Running > 0, HasBacklog: m.Waiting > 0, IsDrained: m.Paused && m.Readers == 0, Units: m.Units, Denials: m.LimitReached})
+		mgr.step(ctx, v, life.Observed{
+			IsRunning: m.Running > 0, IsGathering: m.IsGathering, HasBacklog: m.Waiting > 0, IsDrained: m.Paused && m.Readers == 0, Units: m.Units, Denials: m.LimitReached,
+		})
 		if !v.onDemand.template.Equal(mgr.demand.templateFor(v.name)) {
 			mgr.step(ctx, v, life.Dismissed{})
 		}

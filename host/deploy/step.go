@@ -47,6 +47,8 @@ func (mgr *Manager) perform(ctx context.Context, v *pluginState, action life.Act
 		mgr.activate(ctx, v)
 	case life.Pause: // it stays in the heartbeat until its attempts have ended, which a deletion or a new secret waits for
 		_ = v.host.Activate(v.queue, false) // cannot fail: the host has the queue
+	case life.EndBatchWait:
+		v.host.EndBatchWait(v.queue)
 	case life.ReportFailure:
 		mgr.reportFailure(ctx, v, v.load.digest, v.life.Status())
 	case life.ScheduleRetry:

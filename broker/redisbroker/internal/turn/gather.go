@@ -25,7 +25,8 @@ type gathering struct {
 // gathered is a message that waits for a batch. Its times are by Reader.streakClock.
 type gathered struct {
 	*held
-	due     time.Time
+	since   time.Time // when it became deliverable. Redis knows that, so no release restarts its wait
+	latest  time.Time // when it runs so as not to expire
 	expires time.Time // zero: never
 }
 
@@ -33,17 +34,17 @@ type gathered struct {
 func (h *held) joinsBatch() bool { return h.unit.Group == "" && !h.atts }
 
 // nextBatch returns how many of the waiting messages make the next batch, and how long that may still wait for more.
-func (g *gathering) nextBatch(top int, now time.Time) (size int, wait time.Duration) {
+func (g *gathering) nextBatch(req *broker.TurnRequest, now time.Time) (size int, wait time.Duration) {
 	bytes := 0
 	for i, m := range g.waiting {
 		bytes += m.size
 		if i > 0 && bytes > record.MaxUnitBytes {
 			return i, 0
 		}
-		if left := m.due.Sub(now); i == 0 || left < wait {
+		if left := min(req.BatchWait-now.Sub(m.since), m.latest.Sub(now)); i == 0 || left < wait {
 			wait = max(left, 0)
 		}
-		if i+1 == top || bytes >= record.MaxUnitBytes {
+		if i+1 == req.Top || bytes >= record.MaxUnitBytes {
 			return i + 1, 0
 		}
 	}
@@ -55,7 +56,7 @@ func (g *gathering) nextBatch(top int, now time.Time) (size int, wait time.Durat
 func (g *gathering) fetchFor(req broker.TurnRequest, now time.Time) broker.TurnRequest {
 	slots := req.Free[:req.Empty]
 	places := min(len(slots), broker.MaxBatch/req.Top)*req.Top - len(g.waiting)
-	if size, wait := g.nextBatch(req.Top, now); size > 0 && wait == 0 && len(slots) > 0 {
+	if size, wait := g.nextBatch(&req, now); size > 0 && wait == 0 && len(slots) > 0 {
 		slots = slots[1:]
 	}
 	if g.seesOthers || len(slots) == 0 {
@@ -92,7 +93,7 @@ func (r *Reader) gatheringTurn(ctx context.Context, req broker.TurnRequest) (bro
 		return rep, err
 	}
 	now, slots := r.streakClock(), slices.Clone(req.Free[:req.Empty])
-	r.gather(&rep, req.BatchWait, len(slots), now)
+	r.gather(&rep, len(slots), now)
 	if rep.Off && len(r.waiting) > 0 {
 		r.releaseGathered(everyMessage)
 		r.returnAside(ctx, &rep)
@@ -104,26 +105,26 @@ func (r *Reader) gatheringTurn(ctx context.Context, req broker.TurnRequest) (bro
 	if r.releaseGathered(func(m gathered) bool { return !m.expires.IsZero() && !now.Before(m.expires) }) {
 		rep.Again = true
 	}
-	size, wait := r.nextBatch(req.Top, now)
+	size, wait := r.nextBatch(&req, now)
 	for ; size > 0 && wait == 0 && len(slots) > 0; slots = slots[1:] {
 		rep.Units = append(rep.Units, r.join(size, slots[0]))
-		size, wait = r.nextBatch(req.Top, now)
+		size, wait = r.nextBatch(&req, now)
 	}
 	rep.Gathered, rep.BatchWait = len(r.waiting), wait
 	return rep, nil
 }
 
 // gather moves the units of rep that join a batch to the waiting ones.
-func (h *holdings) gather(rep *broker.TurnReply, wait time.Duration, slots int, now time.Time) {
+func (h *holdings) gather(rep *broker.TurnReply, slots int, now time.Time) {
 	delivered := len(rep.Units)
 	rep.Units = slices.DeleteFunc(rep.Units, func(u *broker.Unit) bool {
-		m := gathered{held: h.held[u.ID], due: now.Add(wait)}
+		m := gathered{held: h.held[u.ID], since: now.Add(-h.held[u.ID].waited), latest: now.Add(broker.MaxBatchWait)}
 		if !m.joinsBatch() {
 			return false
 		}
 		if expires := u.Messages[0].ExpiresAt; !expires.IsZero() { // waiting for others must not cost a message its life
 			life := max(expires.Sub(rep.Now), time.Millisecond)
-			m.due, m.expires = now.Add(min(wait, life/2)), now.Add(life)
+			m.latest, m.expires = now.Add(life/2), now.Add(life)
 		}
 		u.Slot, h.waiting = gatheringSlot, append(h.waiting, m)
 		return true

@@ -19,6 +19,9 @@ type Compiled struct{}
 // Dismissed says that the plugin must go: it is deleted, its values or its template have changed, or another needs its memory.
 type Dismissed struct{}
 
+// Hurried says that another plugin needs the memory of this one, which should first run the batch that it gathers.
+type Hurried struct{}
+
 // Deployed says what should run. It comes before Admitted, and whenever the deployment has been read again.
 type Deployed struct {
 	Stable   Version // without a digest before the first deploy of a plugin that has no source
@@ -57,11 +60,12 @@ const (
 
 // Observed is what the host's monitor of the plugin shows. It comes regularly to a loaded plugin that is not permanent.
 type Observed struct {
-	IsRunning  bool  // an attempt runs
-	HasBacklog bool  // messages were ready at the last fetch
-	IsDrained  bool  // it is paused and has no reader
-	Units      int64 // delivered so far
-	Denials    int64 // of readers so far, because other hosts have all the workers
+	IsRunning   bool  // an attempt runs
+	IsGathering bool  // messages wait for a batch
+	HasBacklog  bool  // messages were ready at the last fetch
+	IsDrained   bool  // it is paused and has no reader
+	Units       int64 // delivered so far
+	Denials     int64 // of readers so far, because other hosts have all the workers
 }
 
 // Action is something that the caller of Step must do.
@@ -76,6 +80,7 @@ const (
 	EndTrial      Action = "end-trial"
 	Activate      Action = "activate"
 	Pause         Action = "pause"
+	EndBatchWait  Action = "end-batch-wait"
 	ReportFailure Action = "report-failure"
 	ScheduleRetry Action = "schedule-retry" // send Deployed again at Status.RetryAt
 	Unload        Action = "unload"

@@ -74,6 +74,7 @@ type Plugin struct {
 
 	hasWork          bool
 	usedAt, wantedAt time.Time
+	hurriedAt        time.Time
 	seen             Observed
 
 	// Of the current Step.
@@ -156,6 +157,11 @@ func (Dismissed) apply(p *Plugin) {
 	}
 }
 
+func (Hurried) apply(p *Plugin) {
+	p.hurriedAt = p.now
+	p.do(EndBatchWait)
+}
+
 func (e Deployed) apply(p *Plugin) {
 	if p.status.State == Idle || p.status.State == Leaving {
 		return
@@ -196,7 +202,7 @@ func (e Observed) apply(p *Plugin) {
 	if p.IsPermanent || p.status.State == Idle || p.status.State == Queued {
 		return
 	}
-	if e.IsRunning || e.Units != p.seen.Units || e.Denials != p.seen.Denials || p.isTrying() {
+	if e.IsRunning || e.IsGathering || e.Units != p.seen.Units || e.Denials != p.seen.Denials || p.isTrying() {
 		p.usedAt = p.now
 	}
 	p.seen = e

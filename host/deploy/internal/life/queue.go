@@ -31,7 +31,7 @@ func (q *Queue) AwaitsRoom(now time.Time, p *Plugin) bool {
 	return q.lacksRoom && p.status.State == Queued && !p.IsPermanent && now.Sub(p.since) > slowAfter
 }
 
-// Next returns the index of one of plugins and its event, Admitted or Dismissed, or no event. plugins are in the order of their arrival.
+// Next returns the index of one of plugins and its event, Admitted, Hurried or Dismissed, or no event. plugins are in the order of their arrival.
 func (q *Queue) Next(now time.Time, plugins []*Plugin) (int, Event) {
 	var queued, loaded []*Plugin
 	var smallest *Plugin
@@ -64,7 +64,7 @@ func (q *Queue) nextOnDemand(now time.Time, queued, loaded []*Plugin) (*Plugin, 
 	q.lacksRoom = false
 	switch {
 	case len(queued) == 0 && c.idle.first != nil && c.leaving.bytes == 0 && q.Room(0) < 0:
-		return c.idle.first, Dismissed{}
+		return c.idle.first, c.idle.first.giveWay(now)
 	case len(queued) == 0 || c.recentLoads >= loadsAtOnce:
 		return nil, nil
 	case c.all == 0:
@@ -100,7 +100,16 @@ func (q *Queue) nextOnDemand(now time.Time, queued, loaded []*Plugin) (*Plugin, 
 	if victim == nil || c.leaving.bytes > 0 { // what one frees is measured before the next goes
 		return nil, nil
 	}
-	return victim, Dismissed{}
+	return victim, victim.giveWay(now)
+}
+
+// giveWay returns the next step in freeing the memory of p. It runs the batch that it gathers first, which saves those messages a second load. It
+// gets one chance, since a trickle of messages begins the next batch at once.
+func (p *Plugin) giveWay(now time.Time) Event {
+	if p.seen.IsGathering && now.Sub(p.hurriedAt) > busyStay {
+		return Hurried{}
+	}
+	return Dismissed{}
 }
 
 // need is the room that a load waits for. That is at most half of all, so that no load needs the host for itself. Package guest rejects a
@@ -147,7 +156,9 @@ func (q *Queue) count(now time.Time, loaded []*Plugin) (c census) {
 		}
 		c.all += p.size()
 		switch mayGo := state == Running && !p.isTrying(); {
-		case mayGo && !p.seen.IsRunning && !p.seen.HasBacklog && (p.seen.Units > 0 || stayed > leastStay):
+		case mayGo && p.seen.IsGathering && now.Sub(p.hurriedAt) < slowAfter:
+			c.leaving.add(p)
+		case mayGo && !p.seen.IsRunning && !p.seen.HasBacklog && (p.seen.Units > 0 || p.seen.IsGathering || stayed > leastStay):
 			c.idle.add(p)
 		case mayGo && stayed > busyStay:
 			c.busy.add(p)

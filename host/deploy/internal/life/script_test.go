@@ -130,7 +130,7 @@ func (h *fakeHost) run(t *testing.T, words []string) string {
 		"admitted":  {Admitted{}},
 		"compiled":  {Compiled{}},
 		"loaded":    {Loaded{Started: keys["started"], Cause: Cause(keys["cause"]), Reason: keys["cause"] + keys["text"], Took: took}},
-		"observed":  {Observed{IsRunning: has("running"), HasBacklog: has("backlog"), IsDrained: has("drained"), Units: int64(number("units")), Denials: int64(number("denials"))}},
+		"observed":  {Observed{IsRunning: has("running"), IsGathering: has("gathering"), HasBacklog: has("backlog"), IsDrained: has("drained"), Units: int64(number("units")), Denials: int64(number("denials"))}},
 		"dismissed": {Dismissed{}},
 		"arrives":   {Wanted{HasWork: !has("idle")}, deployed},
 		"runs":      {Wanted{HasWork: !has("idle")}, deployed, Admitted{}, Loaded{Started: deployed.Stable.Digest}},

@@ -95,7 +95,7 @@ type Plugin struct {
 	Template string `json:"template,omitempty"` // the name of the template that it belongs to
 }
 
-// Trial is a canary or shadow deployment with its counts.
+// Trial is a canary or shadow deployment with its counts, which are of messages and workflows.
 type Trial struct {
 	Plugin      string            `json:"plugin"`
 	SHA256      string            `json:"sha256"`
@@ -119,6 +119,9 @@ type Trial struct {
 	Unanswered     int64 `json:"canary_unanswered,omitempty"`
 	KeptRequests   int64 `json:"kept_requests,omitempty"`
 	KeptUnanswered int64 `json:"kept_unanswered,omitempty"`
+
+	Discarded   int64 `json:"canary_discarded,omitempty"` // messages that the canary handled, and that were rolled back with a failed one of their group
+	FailedPairs int64 `json:"failed_pairs,omitempty"`     // of both versions: the ordered pairs of messages whose unit failed as a whole, which are weaker evidence
 
 	Deadline Time `json:"deadline,omitzero"` // when hosts end it
 
@@ -145,7 +148,7 @@ func NewTrial(d *broker.Deployment, counts *broker.Trial) *Trial {
 		Requests: counts.CanaryRequests.Units, Unanswered: counts.CanaryRequests.Failed,
 		KeptRequests: counts.CurrentRequests.Units, KeptUnanswered: counts.CurrentRequests.Failed,
 		Compared: counts.Compared, Different: counts.Different, LeftOut: counts.LeftOut, Differences: []FieldDifference{},
-		Deadline: Time(d.TrialDeadline),
+		Discarded: counts.Canary.Discarded, FailedPairs: counts.Canary.FailedPairs + counts.Current.FailedPairs, Deadline: Time(d.TrialDeadline),
 	}
 	switch {
 	case j.SHA256 == "":

@@ -56,6 +56,32 @@ func FailsMessage(s *Settlement) bool {
 	return Buries(s) || s.Verdict == VerdictCommit && slices.ContainsFunc(s.Effects, func(e Effect) bool { return e.Kind == EffectRetry })
 }
 
+// OwnEndings returns the effects with which a commit dead-letters, retries or defers single messages, by the index of each message.
+func OwnEndings(s *Settlement) (endings map[int]*Effect) {
+	for i := range s.Effects {
+		if e := &s.Effects[i]; e.SettlesMessage() && s.Verdict == VerdictCommit {
+			if endings == nil {
+				endings = map[int]*Effect{}
+			}
+			endings[e.Index] = e
+		}
+	}
+	return endings
+}
+
+// FailedMessages counts the messages that s rolls back, retries or dead-letters.
+func FailedMessages(s *Settlement) (failed int) {
+	if s.Verdict == VerdictRollback || s.Verdict == VerdictDeadLetter {
+		return len(s.Unit.Messages)
+	}
+	for _, e := range OwnEndings(s) {
+		if e.Kind != EffectDefer {
+			failed++
+		}
+	}
+	return failed
+}
+
 // SpareBatch turns the dead letter of a whole batch into a rollback, since its messages are unrelated. Each then comes alone,
 // and only those that the handler rejects again are dead-lettered.
 func SpareBatch(s *Settlement) {

@@ -6,12 +6,29 @@ import (
 	"time"
 )
 
-// Tally counts the work that one plugin version handled: the first attempt at each unit, because retries are more likely to fail, and each
+// Tally counts the work that one plugin version handled: the first attempt at each message, because retries are more likely to fail, and each
 // workflow once, by how it stands.
 type Tally struct {
 	Units  int64 `json:"units"`
-	Failed int64 `json:"failed"` // rolled back, rejected at their commit, or with a dead letter
+	Failed int64 `json:"failed"` // rolled back, retried, dead-lettered, or rejected at their commit
+
+	// FailedPairs counts the ordered pairs of messages whose unit failed as a whole. One bad message can cause that, so they are weaker evidence.
+	FailedPairs int64 `json:"failed_pairs,omitempty"`
+	// Discarded counts the messages that did not fail, but were rolled back with one of their group that did. They are no successes.
+	Discarded int64 `json:"discarded,omitempty"`
 }
+
+// TallyOf counts the messages of u, of which so many have failed.
+func TallyOf(u *Unit, failed int) Tally {
+	t := Tally{Units: int64(len(u.Messages)), Failed: int64(failed)}
+	if t.Failed == t.Units {
+		t.FailedPairs = t.Failed * (t.Failed - 1)
+	}
+	return t
+}
+
+// Succeeded counts those that were committed without a failure.
+func (t Tally) Succeeded() int64 { return t.Units - t.Failed - t.Discarded }
 
 // FailureShare is the share of units that failed, 0 to 1; 0 if there were no units.
 func (t Tally) FailureShare() float64 {
@@ -23,12 +40,12 @@ func (t Tally) FailureShare() float64 {
 
 // Plus returns the counts of t and o together.
 func (t Tally) Plus(o Tally) Tally {
-	return Tally{Units: t.Units + o.Units, Failed: t.Failed + o.Failed}
+	return Tally{Units: t.Units + o.Units, Failed: t.Failed + o.Failed, FailedPairs: t.FailedPairs + o.FailedPairs, Discarded: t.Discarded + o.Discarded}
 }
 
 // Less returns t minus the earlier tally o.
 func (t Tally) Less(o Tally) Tally {
-	return Tally{Units: t.Units - o.Units, Failed: t.Failed - o.Failed}
+	return Tally{Units: t.Units - o.Units, Failed: t.Failed - o.Failed, FailedPairs: t.FailedPairs - o.FailedPairs, Discarded: t.Discarded - o.Discarded}
 }
 
 // Trial holds the counts since a plugin version started as a canary or shadow.
@@ -43,9 +60,9 @@ type Trial struct {
 	// StoppedService is the last service whose queue a request of the canary has turned OFF. It stays after the repair.
 	StoppedService string `json:"stopped_service,omitempty"`
 
-	Compared    int64                      `json:"compared"`    // attempts that the shadow repeated
-	Different   int64                      `json:"different"`   // compared attempts in which the shadow's result differed
-	LeftOut     int64                      `json:"left_out"`    // attempts that the shadow skipped because it was busy
+	Compared    int64                      `json:"compared"`    // messages whose attempts the shadow repeated
+	Different   int64                      `json:"different"`   // compared messages for which the shadow's result differed
+	LeftOut     int64                      `json:"left_out"`    // messages that the shadow skipped because it was busy
 	Differences map[string]FieldDifference `json:"differences"` // what was different, by the field's name, as in effects[0].body.total
 }
 
@@ -53,7 +70,7 @@ type Trial struct {
 type FieldDifference struct {
 	Count          int64  `json:"count"`
 	Queue          string `json:"queue"`           // of an example
-	SequenceNumber int64  `json:"sequence_number"` // of its first message
+	SequenceNumber int64  `json:"sequence_number"` // of that message
 }
 
 // MaxDifferences caps the distinct fields in a Trial. Further ones count under OtherDifferences.

@@ -69,15 +69,18 @@ func (p *plugin) digestFor(inv *Invocation) string {
 // commitRejected corrects a trial that has counted s as a success. It treats both versions alike, or a fault that hits both would abort the canary.
 func (p *plugin) commitRejected(s *broker.Settlement) {
 	m := &s.Unit.Messages[0]
-	wasFailure := broker.FailsMessage(s) || broker.DialogError(s) != nil
+	counted := broker.TallyOf(s.Unit, broker.FailedMessages(s))
+	correction := broker.TallyOf(s.Unit, len(s.Unit.Messages)).Less(counted)
 	countsAsUnit := attemptNumber(s.Unit) == 1 && !m.IsJob() && m.Dead == nil
 	switch {
-	case wasFailure:
+	case correction.Failed == 0 || broker.DialogError(s) != nil:
+	case s.Trial && p.trial != nil && counted.Failed > 0:
+		p.trial.Count(p.trial.Canary, correction, 0)
 	case s.Trial && p.versions != nil:
 		p.versions.Refused(s.Unit)
 	case p.trial != nil && countsAsUnit && workflow.HasOnlyErrors(s.Unit):
 		p.trial.Move(p.digest, workflow.Undecided, workflow.Failed)
 	case p.trial != nil && countsAsUnit:
-		p.trial.Count(p.digest, broker.Tally{Failed: 1}, 0)
+		p.trial.Count(p.digest, correction, 0)
 	}
 }

@@ -9,7 +9,7 @@ import (
 // countTrials has two hosts report counts for one trial of a plugin version, and then one host report for the next trial.
 func countTrials(e *env) {
 	own := broker.TrialReport{Trial: broker.Trial{
-		Canary: broker.Tally{Units: 3, Failed: 1}, Current: broker.Tally{Units: 9},
+		Canary: broker.Tally{Units: 3, Failed: 1, FailedPairs: 2, Discarded: 1}, Current: broker.Tally{Units: 9, FailedPairs: 6},
 		Compared: 2, Different: 1, LeftOut: 4,
 		Differences: map[string]broker.FieldDifference{"effects[0].queue": {Count: 1, Queue: "a b", SequenceNumber: 7}},
 	}, WentBack: []uint16{5, 65535}}
@@ -17,7 +17,8 @@ func countTrials(e *env) {
 	e.equal("first", err, nil)
 	sum, parts, err := e.h.Peer.CountTrial(e.ctx, "shop", 2, broker.TrialReport{Trial: own.Trial, WentBack: []uint16{5, 6}, Known: 1})
 	e.equal("both", fmt.Sprint(sum), fmt.Sprint(broker.Trial{
-		Canary: broker.Tally{Units: 6, Failed: 2}, Current: broker.Tally{Units: 18}, Compared: 4, Different: 2, LeftOut: 8,
+		Canary: broker.Tally{Units: 6, Failed: 2, FailedPairs: 4, Discarded: 2}, Current: broker.Tally{Units: 18, FailedPairs: 12},
+		Compared: 4, Different: 2, LeftOut: 8,
 		Differences: map[string]broker.FieldDifference{"effects[0].queue": {Count: 2, Queue: "a b", SequenceNumber: 7}},
 	}))
 	e.equal("parts that went back", []any{parts, err}, "[[65535 6] <nil>]")

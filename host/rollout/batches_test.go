@@ -2,8 +2,11 @@ package rollout
 
 import (
 	"context"
+	"fmt"
 	"math/rand/v2"
+	"strings"
 	"testing"
+	"time"
 
 	"parley/broker"
 	"parley/host"
@@ -45,6 +48,122 @@ func TestACanaryOfBatchesIsJudgedByItsShareOfFailedMessages(t *testing.T) {
 			got := Judge(&counts, 100)
 			if want := map[float64]Verdict{0.01: Promote, 1: Abort}[share]; got != want {
 				t.Errorf("top %d, failing %v: verdict %d of %+v, want %d", top, share, got, counts, want)
+			}
+		}
+	}
+}
+
+// rows handles each message by its sequence number. A row that panics fails the whole unit.
+func rows(digest string, isDead, panics func(number int64) bool) *fake {
+	return &fake{digest: digest, handle: func(inv *host.Invocation) (s broker.Settlement) {
+		for i, m := range inv.Unit.Messages {
+			if panics(m.SequenceNumber) {
+				return broker.Settlement{Verdict: broker.VerdictRollback, FailReason: broker.ReasonTrap}
+			} else if isDead(m.SequenceNumber) {
+				s.Effects = append(s.Effects, broker.Effect{Kind: broker.EffectDeadLetter, Index: i, Reason: "Bad", Text: "no such part"})
+			} else {
+				s.Effects = append(s.Effects, broker.Effect{Kind: broker.EffectSendTo, Queue: "out", Message: broker.Outgoing{MessageID: fmt.Sprint(m.SequenceNumber)}})
+			}
+		}
+		return s
+	}}
+}
+
+func noRow(int64) bool { return false }
+
+func everyNth(n int64) func(int64) bool { return func(number int64) bool { return number%n == 0 } }
+
+// nthUnit has the sequence numbers from n*size+1 on.
+func nthUnit(n, size int, inSessions bool) *host.Invocation {
+	u := &broker.Unit{Messages: make([]broker.Message, size)}
+	for i := range size {
+		u.Messages[i].SequenceNumber = int64(n*size + i + 1)
+	}
+	if inSessions {
+		u.Group = fmt.Sprint("s:", n)
+	}
+	return &host.Invocation{Queue: "in", Attempt: 1, Unit: u, Now: time.Now}
+}
+
+func runUnits(t *testing.T, c *Canary, units, size int, inSessions bool) broker.Trial {
+	for n := range units {
+		inv := nthUnit(n, size, inSessions)
+		inv.Digest = c.Version(inv)
+		c.Run(t.Context(), inv)
+	}
+	return c.Trial()
+}
+
+func TestACanaryThatSparesOnlyTheFirstMessageOfEachUnitIsAborted(t *testing.T) {
+	for _, inSessions := range []bool{false, true} {
+		c := NewCanary(rows("old", noRow, noRow), rows("new", func(n int64) bool { return n%5 != 1 }, noRow), 0.5)
+		counts := runUnits(t, c, 400, 5, inSessions)
+		if got := Judge(&counts, 20); got != Abort || 5*counts.Canary.Failed != 4*counts.Canary.Units || counts.Canary.Units+counts.Current.Units != 2000 {
+			t.Errorf("in sessions %v: verdict %d of %+v", inSessions, got, counts)
+		}
+	}
+}
+
+func TestOneBadRowDoesNotCostACanaryItsBatch(t *testing.T) {
+	c := NewCanary(rows("old", noRow, noRow), rows("new", everyNth(100), noRow), 1)
+	inv := nthUnit(0, 100, false)
+	inv.Digest = c.Version(inv)
+	s := c.Run(t.Context(), inv).Settlement
+	if s.Verdict != broker.VerdictCommit || !s.Trial || len(s.Effects) != 100 {
+		t.Fatalf("got the verdict %d with %d effects", s.Verdict, len(s.Effects))
+	}
+	if e := s.Effects[99]; e.Kind != broker.EffectRetry || e.Index != 99 || e.After != 0 || !strings.HasPrefix(e.Text, "Bad: no such part; a canary makes no dead letters") {
+		t.Errorf("the bad row got %+v", e)
+	}
+	if counts := c.Trial().Canary; counts.Units != 100 || counts.Failed != 1 {
+		t.Errorf("the canary has %+v", counts)
+	}
+}
+
+// A session cannot retry one message, so the canary commits none of these units.
+func TestACanaryWhoseEveryUnitWasRolledBackHasNotPassed(t *testing.T) {
+	c := NewCanary(rows("old", everyNth(100), noRow), rows("new", everyNth(100), noRow), 0.5)
+	if counts := runUnits(t, c, 200, 100, true); Judge(&counts, 100) != TooFew {
+		t.Errorf("verdict %d of %+v", Judge(&counts, 100), counts)
+	}
+}
+
+func TestARowThatFailsItsWholeBatchIsOnePieceOfEvidence(t *testing.T) {
+	for seed := range uint64(30) {
+		isBad := func(n int64) bool { return rand.New(rand.NewPCG(uint64(n), seed)).IntN(500) == 0 }
+		c := NewCanary(rows("old", noRow, isBad), rows("new", noRow, isBad), 0.5)
+		if counts := runUnits(t, c, 100, 100, false); c.stopped.Load() || Judge(&counts, 100) <= Reject {
+			t.Fatalf("seed %d: a canary that equals the stable version was rejected at %+v", seed, counts)
+		}
+	}
+	c := NewCanary(rows("old", noRow, noRow), rows("new", noRow, everyNth(300)), 0.5)
+	if counts := runUnits(t, c, 400, 100, false); Judge(&counts, 100) != Abort {
+		t.Errorf("a canary that fails a third of its batches was kept at %+v", counts)
+	}
+}
+
+func TestAShadowCountsTheMessagesThatDiffer(t *testing.T) {
+	for name, c := range map[string]struct {
+		shadow             *fake
+		different, example int64
+	}{
+		"the same":         {rows("new", noRow, noRow), 0, 0},
+		"two dead letters": {rows("new", everyNth(40), noRow), 2, 40},
+		"a trap":           {rows("new", noRow, everyNth(40)), 100, 1},
+	} {
+		s := NewShadow(rows("old", noRow, noRow), c.shadow)
+		for range waitingRehearsals + 1 {
+			s.Run(t.Context(), nthUnit(0, 100, false))
+		}
+		r := <-s.waiting
+		s.compare(r, new(c.shadow.Run(t.Context(), r.again())))
+		counts := s.Take()
+		if counts.Compared != 100 || counts.LeftOut != 100 || counts.Different != c.different {
+			t.Errorf("%s: got %+v", name, counts)
+		}
+		for field, d := range counts.Differences {
+			if d.SequenceNumber != c.example {
+				t.Errorf("%s: the example of %s is message %d", name, field, d.SequenceNumber)
 			}
 		}
 	}

@@ -14,7 +14,7 @@ import (
 	"parley/internal/workflow"
 )
 
-// Canary is a host.Runner that gives a share of the units to a new plugin version, and the rest to the current one. A unit that the new version
+// Canary is a host.Runner that gives a share of the units to a new plugin version, and the rest to the current one. A message that the new version
 // fails is retried at once on the current version, without counting towards any limit, and its conversation group stays there. All methods are safe
 // for concurrent use.
 type Canary struct {
@@ -37,26 +37,37 @@ type Canary struct {
 }
 
 // tally is a broker.Tally that is safe for concurrent use.
-type tally struct{ units, failed atomic.Int64 }
+type tally struct {
+	mu     sync.Mutex
+	counts broker.Tally
+}
 
-func (t *tally) add(failed bool) {
-	t.units.Add(1)
-	if failed {
-		t.failed.Add(1)
+func (t *tally) add(change broker.Tally) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.counts = t.counts.Plus(change)
+}
+
+func (t *tally) addRequest(isUnanswered bool) {
+	change := broker.Tally{Units: 1}
+	if isUnanswered {
+		change.Failed = 1
 	}
+	t.add(change)
 }
 
 // addUnit leaves a job to countJob.
-func (t *tally) addUnit(u *broker.Unit, failed bool) {
-	isEvidence := failed || !workflow.HasOnlyErrors(u)
+func (t *tally) addUnit(u *broker.Unit, counts broker.Tally) {
+	isEvidence := counts.Failed > 0 || !workflow.HasOnlyErrors(u)
 	if isEvidence && !isJob(u) {
-		t.add(failed)
+		t.add(counts)
 	}
 }
 
 func (t *tally) get() broker.Tally {
-	failed := t.failed.Load() // read first, so that failures never exceed units
-	return broker.Tally{Units: t.units.Load(), Failed: failed}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.counts
 }
 
 // NewCanary returns a Canary that gives the fraction of (0 to 1) of the units to canary. The caller must close both runners once the host
@@ -97,16 +108,16 @@ func (c *Canary) Run(ctx context.Context, inv *host.Invocation) host.Result {
 		if res := c.versions[1].Run(ctx, inv); !errors.Is(res.Fault, host.ErrNotStarted) {
 			return c.onTrial(res, inv.Unit)
 		}
-		c.canary.add(true)
+		c.canary.add(broker.TallyOf(inv.Unit, len(inv.Unit.Messages)))
 		c.fallBack(inv.Unit) // its handler never ran, so the current version can take the unit at once
 		inv.Digest = c.versions[0].Digest()
 		return c.versions[0].Run(ctx, inv)
 	}
 	res := c.versions[0].Run(ctx, inv)
 	if res.Settlement.Verdict != broker.VerdictRelease && !inv.Workflow.IsPinned() && mayTry(inv.Queue, inv.Attempt) {
-		c.current.addUnit(inv.Unit, firstFailed(inv.Unit, &res.Settlement) || broker.DialogError(&res.Settlement) != nil)
+		c.current.addUnit(inv.Unit, tallyOf(inv.Unit, res.Settlement))
 		if isEarlyRequest(inv.Unit) && !failed(&res.Settlement) {
-			c.currentRequests.add(!hasReply(inv.Unit, res.Settlement.Effects))
+			c.currentRequests.addRequest(!hasReply(inv.Unit, res.Settlement.Effects))
 		}
 	}
 	return res
@@ -121,47 +132,72 @@ func failed(s *broker.Settlement) bool {
 	return s.Verdict == broker.VerdictRollback || s.Verdict == broker.VerdictPostpone || broker.FailsMessage(s)
 }
 
-// firstFailed is failed, but a batch that commits is judged by its first message. Nearly every large batch has a bad one, in both versions.
-func firstFailed(u *broker.Unit, s *broker.Settlement) bool {
-	if !u.IsBatch() || s.Verdict != broker.VerdictCommit {
-		return failed(s)
+// tallyOf counts the messages of an attempt, alike for both versions.
+func tallyOf(u *broker.Unit, s broker.Settlement) broker.Tally {
+	if s.Verdict == broker.VerdictPostpone || broker.DialogError(&s) != nil {
+		return broker.TallyOf(u, len(u.Messages))
 	}
-	return slices.ContainsFunc(s.Effects, func(e broker.Effect) bool { return e.Index == 0 && e.SettlesMessage() && e.Kind != broker.EffectDefer })
+	s.Unit = u // a Runner need not set it
+	return broker.TallyOf(u, broker.FailedMessages(&s))
 }
 
-// onTrial counts an attempt of the canary and limits its result: either it commits, or the current version gets the unit.
+// onTrial counts an attempt of the canary and limits its result: the current version gets each message that it does not commit.
 func (c *Canary) onTrial(res host.Result, u *broker.Unit) host.Result {
 	s := &res.Settlement
 	if s.Verdict == broker.VerdictRelease {
 		s.Trial = isJob(u) // the engine makes it a failure if the workflow has broken a rule
 		return res
 	}
+	counts := tallyOf(u, *s)
 	if !failed(s) {
 		c.noteReply(u, s.Effects)
 		if isEarlyRequest(u) {
-			c.canaryRequests.add(!slices.ContainsFunc(s.Effects, mayLeadToAnswer))
+			c.canaryRequests.addRequest(!slices.ContainsFunc(s.Effects, mayLeadToAnswer))
 		}
-		endsWithError := broker.DialogError(s) != nil // it commits, since that may be the right answer
-		if c.canary.addUnit(u, endsWithError); endsWithError {
+		c.canary.addUnit(u, counts)
+		if counts.Failed > 0 { // it ends a dialog with an error, and commits, since that may be the right answer
 			c.judge(u)
 		}
 		s.Trial = true
 		return res
 	}
 	if s.Verdict == broker.VerdictPostpone { // the group stays with the canary, or an outage would leave it no traffic to recover with
-		c.canary.addUnit(u, true)
+		c.canary.addUnit(u, counts)
 		c.judge(u)
 		s.Trial = true
 		return res
 	}
-	c.canary.addUnit(u, firstFailed(u, s))
+	if u.IsBatch() && counts.Succeeded() > 0 {
+		c.canary.add(counts)
+		c.judge(u)
+		retryFailedMessages(s)
+		s.Trial = true
+		return res
+	}
+	counts.Discarded = counts.Succeeded()
+	c.canary.addUnit(u, counts)
 	c.fallBack(u)
 	again := broker.Settlement{Unit: s.Unit, Verdict: broker.VerdictRollback, FailReason: s.FailReason, FailText: s.FailText, Trial: true}
 	if s.Verdict != broker.VerdictRollback {
-		again.FailReason, again.FailText = broker.ReasonHandlerError, deadLetterText(s)+"; a canary makes no dead letters: the version that runs decides"
+		again.FailReason, again.FailText = broker.ReasonHandlerError, deadLetterText(s)+noDeadLetters
 	}
 	res.Settlement = again
 	return res
+}
+
+const noDeadLetters = "; a canary makes no dead letters: the version that runs decides"
+
+// retryFailedMessages has a commit pass the messages that it fails to the current version at once.
+func retryFailedMessages(s *broker.Settlement) {
+	for i := range s.Effects {
+		switch e := &s.Effects[i]; e.Kind {
+		case broker.EffectDeadLetter:
+			text := deadLetterText(&broker.Settlement{Reason: e.Reason, Description: e.Text})
+			*e = broker.Effect{Kind: broker.EffectRetry, Index: e.Index, Text: text + noDeadLetters}
+		case broker.EffectRetry:
+			e.After = 0
+		}
+	}
 }
 
 // deadLetterText is the reason and description of the first dead letter of s, or else the error of its first retry.
@@ -177,10 +213,10 @@ func deadLetterText(s *broker.Settlement) string {
 
 // Refused implements host.Versioned.
 func (c *Canary) Refused(u *broker.Unit) {
-	if workflow.HasOnlyErrors(u) {
-		c.canary.add(true)
+	if all := broker.TallyOf(u, len(u.Messages)); workflow.HasOnlyErrors(u) {
+		c.canary.add(all)
 	} else if !isJob(u) {
-		c.canary.failed.Add(1) // it was counted as a commit
+		c.canary.add(all.Less(broker.TallyOf(u, 0))) // it was counted as a commit
 	}
 	c.fallBack(u)
 }

@@ -10,7 +10,7 @@ import (
 
 // A canary is aborted when all of these conditions hold.
 const (
-	MinUnits  = 20   // it handled at least this many units
+	MinUnits  = 20   // it handled at least this many messages
 	MinFailed = 5    // at least this many of them failed
 	Margin    = 0.02 // its failure rate exceeds the current version's by more than this
 	surprise  = 14   // the difference has a probability under one in a million (e^−14) of being chance
@@ -39,12 +39,12 @@ const (
 // threshold of Abort allows for multiple testing. The caller clears counts.StoppedService once that service is repaired.
 func Judge(counts *broker.Trial, successes int64) Verdict {
 	canary, current := counts.Canary, counts.Current
-	baseline := current
-	if current.Units < MinUnits { // a failure among a handful excuses nothing
-		baseline = broker.Tally{Units: MinUnits}
+	baseline, minUnits := current, MinUnits*failureSize(canary.Plus(current))
+	if current.Units < minUnits { // a failure among a handful excuses nothing
+		baseline = broker.Tally{Units: minUnits}
 	}
-	switch succeeded := canary.Units - canary.Failed; {
-	case canary.Units >= MinUnits && failsMore(canary, current, surprise), failsMore(counts.CanaryRequests, counts.CurrentRequests, surprise):
+	switch succeeded := canary.Succeeded(); {
+	case canary.Units >= minUnits && failsMore(canary, current, surprise), failsMore(counts.CanaryRequests, counts.CurrentRequests, surprise):
 		return Abort
 	case failsMore(canary, baseline, doubt), Objection(counts) != "":
 		return Reject
@@ -77,10 +77,17 @@ func Worse(canary, current broker.Tally) bool {
 
 // failsMore reports whether the canary is beyond the margin, with a log-likelihood ratio above threshold.
 func failsMore(canary, current broker.Tally, threshold float64) bool {
-	if canary.Failed < MinFailed || canary.FailureShare() <= current.FailureShare()+Margin {
+	size := failureSize(canary.Plus(current))
+	if canary.Failed < MinFailed*size || canary.FailureShare() <= current.FailureShare()+Margin {
 		return false
 	}
-	return likelihood(canary)+likelihood(current)-likelihood(canary.Plus(current)) > threshold
+	return likelihood(canary)+likelihood(current)-likelihood(canary.Plus(current)) > threshold*float64(size)
+}
+
+// failureSize is how many messages fail together, on average over the failed ones. Evidence is divided by it (the design effect of a
+// cluster sample), or else one bad row that traps a batch of 1,000 would abort a healthy canary.
+func failureSize(t broker.Tally) int64 {
+	return 1 + int64(math.Ceil(float64(t.FailedPairs)/float64(max(t.Failed, 1))))
 }
 
 // likelihood returns the log-likelihood of the counts at their own observed failure rate.

@@ -36,7 +36,7 @@ func NewShadow(current, shadow host.Runner) *Shadow {
 // Run implements host.Runner.
 func (s *Shadow) Run(ctx context.Context, inv *host.Invocation) host.Result {
 	if len(s.waiting) == cap(s.waiting) {
-		s.leaveOut()
+		s.leaveOut(inv.Unit)
 		return s.versions[0].Run(ctx, inv)
 	}
 	if inv.Workflow.IsWorkflow() {
@@ -49,22 +49,22 @@ func (s *Shadow) Run(ctx context.Context, inv *host.Invocation) host.Result {
 	}
 	r.inv.Workflow = nil
 	if r.calls.tooLarge() {
-		s.leaveOut()
+		s.leaveOut(inv.Unit)
 		return res
 	}
 	r.keep(&res.Settlement)
 	select {
 	case s.waiting <- r:
 	default:
-		s.leaveOut()
+		s.leaveOut(inv.Unit)
 	}
 	return res
 }
 
-func (s *Shadow) leaveOut() {
+func (s *Shadow) leaveOut(u *broker.Unit) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.counts.LeftOut++
+	s.counts.LeftOut += int64(len(u.Messages))
 }
 
 // Rehearse has the shadow repeat attempts until ctx ends.
@@ -83,30 +83,33 @@ func (s *Shadow) Rehearse(ctx context.Context) {
 	}
 }
 
-// compare counts one repeated attempt. A shadow that fails to start counts as a different outcome; one that the broker did not answer
+// compare counts the messages of one repeated attempt. A shadow that fails to start counts as a different outcome; one that the broker did not answer
 // is not compared.
 func (s *Shadow) compare(r *rehearsal, res *host.Result) {
 	if res.Settlement.Verdict == broker.VerdictRelease && !errors.Is(res.Fault, host.ErrNotStarted) {
-		s.leaveOut()
+		s.leaveOut(&r.unit)
 		return
 	}
-	fields := r.calls.differences()
+	fields, different, example := r.calls.differences(), len(r.unit.Messages), 0
+	if len(fields) == 0 && r.did.Verdict == broker.VerdictCommit && res.Settlement.Verdict == broker.VerdictCommit {
+		different, example = differingMessages(different, &r.did, &res.Settlement)
+	}
 	if r.calls.stopped == "" { // else the shadow had no chance to reach an outcome
 		fields = append(fields, Differences(&r.did, &res.Settlement)...)
 	}
 	fields = s.shown(fields)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.counts.Compared++
+	s.counts.Compared += int64(len(r.unit.Messages))
 	if len(fields) > 0 {
-		s.counts.Different++
+		s.counts.Different += int64(different)
 	}
 	for _, name := range fields {
 		if _, known := s.counts.Differences[name]; !known && len(s.counts.Differences) >= broker.MaxDifferences {
 			name = broker.OtherDifferences
 		}
 		d := s.counts.Differences[name]
-		s.counts.Differences[name] = broker.FieldDifference{Count: d.Count + 1, Queue: r.inv.Queue, SequenceNumber: r.unit.Messages[0].SequenceNumber}
+		s.counts.Differences[name] = broker.FieldDifference{Count: d.Count + int64(different), Queue: r.inv.Queue, SequenceNumber: r.unit.Messages[example].SequenceNumber}
 	}
 }
 

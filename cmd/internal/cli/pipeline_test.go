@@ -59,7 +59,7 @@ func TestOneCommandFailsWithoutEvidence(t *testing.T) {
 	d.refused(2, []string{"plugin", "deploy", "shop", "--file", "x", "--min-attempts", "5"}, "needs --promote")
 	d.refused(2, d.promotion(good, "--min-attempts", "0"), "at least 1")
 
-	d.refused(1, d.promotion(good, "--trial-timeout", "1ms"), "only 0 of the required 100 attempts", "its trial has ended")
+	d.refused(1, d.promotion(good, "--trial-timeout", "1ms"), "only 0 of the required 100 messages", "its trial has ended")
 	wantNoTrial()
 	d.refused(1, d.promotion(startTrap()), "cannot try", "its trial has ended")
 	wantNoTrial()

@@ -21,6 +21,8 @@ const (
 	leftOut                     = "left_out"
 	differs, seen               = "differs:", "seen:"
 
+	canaryPairs, currentPairs          = "canary_failed_pairs", "current_failed_pairs"
+	canaryDiscarded                    = "canary_discarded"
 	canaryRequests, canaryUnanswered   = "canary_requests", "canary_unanswered"
 	currentRequests, currentUnanswered = "current_requests", "current_unanswered"
 )
@@ -82,6 +84,9 @@ func countsOf(t *broker.Trial) (counts []any) {
 	add(canaryFailed, t.Canary.Failed)
 	add(currentUnits, t.Current.Units)
 	add(currentFailed, t.Current.Failed)
+	add(canaryPairs, t.Canary.FailedPairs)
+	add(currentPairs, t.Current.FailedPairs)
+	add(canaryDiscarded, t.Canary.Discarded)
 	add(canaryWaiting, t.Waiting)
 	add(canaryRequests, t.CanaryRequests.Units)
 	add(canaryUnanswered, t.CanaryRequests.Failed)
@@ -107,8 +112,8 @@ func trialOf(stored map[string]string) broker.Trial {
 		return max(n, 0) // a host may take back a job's count before another has reported it
 	}
 	t := broker.Trial{
-		Canary:   broker.Tally{Units: number(canaryUnits), Failed: number(canaryFailed)},
-		Current:  broker.Tally{Units: number(currentUnits), Failed: number(currentFailed)},
+		Canary:   broker.Tally{Units: number(canaryUnits), Failed: number(canaryFailed), FailedPairs: number(canaryPairs), Discarded: number(canaryDiscarded)},
+		Current:  broker.Tally{Units: number(currentUnits), Failed: number(currentFailed), FailedPairs: number(currentPairs)},
 		Waiting:  number(canaryWaiting),
 		Compared: number(compared), Different: number(different), LeftOut: number(leftOut),
 		Differences: map[string]broker.FieldDifference{},

@@ -37,7 +37,7 @@ type promotionFlags struct {
 
 func (f *promotionFlags) add(flags *pflag.FlagSet) {
 	flags.BoolVar(&f.enabled, "promote", false, "wait for the canary's results, and promote it or else end its trial and fail")
-	flags.Int64Var(&f.minAttempts, "min-attempts", defaultMinAttempts, "with --promote, how many of the canary's first attempts or workflows must succeed")
+	flags.Int64Var(&f.minAttempts, "min-attempts", defaultMinAttempts, "with --promote, how many messages or workflows must succeed on the canary")
 	flags.Var(cmdutil.DurationFlag{To: &f.timeout}, "trial-timeout", "how long a canary or shadow may run without a promotion (default: 10m with --promote, or else no limit)")
 }
 
@@ -72,7 +72,7 @@ func (f *promotionFlags) verdict(t *api.Trial) rollout.Verdict {
 
 func countsOf(t *api.Trial) *broker.Trial {
 	return &broker.Trial{
-		Canary:          broker.Tally{Units: t.Units, Failed: t.Failed},
+		Canary:          broker.Tally{Units: t.Units, Failed: t.Failed, FailedPairs: t.FailedPairs, Discarded: t.Discarded},
 		Current:         broker.Tally{Units: t.KeptUnits, Failed: t.KeptFailed},
 		Waiting:         t.Waiting,
 		CanaryRequests:  broker.Tally{Units: t.Requests, Failed: t.Unanswered},
@@ -82,15 +82,15 @@ func countsOf(t *api.Trial) *broker.Trial {
 
 // shortfall says why the counts do not justify a promotion, or is "" if they do.
 func (f *promotionFlags) shortfall(t *api.Trial) string {
-	switch succeeded := t.Units - t.Failed; {
+	switch succeeded := countsOf(t).Canary.Succeeded(); {
 	case f.verdict(t) <= rollout.Failing:
 		return cmp.Or(t.Objection, "it failed "+failuresText(t))
 	case f.verdict(t) != rollout.TooFew:
 		return ""
 	case t.Failed > 0:
-		return fmt.Sprintf("only %d of the required %d attempts succeeded, and it failed %s", succeeded, f.minAttempts, failuresText(t))
+		return fmt.Sprintf("only %d of the required %d messages succeeded, and it failed %s", succeeded, f.minAttempts, failuresText(t))
 	default:
-		return fmt.Sprintf("it got only %d of the required %d attempts (raise --canary or --trial-timeout, or lower --min-attempts)", succeeded, f.minAttempts)
+		return fmt.Sprintf("it got only %d of the required %d messages (raise --canary or --trial-timeout, or lower --min-attempts)", succeeded, f.minAttempts)
 	}
 }
 
@@ -218,7 +218,7 @@ func (r canaryRun) awaitEvidence(ctx context.Context, plugin, digest string) (ap
 		case verdict == rollout.Provisional:
 			waiting.Describe(fmt.Sprintf("canary of %s: watching %s", plugin, english.Plural(trial.Waiting, "provisional result")))
 		default:
-			waiting.Describe(fmt.Sprintf("canary of %s: %d of %d attempts succeeded, %d failed", plugin, trial.Units-trial.Failed, r.minAttempts, trial.Failed))
+			waiting.Describe(fmt.Sprintf("canary of %s: %d of %d messages succeeded, %d failed", plugin, trial.Units-trial.Failed-trial.Discarded, r.minAttempts, trial.Failed))
 		}
 		select {
 		case <-poll.C:

@@ -43,12 +43,12 @@ A deployed version overrides source: in the hosts' config files, even after a re
 that no host has had before.
 
 With --canary, the version gets a share of the work: whole conversations and sessions, or individual plain messages. Its
-failed attempts are retried at once on the running version, and it is aborted automatically if it fails more often. A
+failed messages are retried at once on the running version, and it is aborted automatically if it fails more often. A
 workflow stays on the version that began it, also for its retries. With --shadow, the version repeats attempts and its
 effects are discarded. Check the results with plugin trial, then run plugin promote or plugin rollback.
 
-With --canary and --promote, the command waits for the result. It promotes the canary once --min-attempts of its first
-attempts have succeeded, and its failure rate is at most 2 percentage points above the running version's. A workflow
+With --canary and --promote, the command waits for the result. It promotes the canary once --min-attempts messages have
+succeeded on it, and its failure rate is at most 2 percentage points above the running version's. A workflow
 counts once, by how it ends; one in a long wait counts as a success after a minute, which may outlast the timeout.
 If a host rejects the canary, it is aborted, --trial-timeout passes or the command is interrupted, the trial ends and
 the exit code is 1. So too little traffic fails. If the command is killed, the hosts end the trial after the timeout.

@@ -76,9 +76,9 @@ func (g commands) printTrial(cmd *cobra.Command, t *api.Trial) error {
 	case api.RolloutRefused:
 		return g.Out.Object(cmd, t, pairs...)
 	case api.TrialShadow:
-		pairs = append(pairs, "repeated", english.Plural(t.Compared, "attempt"), "left out", t.LeftOut, "different", t.Different)
+		pairs = append(pairs, "repeated", english.Plural(t.Compared, "message"), "left out", t.LeftOut, "different", t.Different)
 		for _, f := range t.Differences {
-			pairs = append(pairs, "differs", fmt.Sprintf("%s, in %s, such as at message %d of %s", f.Field, english.Plural(f.Count, "attempt"), f.SequenceNumber, f.Queue))
+			pairs = append(pairs, "differs", fmt.Sprintf("%s, in %s, such as at message %d of %s", f.Field, english.Plural(f.Count, "message"), f.SequenceNumber, f.Queue))
 		}
 		return g.Out.Object(cmd, t, pairs...)
 	case api.TrialCanary:

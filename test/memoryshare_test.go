@@ -79,14 +79,16 @@ var habits = map[string]habit{
 	})},
 	"EffectSendTo a bounded queue":   {keeps: "bounded", stage: staging(func() broker.Effect { return broker.Effect{Kind: broker.EffectSendTo, Queue: "bounded"} })},
 	"EffectSendTo in large messages": {keeps: "shared", stage: once(broker.Effect{Kind: broker.EffectSendTo, Queue: "shared", Message: broker.Outgoing{Body: largeValue}})},
+	"EffectSendTo a topic, delayed": {keeps: "news", stage: staging(func() broker.Effect {
+		return broker.Effect{Kind: broker.EffectSendTo, Queue: "news", Message: broker.Outgoing{Delay: time.Hour}}
+	})},
 	"EffectSendTo as jobs": {keeps: runaway, hasJobs: true, stage: staging(func() broker.Effect {
 		return broker.Effect{Kind: broker.EffectSendTo, Queue: runaway, Message: broker.Outgoing{Delay: time.Hour}}
 	})},
-	"EffectBegin": {keeps: runaway, stage: onNewDialogs(broker.Effect{})},
-	"EffectSend":  {keeps: "shared", stage: onNewDialogs(broker.Effect{Kind: broker.EffectSend, Message: broker.Outgoing{Body: largeValue[:5000]}})},
-	"EffectEnd":   {stage: onNewDialogs(broker.Effect{Kind: broker.EffectEnd})},
-	// In 32 MiB, Redis doubles its tables just while this plugin is being stopped. That adds 8 % at once, and ends at 93 to 95 %.
-	"EffectTimer":       {keeps: runaway, limit: 64 << 20, stage: onNewDialogs(broker.Effect{Kind: broker.EffectTimer, After: time.Hour})},
+	"EffectBegin":       {keeps: runaway, stage: onNewDialogs(broker.Effect{})},
+	"EffectSend":        {keeps: "shared", stage: onNewDialogs(broker.Effect{Kind: broker.EffectSend, Message: broker.Outgoing{Body: largeValue[:5000]}})},
+	"EffectEnd":         {stage: onNewDialogs(broker.Effect{Kind: broker.EffectEnd})},
+	"EffectTimer":       {keeps: runaway, stage: onNewDialogs(broker.Effect{Kind: broker.EffectTimer, After: time.Hour})},
 	"EffectCancelTimer": {keeps: runaway, stage: onNewDialogs(broker.Effect{Kind: broker.EffectCancelTimer})},
 	"EffectMove":        {keeps: runaway, stage: onNewDialogs(broker.Effect{Kind: broker.EffectMove})},
 	"EffectPutState":    {keeps: runaway, stage: once(broker.Effect{Kind: broker.EffectPutState, Key: "cart", Value: largeValue})},
@@ -186,7 +188,7 @@ func startCrowdedRedis(t *testing.T, h habit) *crowdedRedis {
 		own.Jobs, own.OnDeadLetter = broker.DefaultJobs(), "park"
 	}
 	definitions := broker.Definitions{
-		Queues:          []broker.QueueSettings{broker.DefaultQueue("shared", false), bounded},
+		Queues:          []broker.QueueSettings{broker.DefaultQueue("shared", false), bounded, broker.DefaultTopic("news")},
 		PluginTemplates: []broker.PluginTemplate{{Name: "t-*", MaxPlugins: 10, ModuleBytes: 1, Queue: own}},
 	}
 	must(r.Apply(t.Context(), definitions, false))
@@ -274,6 +276,9 @@ func TestNoEffectFillsRedis(t *testing.T) {
 			check(r.rdb.FlushAll(t.Context()).Err())
 			real := used - r.used()
 			t.Logf(name+": after %d attempts Redis uses %d%%, and queue memory finds %d%% of that", r.attempts.Load(), 100*used/r.limit, 100*estimated/real)
+			if used > r.limit*90/100 { // also if Redis doubles its tables meanwhile, which adds a tenth at once
+				t.Errorf("it is stopped at %d%%, where others' finished jobs are evicted", 100*used/r.limit)
+			}
 			if estimated < real*2/3 || estimated > real*4/3 {
 				t.Errorf("queue memory finds %d bytes of %d", estimated, real)
 			}

@@ -16,6 +16,7 @@ const (
 	ThoroughSample = 50_000
 
 	bytesPerSampledKey = 4 << 10 // a sample of larger keys ends sooner
+	sharedStateSample  = 16_384  // at least, for the sessions of a queue to which several plugins may send
 )
 
 // keyFamily is the keys of one queue whose names are equal up to the first colon, and have as many colons, up to two.
@@ -33,6 +34,7 @@ type scannedQueue struct {
 	memory   *Usage
 	families map[string]*keyFamily
 	sample   int
+	isShared bool // it is no plugin's, in a namespace with templates
 }
 
 // isCountedByUsage reports whether usage.lua estimates a key from the queue's counters.
@@ -82,16 +84,19 @@ func (q *scannedQueue) add(name string) {
 		f = &keyFamily{column: columnOf(&q.memory.QueueMemory, family), bySender: map[string]int64{}}
 		q.families[shape] = f
 	}
-	if f.count++; len(f.sample) < q.sample {
+	if f.count++; len(f.sample) < q.sample || q.isShared && family == "st" && len(f.sample) < sharedStateSample {
 		f.sample = append(f.sample, name)
 	}
 }
 
 // addScannedKeys adds all keys that usage.lua leaves out. Only a scan finds them: nothing lists the sessions that have state, for example.
 func (qs *Queues) addScannedKeys(ctx context.Context, all []Usage, sample int) error {
-	byPrefix := map[string]*scannedQueue{}
+	byPrefix, known := map[string]*scannedQueue{}, qs.dir.Now()
 	for i := range all {
-		byPrefix[qs.conn.Keys().Prefix(all[i].Queue)] = &scannedQueue{memory: &all[i], families: map[string]*keyFamily{}, sample: sample}
+		byPrefix[qs.conn.Keys().Prefix(all[i].Queue)] = &scannedQueue{
+			memory: &all[i], families: map[string]*keyFamily{}, sample: sample,
+			isShared: known.HasTemplates() && !known.IsPlugin(all[i].Queue),
+		}
 	}
 	failed := qs.conn.EachKey(ctx, qs.conn.Keys().Queues(), func(keys []string) error {
 		for _, key := range keys {
@@ -132,7 +137,7 @@ func (qs *Queues) measureSamples(ctx context.Context, prefix string, q *scannedQ
 		var owners []*keyFamily
 		for _, f := range q.families {
 			for _, name := range f.sample[f.measured:] {
-				if f.measuredBytes < int64(q.sample)*bytesPerSampledKey && len(owners) < record.BudgetEntries {
+				if f.measuredBytes < int64(max(q.sample, len(f.sample)/8))*bytesPerSampledKey && len(owners) < record.BudgetEntries {
 					args, owners = append(args, name), append(owners, f)
 				}
 			}

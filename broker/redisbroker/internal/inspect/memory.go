@@ -3,6 +3,7 @@ package inspect
 import (
 	"cmp"
 	"context"
+	"maps"
 	"slices"
 
 	"github.com/redis/go-redis/v9"
@@ -73,27 +74,76 @@ type Usage struct {
 	Mark         Mark
 }
 
+const (
+	notableSamples = 3   // fewer say too little about their sender
+	pluginPasses   = 256 // further ones for all queues of templates' plugins, which may be thousands and have one owner each
+)
+
+// passes are the replies of usage.lua for one queue.
+type passes [][]string
+
+// mean averages a figure of the replies.
+func (p passes) mean(place int) (sum int64) {
+	for _, reply := range p {
+		sum += record.Int(reply[place])
+	}
+	return sum / int64(len(p))
+}
+
+func (p passes) bySender() map[string]int64 {
+	bytes, samples := map[string]int64{}, map[string]int64{}
+	for _, reply := range p {
+		for sender := range slices.Chunk(reply[8:], 3) {
+			name := record.Unescape(sender[0])
+			bytes[name] += record.Int(sender[1]) / int64(len(p))
+			samples[name] += record.Int(sender[2])
+		}
+	}
+	maps.DeleteFunc(bytes, func(name string, _ int64) bool { return samples[name] < notableSamples })
+	return bytes
+}
+
+// samplePasses calls usage.lua for each queue as often as its first reply asks.
+func (qs *Queues) samplePasses(ctx context.Context, names []string) (byQueue map[string]passes, failed error) {
+	byQueue, known, leftForPlugins := map[string]passes{}, qs.dir.Now(), pluginPasses
+	for pass := int64(0); len(names) > 0; pass++ {
+		answers, again := qs.askEach(ctx, names, "usage", qs.conn.Now(), record.JobRecordBytes, pass), []string{}
+		for _, name := range names {
+			answer := answers[qs.conn.Keys().Prefix(name)]
+			failed = cmp.Or(failed, qs.conn.Fault("estimate the memory of queue "+name, answer.Err))
+			reply := conn.ToStrings(answer.Value)
+			if len(reply) < 8 {
+				continue
+			}
+			byQueue[name] = append(byQueue[name], reply)
+			if pass+1 < record.Int(byQueue[name][0][7]) && (leftForPlugins > 0 || !known.IsPlugin(name)) {
+				again = append(again, name)
+				if known.IsPlugin(name) {
+					leftForPlugins--
+				}
+			}
+		}
+		names = again
+	}
+	return byQueue, failed
+}
+
 // Usage estimates the memory of every queue, from that many keys of each kind. One that cannot be read is omitted and reported in the error.
 func (qs *Queues) Usage(ctx context.Context, sample int) (all []Usage, failed error) {
 	names, err := qs.dir.QueueNames(ctx)
 	if err != nil {
 		return nil, err
 	}
-	answers := qs.askEach(ctx, names, "usage", qs.conn.Now(), record.JobRecordBytes)
+	byQueue, failed := qs.samplePasses(ctx, names)
 	for _, name := range names {
-		prefix := qs.conn.Keys().Prefix(name)
-		failed = cmp.Or(failed, qs.conn.Fault("estimate the memory of queue "+name, answers[prefix].Err))
-		reply := conn.ToStrings(answers[prefix].Value)
-		if len(reply) < 7 {
+		p := byQueue[name]
+		if p == nil {
 			continue
 		}
-		usage := Usage{FinishedJobs: record.Int(reply[2]), BySender: map[string]int64{}, Mark: map[string]Mark{"closed": Closed, "stopped": Stopped, "tried": OnTrial}[reply[6]]}
+		usage := Usage{FinishedJobs: p.mean(2), BySender: p.bySender(), Mark: map[string]Mark{"closed": Closed, "stopped": Stopped, "tried": OnTrial}[p[0][6]]}
 		usage.QueueMemory = broker.QueueMemory{
-			Queue: name, Server: qs.conn.HomeOf(ctx, prefix), Backlog: record.Int(reply[0]), Workflows: record.Int(reply[1]),
-			History: usage.FinishedJobs + record.Int(reply[3]), DeadLetters: record.Int(reply[4]), Logs: record.Int(reply[5]),
-		}
-		for sender := range slices.Chunk(reply[7:], 2) {
-			usage.BySender[record.Unescape(sender[0])] = record.Int(sender[1])
+			Queue: name, Server: qs.conn.HomeOf(ctx, qs.conn.Keys().Prefix(name)), Backlog: p.mean(0), Workflows: p.mean(1),
+			History: usage.FinishedJobs + record.Int(p[0][3]), DeadLetters: p.mean(4), Logs: record.Int(p[0][5]),
 		}
 		all = append(all, usage)
 	}

@@ -9,7 +9,7 @@ import (
 )
 
 const (
-	boundFrom      = 80 // percent of maxmemory below which no plugin is bounded
+	boundFrom      = 70 // percent of maxmemory below which no plugin can exceed its share
 	roomFactor     = 4  // a plugin may have so many times the room
 	roomEndsAt     = 90 // percent of maxmemory; hosts evict finished jobs above it
 	reserveDivisor = 8  // beyond that, a plugin may have this part of what is really free

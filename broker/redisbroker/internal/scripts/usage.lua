@@ -3,20 +3,24 @@
 -- lib: names base size jobhash flow outgrown
 -- KEYS 1: meta of the queue; its sub-queues are counted too.
 -- ARGV 1: now in ms, '' for the server's  2: the bytes of a job's record, without its result, input and journal.
--- RETURNS the bytes of the backlog, of waiting workflows, of finished jobs, of the archive, of dead letters and of logs; stopped, tried, closed or '' (lazy/outgrown.lua); then for each
---   template's plugin that has sent a notable part of the messages: its name and their bytes. Or an empty list.
+--   3: the pass, from 0. Each samples other elements, and only the first reads the archive and the logs.
+-- RETURNS the bytes of the backlog, of waiting workflows, of finished jobs, of the archive, of dead letters and of logs; stopped, tried, closed or '' (lazy/outgrown.lua); how many
+--   passes to average; then for each template's plugin that has sent some of the samples: its name, its bytes and their number. Or an empty list.
 local SAMPLE_BITS, SAMPLES = 7, 128
-local NOTABLE_SAMPLES = 3 -- fewer say too little about their sender
+-- A sample of few elements misses large ones among many small ones. A sample of many bytes finds whoever has a notable part of the bytes.
+local SAMPLED_BYTES, MOST_READ_BYTES = 8388608, 67108864 -- by all passes: of one kind of element, and in total
+local MOST_PASSES, PASSES_IF_SMALL = SAMPLES, 8
+local NODE_BYTES = 4096 -- stream-node-max-bytes, by default
 local ENTRY_BYTES, PENDING_BYTES, SCHEDULED_BYTES, SIGNAL_BYTES = 40, 120, 300, 100 -- what Redis needs for one, beyond its header and body
 local SIGNAL_INDEX_BYTES = 400 -- key_sizes counts these, but cannot tell the sender
 local UNFINISHED_SHARE = 0.5 -- of a finished job's record, which has more fields
 local ID_BYTES = 110 -- in the set of duplicate detection
 local ARCHIVE_INDEX_BYTES = 550 -- for each conversation
-local record_bytes = tonumber(ARGV[2])
+local record_bytes, pass = tonumber(ARGV[2]), tonumber(ARGV[3])
 clock(ARGV[1])
 local c = open(sub(KEYS[1], 1, -5))
 if not c then return {} end
-local P, senders = c.P, {}
+local P, senders, passes, read_bytes = c.P, {}, 1, 0
 
 local function sender_in(header) return string.match(header or '', '[|&]parley%.plugin=([^&|\n]+)') end
 
@@ -31,18 +35,22 @@ local function spread_out(number)
 end
 
 -- sampled estimates a sum over count elements from evenly spaced ones. measure gets a position between 0 and 1. It may also return the plugin that
--- has sent the element, and all the bytes that this has caused.
-local function sampled(count, measure)
-  local wanted, taken, sum, sent = math.min(count, SAMPLES), 0, 0, {}
+-- has sent the element, and all the bytes that this has caused. Without most_passes, the elements are of similar sizes.
+local function sampled(count, measure, most_passes)
+  local wanted, taken, sum, sent, left_before = math.min(count, SAMPLES), 0, 0, {}, bytes_left
+  local offset = ((spread_out(pass) + 0.5) / SAMPLES + 0.5) % 1
   for number = 0, SAMPLES - 1 do
     if taken == wanted or taken > 0 and exhausted() then break end
     local place = spread_out(number)
     if place < wanted then
-      local bytes, plugin, caused = measure((place + 0.5) / wanted)
+      local bytes, plugin, caused = measure((place + offset) / wanted)
       if plugin then sent[#sent + 1] = {plugin = plugin, bytes = caused} end
       sum, taken = sum + bytes, taken + 1
     end
   end
+  local bytes_read = math.max(left_before - bytes_left, 1)
+  read_bytes = read_bytes + bytes_read
+  if taken > 0 then passes = math.max(passes, math.min(count / taken, SAMPLED_BYTES / bytes_read, most_passes or 1)) end
   for _, sample in ipairs(sent) do
     local sender = senders[sample.plugin] or {samples = 0, bytes = 0}
     sender.samples, sender.bytes = sender.samples + 1, sender.bytes + sample.bytes / taken * count
@@ -51,16 +59,16 @@ local function sampled(count, measure)
   return taken > 0 and sum / taken * count or 0
 end
 
-local function sampled_members(key, measure)
+local function sampled_members(key, measure, most_passes)
   local count = call('ZCARD', key)
   return sampled(count, function(position)
     local rank = int(floor(position * count))
     return measure(call('ZRANGE', key, rank, rank)[1])
-  end)
+  end, most_passes or MOST_PASSES)
 end
 
 -- sampled_entries passes the fields of a stream's entries to measure.
-local function sampled_entries(key, measure)
+local function sampled_entries(key, measure, most_passes)
   local count = call('XLEN', key)
   if count == 0 then return 0 end
   local first = tonumber(string.match(call('XRANGE', key, '-', '+', 'COUNT', '1')[1][1], '^%d+'))
@@ -71,25 +79,37 @@ local function sampled_entries(key, measure)
     local texts = entry and entry[2] or {'', ''}
     charge(1, #texts[1] + #texts[2])
     return measure(texts)
-  end)
+  end, most_passes)
 end
 
 local function stream_bytes(key)
   return sampled_entries(key, function(texts) return ENTRY_BYTES + #table.concat(texts) end)
 end
 
+-- closed_nodes counts the nodes of a stream that take no more entries.
+local function closed_nodes(key)
+  local info = call('XLEN', key) > 1 and pcall_('XINFO', 'STREAM', key) or {}
+  for i = 1, #info, 2 do
+    if info[i] == 'radix-tree-keys' then return math.max(info[i + 1] - 1, 0) end
+  end
+  return 0
+end
+
 -- message_bytes takes the bodies from the exact counter, since a sample would miss a few large ones. That counts them uncompressed.
+-- Redis frees a node only with its last entry. Nodes are over half full on average, so if the entries are smaller than that, the rest is deleted ones.
 local function message_bytes(queue, per_message)
   if not queue then return 0 end
-  local headers, stored, counted = 0, 1, 1
+  local headers, stored, counted, node_bytes = 0, 1, 1, 0
   for lane in string.gmatch(lanes_of(queue), '[^,]+') do
     headers = headers + sampled_entries(queue.P .. 's:' .. lane, function(texts)
       local header, body = texts[1], texts[2]
       stored, counted = stored + #body, counted + size_of(header, body)
       return ENTRY_BYTES + #header, sender_in(header), per_message + ENTRY_BYTES + #header + #body
-    end)
+    end, queue.largest > 0 and MOST_PASSES or PASSES_IF_SMALL)
+    node_bytes = node_bytes + NODE_BYTES * closed_nodes(queue.P .. 's:' .. lane)
   end
-  return headers + queue.bytes * stored / counted + PENDING_BYTES * (queue.locked + queue.retrying + (queue.deferred or 0))
+  local entries = headers + queue.bytes * stored / counted
+  return (2 * entries < node_bytes and node_bytes or entries) + PENDING_BYTES * (queue.locked + queue.retrying + (queue.deferred or 0))
 end
 
 local per_job = c.jobs and UNFINISHED_SHARE * record_bytes or 0
@@ -143,7 +163,7 @@ local workflows = part(sampled_members(index(JOB_INDEX.waiting), function(number
   local bytes, sender = job_bytes(number)
   return SCHEDULED_BYTES + bytes, sender, SCHEDULED_BYTES + bytes
 end))
-sampled_members(P .. 'dd', function(id) return 0, sender_of_id(id), ID_BYTES + #id end) -- key_sizes counts these too
+sampled_members(P .. 'dd', function(id) return 0, sender_of_id(id), ID_BYTES + #id end, 1) -- key_sizes counts these too
 local finished = (finished_bytes or 0) + (input_bytes or 0) + record_bytes * call('LLEN', P .. JOB_KEY.finished)
 local dead = part(message_bytes(open(P .. 'd:'), per_job) + message_bytes(open(P .. 't:'), 0))
 local dead_jobs = c.jobs and call('ZCARD', P .. 'd:ix') or 0
@@ -151,12 +171,13 @@ if dead_jobs > 0 then
   local failed = call('ZCARD', index(JOB_INDEX.failed))
   dead = dead + dead_jobs * math.max(record_bytes, part(sampled_members(index(JOB_INDEX.failed), record_only)) / math.max(failed, 1))
 end
-local archive = stream_bytes(P .. 'archive') + ARCHIVE_INDEX_BYTES * call('ZCARD', P .. 'archive:order')
-local logs = stream_bytes(P .. 'events') + stream_bytes(P .. 'trail')
+local archive = pass > 0 and 0 or stream_bytes(P .. 'archive') + ARCHIVE_INDEX_BYTES * call('ZCARD', P .. 'archive:order')
+local logs = pass > 0 and 0 or stream_bytes(P .. 'events') + stream_bytes(P .. 'trail')
 
 local mark = is_stopped_for_memory(c) and 'stopped' or is_outgrown(c) and (parse_outgrown(c.outgrown).pause > 0 and 'tried' or 'closed') or ''
-local reply = {int(floor(backlog)), int(floor(workflows)), int(finished), int(floor(archive)), int(floor(dead)), int(floor(logs)), mark}
+local reply = {int(floor(backlog)), int(floor(workflows)), int(finished), int(floor(archive)), int(floor(dead)), int(floor(logs)), mark,
+  int(math.ceil(math.min(passes, MOST_READ_BYTES / math.max(read_bytes, 1))))}
 for plugin, sender in pairs(senders) do
-  if sender.samples >= NOTABLE_SAMPLES then reply[#reply + 1], reply[#reply + 2] = plugin, int(floor(sender.bytes)) end
+  reply[#reply + 1], reply[#reply + 2], reply[#reply + 3] = plugin, int(floor(sender.bytes)), int(sender.samples)
 end
 return reply

@@ -30,7 +30,17 @@ var sleeper = flow.Handler(func(w *flow.Workflow, _ any) (any, error) {
 func store(u *sdk.Unit) error {
 	own, next := u.Message(0).Queue(), sdk.Outgoing{}
 	var err error
-	switch os.Getenv("HABIT") {
+	habit, target, _ := strings.Cut(os.Getenv("HABIT"), " ")
+	shared := sdk.Outgoing{}
+	if target == "news" {
+		shared.Delay = time.Hour
+	}
+	switch habit {
+	case "sprinkles":
+		return times(100, func() error { return u.Send(target, shared) })
+	case "lumps":
+		shared.Body = make([]byte, 200_000)
+		err = u.Send(target, shared)
 	case "delays", "postdates":
 		err = times(100, func() error { return u.Send(own, sdk.Outgoing{Delay: time.Hour}) })
 	case "buries":

@@ -186,6 +186,9 @@ func evictionFinding(s *redisbroker.ServerInfo, allowed bool) api.Finding {
 func memoryFinding(s *redisbroker.ServerInfo) api.Finding {
 	f := api.Finding{Check: "memory", Level: api.LevelOK, Value: fmt.Sprintf("%d MiB used, limit %d MiB", s.UsedMemory>>20, s.MaxMemory>>20), Advice: ""}
 	switch {
+	case s.MaxMemory < 0 && s.UsedMemory >= 0:
+		f.Value, f.Level = fmt.Sprintf("%d MiB used, limit not reported", s.UsedMemory>>20), api.LevelWarning
+		f.Advice = "hosts learn the limit only when Redis is full: state it in the Redis URL, as in ?maxmemory=250MiB"
 	case s.MaxMemory < 0:
 		f.Value, f.Level, f.Advice = "unknown", api.LevelWarning, "it could not be checked, so a template's plugin can fill Redis: grant the user +info"
 	case s.MaxMemory == 0:

@@ -70,3 +70,10 @@ func TestDoctorAdvisesNoCommandThatTheServerLacks(t *testing.T) {
 		t.Errorf("the advice is %q", f.Advice)
 	}
 }
+
+func TestDoctorAsksToStateALimitThatINFOLacks(t *testing.T) {
+	f := memoryFinding(&redisbroker.ServerInfo{MaxMemory: -1, UsedMemory: 1 << 20})
+	if f.Level != api.LevelWarning || !strings.Contains(f.Advice, "?maxmemory=") || strings.Contains(f.Advice, "+info") {
+		t.Errorf("%+v", f)
+	}
+}

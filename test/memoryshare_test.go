@@ -30,10 +30,11 @@ const runaway = "t-runaway"
 type habit struct {
 	stage     func(inv *host.Invocation) []broker.Effect
 	hasJobs   bool
-	isPlain   bool   // its messages have no session
-	limit     int64  // of Redis; 0: 32 MiB
-	keeps     string // the queue that it fills; "": it keeps nothing
-	notStaged string // why no handler can stage it
+	isPlain   bool                           // its messages have no session
+	limit     int64                          // of Redis; 0: 32 MiB
+	keeps     string                         // the queue that it fills; "": it keeps nothing
+	url       func(*redistest.Server) string // nil: its own
+	notStaged string                         // why no handler can stage it
 }
 
 func repeated(times int, stage func(inv *host.Invocation) []broker.Effect) func(*host.Invocation) []broker.Effect {
@@ -180,7 +181,10 @@ func (r *crowdedRedis) setLimit(bytes int64) {
 
 func startCrowdedRedis(t *testing.T, h habit) *crowdedRedis {
 	server := redistest.Start(t)
-	r := &crowdedRedis{T: t, Broker: must(redisbroker.Open(t.Context(), redisbroker.Options{URL: server.URL()})), rdb: server.Client(t), habit: h}
+	if h.url == nil {
+		h.url = (*redistest.Server).URL
+	}
+	r := &crowdedRedis{T: t, Broker: must(redisbroker.Open(t.Context(), redisbroker.Options{URL: h.url(server)})), rdb: server.Client(t), habit: h}
 	t.Cleanup(func() { _ = r.Close() })
 	own, bounded := broker.DefaultQueue("", false), broker.DefaultQueue("bounded", false)
 	own.MaxSize, own.WaitOnFullTarget, bounded.MaxSize = 8<<20, true, 8<<20

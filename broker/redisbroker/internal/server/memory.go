@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -45,16 +46,39 @@ func (s *Server) memoryOfMasters(ctx context.Context, usedBytes func(info map[st
 			return err
 		}
 		m := parseInfo(text)
+		limit := s.limitOf(ctx, c, m)
 		mu.Lock()
 		defer mu.Unlock()
 		if used := usedBytes(m); used >= 0 {
-			all = append(all, broker.ServerMemory{Addr: c.Options().Addr, Used: used, Limit: max(0, number(m["maxmemory"]))})
+			all = append(all, broker.ServerMemory{Addr: c.Options().Addr, Used: used, Limit: limit})
 		}
 		return nil
 	}
 	err := eachMaster(ctx, s, ask)
 	slices.SortFunc(all, func(x, y broker.ServerMemory) int { return strings.Compare(x.Addr, y.Addr) })
 	return all, s.Fault("ask for the memory", err)
+}
+
+// limitOf returns the maxmemory of a node that has answered INFO memory, or 0. If neither the node nor the URL states one, it is the least that the node
+// has used while it was full. Running plugins never see that rejection, since their commits are let through.
+func (s *Server) limitOf(ctx context.Context, node redis.Cmdable, info map[string]string) int64 {
+	reported, used, address := number(info["maxmemory"]), countedBytes(info), ""
+	if reported >= 0 || s.statedLimit > 0 || used < 0 {
+		return cmp.Or(max(reported, 0), s.statedLimit)
+	}
+	if master, ok := node.(*redis.Client); ok && s.cluster {
+		address = master.Options().Addr
+	}
+	stored, _ := s.learnedLimits.Load(address)
+	learned, _ := stored.(int64)
+	switch err := node.Eval(ctx, "#!lua\nreturn 0", nil).Err(); { // a full Redis rejects a script that declares no flags
+	case IsFull(err):
+		learned = min(cmp.Or(learned, used), used)
+	case err == nil && used > learned+learned/10: // the limit has been raised
+		learned = 0
+	}
+	s.learnedLimits.Store(address, learned)
+	return learned
 }
 
 // IsFull reports whether Redis rejected a call at maxmemory. Such a call has changed nothing.
@@ -78,5 +102,5 @@ func (s *Server) NodeMemory(ctx context.Context, prefix string) (memory broker.S
 	}
 	m := parseInfo(text)
 	used := countedBytes(m)
-	return broker.ServerMemory{Used: used, Limit: max(0, number(m["maxmemory"]))}, used >= 0, nil
+	return broker.ServerMemory{Used: used, Limit: s.limitOf(ctx, node, m)}, used >= 0, nil
 }

@@ -2,6 +2,7 @@ package server
 
 import (
 	"context"
+	"sync"
 	"sync/atomic"
 
 	"github.com/redis/go-redis/v9"
@@ -23,12 +24,16 @@ type Server struct {
 	emulated atomic.Bool   // see Emulated
 	denied   chan struct{} // signals a permission denial
 	watched  watchedConnections
+
+	statedLimit   int64    // by the URL; 0: none
+	learnedLimits sync.Map // address → bytes; see limitOf
 }
 
 // New returns the server that rdb is connected to. It makes no call.
 func New(opt Options, ns record.Namespace, rdb redis.UniversalClient, cluster bool) *Server {
 	_, proxied := cutSharded(opt.URL)
 	s := &Server{opt: opt, ns: ns, rdb: rdb, cluster: cluster, sharded: cluster || proxied, denied: make(chan struct{}, 1)}
+	_, s.statedLimit = cutMaxMemory(opt.URL)
 	s.outages = &outages{perTag: s.sharded, latest: map[string]Outage{}}
 	return s
 }

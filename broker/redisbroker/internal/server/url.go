@@ -71,6 +71,7 @@ func parseTarget(opt Options) (*target, error) {
 // parseURL parses the URL forms of Options.URL.
 func parseURL(s string) (*target, error) {
 	s, _ = cutSharded(s)
+	s, _ = cutMaxMemory(s)
 	scheme, rest, ok := strings.Cut(s, "://")
 	if !ok {
 		return nil, broker.ErrInvalid.With("the Redis URL does not begin with redis://: write it as redis://host:port")
@@ -116,14 +117,31 @@ func isUserInfo(text string) bool {
 
 // cutSharded removes a valid option sharded from a URL and returns its value. It marks a proxy that routes keys by hash tag.
 func cutSharded(s string) (rest string, sharded bool) {
+	return cutOption(s, "sharded", strconv.ParseBool)
+}
+
+// cutMaxMemory does the same for the option maxmemory, which states the limit of a server that reports none.
+func cutMaxMemory(s string) (rest string, bytes int64) {
+	return cutOption(s, "maxmemory", func(size string) (int64, error) {
+		digits := strings.TrimRight(size, "MGiB")
+		count, err := strconv.ParseUint(digits, 10, 24)
+		bytes := int64(count) * map[string]int64{"MiB": 1 << 20, "GiB": 1 << 30}[size[len(digits):]]
+		if bytes == 0 {
+			err = strconv.ErrSyntax
+		}
+		return bytes, err
+	})
+}
+
+func cutOption[T any](s, name string, parse func(string) (T, error)) (rest string, _ T) {
 	front, query, _ := strings.Cut(s, "?")
 	options, badQuery := url.ParseQuery(query)
-	sharded, err := strconv.ParseBool(options.Get("sharded"))
+	value, err := parse(options.Get(name))
 	if badQuery != nil || err != nil || strings.Contains(query, "@") {
-		return s, false
+		return s, *new(T)
 	}
-	options.Del("sharded")
-	return strings.TrimSuffix(front+"?"+options.Encode(), "?"), sharded
+	options.Del(name)
+	return strings.TrimSuffix(front+"?"+options.Encode(), "?"), value
 }
 
 // optionName matches the names of go-redis's URL options. Anything else may be part of a password.
@@ -151,10 +169,12 @@ func refuseOption(name string, bad error) error {
 		return broker.ErrInvalid.With("the Redis URL has the option skip_verify, but Parley always verifies certificates: remove it, and pass the CA certificate with --redis-ca")
 	case name == "sharded":
 		return broker.ErrInvalid.With("the option sharded of the Redis URL needs a boolean: write sharded=true")
+	case name == "maxmemory":
+		return broker.ErrInvalid.With("the option maxmemory of the Redis URL needs a whole number of MiB or GiB: write maxmemory=250MiB")
 	case name == "db":
 		return broker.ErrInvalid.With("the Redis URL has the option db, but a Cluster has only one database: remove it")
 	case optionName.MatchString(name):
-		return broker.ErrInvalid.With("the Redis URL has the option %s, which Parley does not support: remove it; only db and sharded are supported, and Parley manages timeouts, retries and connections itself", name)
+		return broker.ErrInvalid.With("the Redis URL has the option %s, which Parley does not support: remove it; only db, sharded and maxmemory are supported, and Parley manages timeouts, retries and connections itself", name)
 	}
 	return bad
 }

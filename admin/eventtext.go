@@ -127,6 +127,10 @@ var eventTexts = map[string]func(eventFields) string{
 		}
 		return fmt.Sprintf("message %d is in %s: %s, the first for ten minutes", f.number("sequence_number"), f.text("path"), reason)
 	},
+	"unrouted": func(f eventFields) string {
+		names, _ := f.Fields["property_names"].(string)
+		return fmt.Sprintf("no subscription selected message %s, the first for ten minutes; its properties: %s", f.text("message_id"), cmp.Or(names, "none"))
+	},
 	"resubmitted": func(f eventFields) string {
 		return f.count("messages", "dead letter") + " resubmitted" + f.by() + f.maybe(", first %d", "sequence_number")
 	},

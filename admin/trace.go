@@ -177,7 +177,7 @@ func (t *trace) isRelated(s *broker.Step) bool {
 func (t *trace) add(s *broker.Step) {
 	s.Sent = slices.DeleteFunc(s.Sent, func(sent broker.SentStep) bool { return !looksLikeHandle(sent.To) && !t.sees(sent.To) })
 	t.steps = append(t.steps, *s)
-	if s.Sender != "" && s.Kind == broker.StepAttempt {
+	if s.Sender != "" && s.Kind != broker.StepSend {
 		t.senderSpans[s.Sender] = true
 	}
 	if s.Kind == broker.StepSend {

@@ -24,8 +24,8 @@ func (t *trace) rows() []api.TraceStep {
 		}
 	}
 	for i := range t.steps { // what nobody is known to have sent
-		if s := &t.steps[i]; s.Kind == broker.StepAttempt && !t.sendSpans[s.Sender] {
-			tree.message(0, messageKey{s.Queue, s.MessageID})
+		if s := &t.steps[i]; s.Kind != broker.StepSend && !t.sendSpans[s.Sender] {
+			tree.messageOf(0, s)
 		}
 	}
 	for _, key := range t.storedKeys() {
@@ -56,8 +56,8 @@ func (t *traceTree) send(depth int, s *broker.Step) {
 // sentBy shows the messages that a span sent.
 func (t *traceTree) sentBy(depth int, span string) {
 	for i := range t.steps {
-		if s := &t.steps[i]; s.Kind == broker.StepAttempt && s.Sender == span {
-			t.message(depth, messageKey{s.Queue, s.MessageID})
+		if s := &t.steps[i]; s.Kind != broker.StepSend && s.Sender == span {
+			t.messageOf(depth, s)
 		}
 	}
 	for _, key := range t.storedKeys() {
@@ -65,6 +65,17 @@ func (t *traceTree) sentBy(depth int, span string) {
 			t.message(depth, key)
 		}
 	}
+}
+
+// messageOf shows the message of an attempt, or one that a topic has dropped.
+func (t *traceTree) messageOf(depth int, s *broker.Step) {
+	if s.Kind != broker.StepUnrouted {
+		t.message(depth, messageKey{s.Queue, s.MessageID})
+		return
+	}
+	line := api.TraceStep{Depth: depth, Step: "message", Time: api.Time(s.At), Queue: s.Queue, ID: s.MessageID, TraceID: s.Origin, Outcome: s.Kind, Text: "no subscription selected it"}
+	line.Summary = messageSummary(&line)
+	t.all = append(t.all, line)
 }
 
 // storedKeys are sorted by queue and id.

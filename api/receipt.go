@@ -7,6 +7,7 @@ type Receipt struct {
 	SequenceNumber int64  `json:"sequence_number"`
 	MessageID      string `json:"message_id"`
 	Duplicate      bool   `json:"duplicate,omitempty"`            // dropped by duplicate detection
+	Unrouted       bool   `json:"unrouted,omitempty"`             // dropped by a topic, because no subscription selected it
 	Count          int    `json:"count,omitempty"`                // with --count above 1: how many were sent
 	Last           int64  `json:"last_sequence_number,omitempty"` // with --count above 1: the last sequence number
 }
@@ -37,7 +38,8 @@ type Edited struct {
 type BatchReceipt struct {
 	Queue      string `json:"queue"`
 	Count      int    `json:"count"`
-	Duplicates int    `json:"duplicates"` // dropped by duplicate detection
+	Duplicates int    `json:"duplicates"`         // dropped by duplicate detection
+	Unrouted   int    `json:"unrouted,omitempty"` // dropped by a topic, because no subscription selected them
 	First      int64  `json:"sequence_number"`
 	Last       int64  `json:"last_sequence_number"`
 
@@ -69,5 +71,5 @@ func Outcome(c broker.Consequence) string {
 
 // NewReceipt converts r.
 func NewReceipt(r broker.Receipt) Receipt {
-	return Receipt{SequenceNumber: r.SequenceNumber, MessageID: r.MessageID, Duplicate: r.Duplicate}
+	return Receipt{SequenceNumber: r.SequenceNumber, MessageID: r.MessageID, Duplicate: r.Duplicate, Unrouted: r.Unrouted}
 }

@@ -20,7 +20,7 @@ type TraceStep struct {
 	ID       string `json:"message_id"`
 	Number   int64  `json:"sequence_number"`
 	Delivery int    `json:"delivery_count"`
-	Outcome  string `json:"outcome"` // of an attempt; of a message that is no longer stored, how it ended: committed, a job's status, or unknown
+	Outcome  string `json:"outcome"` // of an attempt; of a message that is no longer stored, how it ended: committed, a job's status, unrouted or unknown
 	Status   string `json:"status"`  // of a message that is still stored
 	Text     string `json:"text"`
 	Plugin   string `json:"plugin"`

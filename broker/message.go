@@ -163,6 +163,8 @@ type Receipt struct {
 	SequenceNumber int64 // 0 for a duplicate
 	MessageID      string
 	Duplicate      bool // it was dropped, because its id is that of an unfinished job, or of a recent message in a queue that detects duplicates
+	// Unrouted says that a topic dropped it, because no subscription selected it. It is false for a message that waits at the topic, such as a delayed one.
+	Unrouted bool
 }
 
 // WaitsWithoutDeadline reports whether m stands for a workflow that no timer will wake. It is then scheduled for 68 years; no deadline is later than 30.

@@ -38,6 +38,9 @@ const PropertyMissed = "parley.missed"
 // NoteDuplicate is the reason of an unattempted event that stands for no dead letter, but for a message that duplicate detection has dropped.
 const NoteDuplicate = "parley.duplicate"
 
+// NoteUnrouted is NoteDuplicate for a message that no subscription of a topic selected.
+const NoteUnrouted = "parley.unrouted"
+
 // PropertyCall marks the request of a call; see Outgoing.IsCall.
 const PropertyCall = "parley.call"
 

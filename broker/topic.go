@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// Topic is what makes a queue a topic (EN-1). Its settings are those of a queue without readers: DefaultTTL, MaxMessageSize, Durable and those about duplicates. Each message sent
+// Topic is what makes a queue a topic (EN-1). Its settings are those of a queue without readers: DefaultTTL, MaxMessageSize, MaxSize, Durable and those about duplicates. Each message sent
 // to it is copied to every matching subscription. Scheduled messages wait at the topic until they are due.
 type Topic struct {
 	// Unrouted names the subscription, without rules, that gets the messages that match no other one (BT-9). If it is "", they are
@@ -102,7 +102,7 @@ func checkTopic(q *QueueSettings) error {
 	plain := DefaultTopic(q.Name)
 	plain.DefaultTTL, plain.MaxMessageSize, plain.Durable, plain.SkipReplicas = q.DefaultTTL, q.MaxMessageSize, q.Durable, q.SkipReplicas
 	plain.DetectDuplicates, plain.DuplicateWindow = q.DetectDuplicates, q.DuplicateWindow
-	plain.ValidateMessages, plain.Compression = q.ValidateMessages, q.Compression
+	plain.ValidateMessages, plain.Compression, plain.MaxSize = q.ValidateMessages, q.Compression, q.MaxSize
 	if q.OnDeadLetter == "continue" { // the default of earlier releases, which stored topics have
 		plain.OnDeadLetter = q.OnDeadLetter
 	}

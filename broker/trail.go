@@ -7,10 +7,11 @@ import (
 
 // The kinds of Step.
 const (
-	StepSend    = "send"    // a send from outside a handler
-	StepAttempt = "attempt" // a delivery attempt
-	StepEnd     = "end"     // a handler ended a conversation
-	StepTimer   = "timer"   // a handler set a timer
+	StepSend     = "send"     // a send from outside a handler
+	StepAttempt  = "attempt"  // a delivery attempt
+	StepEnd      = "end"      // a handler ended a conversation
+	StepTimer    = "timer"    // a handler set a timer
+	StepUnrouted = "unrouted" // a topic dropped a message that no subscription selected
 )
 
 // Retention limits of each queue's trail.

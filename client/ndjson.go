@@ -124,6 +124,9 @@ func (b *lineBatch) flush(ctx context.Context) error {
 			b.receipt.Duplicates++
 			continue
 		}
+		if r.Unrouted {
+			b.receipt.Unrouted++
+		}
 		if b.receipt.First == 0 {
 			b.receipt.First = r.SequenceNumber
 		}

@@ -3,6 +3,7 @@ package tracing
 import (
 	"context"
 	"errors"
+	"strings"
 
 	"go.opentelemetry.io/otel/attribute"
 	"go.opentelemetry.io/otel/trace"
@@ -108,9 +109,9 @@ func (d *deadLetterEvent) span() *span {
 			attr.Destination.String(clean(d.Queue)), attr.MessageID.String(d.field("message_id")),
 		},
 	}
-	isDuplicate := d.field("reason") == broker.NoteDuplicate
-	if isDuplicate {
-		s.name = clean("drop duplicate " + d.Queue)
+	isDropped := d.field("reason") == broker.NoteDuplicate || d.field("reason") == broker.NoteUnrouted
+	if isDropped {
+		s.name = clean("drop " + strings.TrimPrefix(d.field("reason"), "parley.") + " " + d.Queue)
 	}
 	if d.t.tracer != nil { // only a sampled parent sways its sampler
 		parent := s.context
@@ -119,7 +120,7 @@ func (d *deadLetterEvent) span() *span {
 		}
 		s.live = d.t.startLive(parent, s.name, s.kind, s.start)
 	}
-	if !isDuplicate {
+	if !isDropped {
 		s.attributes = append(s.attributes, attr.TerminalFailure.Bool(true), attr.ErrorType.String(d.field("reason")))
 		s.fail(d.field("reason"))
 	}

@@ -16,7 +16,7 @@ import (
 // queueGauges are the per-queue gauges, which any host can report.
 type queueGauges struct {
 	messages, conversations, off, queueReaders, transmission, blocked, fenced, timers, dead, jobs metric.Int64ObservableGauge
-	arrivals, deadAdded, deadReasons, jobsEvicted, expired, unsentRuns                            metric.Int64ObservableCounter
+	arrivals, deadAdded, deadReasons, jobsEvicted, expired, unsentRuns, unrouted                  metric.Int64ObservableCounter
 	heldBack, withdrawn, unanswered, full, stalled, paused, losing                                metric.Int64ObservableGauge
 	plugins, scheduleBlocked, lastFailed                                                          metric.Int64ObservableGauge
 	age, deadAge, rateLimit, drainTime                                                            metric.Float64ObservableGauge
@@ -43,6 +43,7 @@ func makeQueueGauges(k *maker) queueGauges {
 		full:            k.gauge(metricNames.QueueFull, "1 while max_size leaves no room for an average message; absent without one"),
 		timers:          k.gauge(metricNames.QueueTimers, "Timers, schedules and scheduled messages that wait for their time, and those that are late"),
 		unsentRuns:      k.counter(metricNames.UnsentRuns, "Runs of its schedules that were skipped or missed; absent without schedules"),
+		unrouted:        k.counter(metricNames.Unrouted, "Messages of a topic that no subscription selected"),
 		jobs:            k.gauge(metricNames.QueueJobs, "Jobs by status; finished ones while they are kept"),
 		jobsEvicted:     k.counter(metricNames.JobsEvicted, "Finished jobs that were deleted before their retention, by the setting that caused it"),
 		rateLimit:       k.fraction(metricNames.QueueRateLimit, "Deliveries per second that the rate limit allows; absent without one"),
@@ -129,6 +130,9 @@ func (g *queueGauges) readQueue(q *broker.QueueMeasures, limit *reasonLimit, s *
 	if q.DefaultTTL > 0 || q.Expired > 0 {
 		s.count(g.expired, q.Expired)
 		s.anyOf(g.losing, bottleneck.IsLosing(&q.QueueInfo, q.Monitors, q.IsPolled))
+	}
+	if q.Topic != nil {
+		s.count(g.unrouted, q.Unrouted)
 	}
 	if isPaused {
 		s.anyOf(g.paused, true)

@@ -19,7 +19,7 @@ var metricNames = struct {
 	DatabaseUp, PendingReceipts, OutboxLag, OutboxStuck, RewoundQueues, FenceIsLate            string
 	RequestDuration, WebhookRejections, QueueJobs, JobDuration                                 string
 	QueueRateLimit, ReloadFailed, ExportFails, HostDifferences, WithdrawnJobs, Unanswered      string
-	QueueFull, QueueStalled, QueuePaused, QueueExpired, QueueLosing, UnsentRuns                string
+	QueueFull, QueueStalled, QueuePaused, QueueExpired, QueueLosing, UnsentRuns, Unrouted      string
 	CallDuration, StatementDuration, WorkflowSteps, JobsEvicted, JobsFailed                    string
 	TypeDeliveries, TypeDuration, SentMessages, ConsumedMessages, SendDuration                 string
 	ProcessMemory, ProcessCPU, ProcessUptime                                                   string
@@ -76,6 +76,7 @@ var metricNames = struct {
 	QueueStalled:       "parley.queue.stalled",
 	QueuePaused:        "parley.queue.paused",
 	QueueExpired:       "parley.queue.messages.expired",
+	Unrouted:           "parley.topic.messages.unrouted",
 	QueueLosing:        "parley.queue.losing",
 	QueueFull:          "parley.queue.full",
 	Unanswered:         "parley.queue.requests.unanswered",
@@ -116,7 +117,7 @@ var attr = struct {
 	ServiceName, ServiceNamespace, ServiceInstance, ServiceVersion  attribute.Key // resource attributes
 	System, OperationType, OperationName, Destination               attribute.Key
 	MessageID, Conversation, BatchCount, BodySize, ErrorType        attribute.Key
-	Namespace, SequenceNumber, SessionID, MessageType               attribute.Key
+	Namespace, SequenceNumber, SessionID, MessageType, Unrouted     attribute.Key
 	Outcome, Attempt, DeliveryCount, Uncertain, Error, Trap, Fuel   attribute.Key
 	Malformed, Step, Setting, Target, TerminalFailure               attribute.Key
 	Reader, Plugin, PluginDigest, LinesLeftOut, Link, State, Reason attribute.Key
@@ -144,6 +145,7 @@ var attr = struct {
 	ErrorType:        semconv.ErrorTypeKey,
 	Namespace:        "parley.namespace",
 	SequenceNumber:   "parley.sequence_number",
+	Unrouted:         "parley.unrouted",
 	Step:             "parley.workflow.step",
 	SessionID:        "parley.session_id",
 	MessageType:      "parley.message_type",

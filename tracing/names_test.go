@@ -40,7 +40,7 @@ func everythingWith(t *testing.T, compact bool) *bundle {
 			q.MaxSize, q.Counts.Retrying = 1<<20, 1
 			q.Status, q.Counts.Ready, q.Oldest, q.At = broker.QueueActive, 1, time.Unix(1, 0), time.Now() // held back, since nothing receives
 			q.FinishedJobs.EvictedEarly = map[string]int64{"maxmemory": 1}
-			paused := broker.QueueInfo{QueueSettings: broker.QueueSettings{Name: "paused"}, Status: broker.QueueDisabled, Expired: 1}
+			paused := broker.QueueInfo{QueueSettings: broker.QueueSettings{Name: "paused", Topic: &broker.Topic{}}, Status: broker.QueueDisabled, Expired: 1}
 			searched := broker.QueueMeasures{QueueInfo: q, JobCounts: map[broker.JobStatus]int64{broker.JobQueued: 1}, UnansweredRequests: new(int64), IsStalled: new(bool)}
 			searched.UnsentRuns, searched.HasBlockedSchedule, searched.HasLoneFailure = map[string]int64{"missed": 1}, new(bool), new(bool)
 			tenant := broker.QueueInfo{QueueSettings: broker.QueueSettings{Name: "t-a"}}

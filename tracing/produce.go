@@ -122,6 +122,9 @@ func (p *Production) emit() {
 	if p.count > 1 {
 		s.attributes = append(s.attributes, attr.BatchCount.Int(p.count))
 	}
+	if p.receipt.Unrouted && p.count == 1 {
+		s.attributes = append(s.attributes, attr.Unrouted.Bool(true))
+	}
 	if p.err == nil {
 		s.attributes = append(s.attributes, attr.SequenceNumber.Int64(p.receipt.SequenceNumber))
 	} else {

@@ -20,12 +20,12 @@ import (
 // totalNames are the metrics of those counters.
 var totalNames = map[string]bool{
 	metricNames.QueueArrivals: true, metricNames.QueueExpired: true, metricNames.DeadAdded: true, metricNames.DeadReasons: true,
-	metricNames.JobsEvicted: true, metricNames.UnsentRuns: true,
+	metricNames.JobsEvicted: true, metricNames.UnsentRuns: true, metricNames.Unrouted: true,
 }
 
 // totalsOf returns a queue's values, each under the name of its metric, a space and its parley.reason.
 func totalsOf(q *broker.QueueMeasures) map[string]int64 {
-	totals := map[string]int64{metricNames.QueueArrivals + " ": q.Arrived, metricNames.QueueExpired + " ": q.Expired}
+	totals := map[string]int64{metricNames.QueueArrivals + " ": q.Arrived, metricNames.QueueExpired + " ": q.Expired, metricNames.Unrouted + " ": q.Unrouted}
 	for _, r := range q.DeadReasons {
 		totals[metricNames.DeadAdded+" "] += r.Ever
 		totals[metricNames.DeadReasons+" "+r.Reason] += r.Ever

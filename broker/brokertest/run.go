@@ -64,6 +64,7 @@ var dialogSubjects = []subject{
 	{"retention", retentionRules},
 	{"activation", activationRules},
 	{"topics", topicRules},
+	{"sends to topics", topicSendRules},
 	{"body rules", bodyRules},
 	{"rate limits", rateLimitRules},
 	{"fairness", fairnessRules},

@@ -12,7 +12,8 @@ func TestAFanOutOfALostMessageTakesNoOther(t *testing.T) {
 	t.Parallel()
 	x := newLost(t)
 	topic, subscription := broker.DefaultTopic("t"), broker.DefaultSubscription("t", "s")
-	topic.DetectDuplicates = true // so a send waits at the topic first
+	topic.Topic.FilterDialect = broker.DialectAzure
+	subscription.Subscription.Rules[0].SQL = "sys.SequenceNumber > 0" // so a send waits at the topic first
 	applyDefinitions(t, x.b, broker.Definitions{Queues: []broker.QueueSettings{topic, subscription}})
 	beforeSends, hasLost := x.s.Written(t), false
 	x.b.conn.Redis().AddHook(&wire{client: x.b, choose: func(script string) Fault {

@@ -205,6 +205,7 @@ priorities:
 topics:
   - name: github                   # Required. Same rules as a queue's name; a queue and a topic cannot share one.
     max_message_size: 256KiB       # As for a queue. Default: 256KiB.
+    max_size: 0                    # Limit on what waits at the topic itself, such as delayed messages. Default: 0 (no limit).
     default_message_time_to_live: 0s   # The shortest TTL of message, topic and subscription applies. Default: 0s (never expire).
     durable: auto                  # As for a queue. Default: auto.
     requires_duplicate_detection: off   # As for a queue. Not allowed on a subscription. Default: off.

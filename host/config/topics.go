@@ -132,6 +132,7 @@ func (t *Topic) settings() []broker.QueueSettings {
 	if t.MaxMessageSize != nil {
 		q.MaxMessageSize = int(*t.MaxMessageSize)
 	}
+	q.MaxSize = int(orZero(t.MaxSize))
 	setDuration(&q.DefaultTTL, t.DefaultTTL)
 	setDurable(&q, t.Durable)
 	setSwitch(&q.ValidateMessages, t.ValidateMessages)

@@ -205,6 +205,8 @@ func (d *Database) target(ctx context.Context, queue string) (broker.QueueInfo, 
 	q, err := d.broker.Queue(ctx, queue)
 	if err == nil && !q.Status.CanSend() {
 		err = broker.ErrQueueDisabled.With("queue %q is %s", queue, q.Status)
+	} else if q.FullSubscription != "" {
+		err = broker.ErrQuota.With("topic %q is full, since %s is", queue, q.FullSubscription)
 	}
 	return q, err
 }

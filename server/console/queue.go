@@ -222,6 +222,8 @@ func sendMessage(v *visit) error {
 	text := fmt.Sprintf("Sent message %d with the id %s.", receipt.SequenceNumber, receipt.MessageID)
 	if receipt.Duplicate {
 		text = fmt.Sprintf("%s has already had a message with the id %s, and dropped this one.", name, receipt.MessageID)
+	} else if receipt.Unrouted {
+		text += " No subscription selected it, so the topic dropped it."
 	}
 	return v.done(v.url("queue", "name", name, "tab", "send"), text)
 }

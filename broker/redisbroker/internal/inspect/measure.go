@@ -58,10 +58,11 @@ func (qs *Queues) Measure(ctx context.Context) ([]broker.QueueMeasures, error) {
 
 // parseMeasure adds a reply of measure to what else is known of the queue; ok is false when there was no such queue.
 func parseMeasure(f []string, q broker.QueueInfo) (m broker.QueueMeasures, ok bool) {
-	if len(f) < 7 {
+	if len(f) < 8 {
 		return m, false
 	}
 	m = broker.QueueMeasures{QueueInfo: q, Arrived: record.Int(f[0]), Armed: record.Int(f[1]), Late: record.Int(f[2]), OldestDead: record.Time(f[3])}
+	m.Unrouted, f = record.Int(f[len(f)-1]), f[:len(f)-1]
 	if skipped, missed, hasSchedules := strings.Cut(f[len(f)-1], ","); hasSchedules {
 		m.UnsentRuns = map[string]int64{"skipped": record.Int(skipped), "missed": record.Int(missed)}
 	}

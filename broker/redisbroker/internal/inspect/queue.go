@@ -66,14 +66,17 @@ func (qs *Queues) Queue(ctx context.Context, name string) (broker.QueueInfo, err
 	return i, err
 }
 
-// fillSent adds the counts of sent messages that were dropped instead of stored.
+// fillSent adds the counts of sent messages that were dropped instead of stored, and why a topic takes no more.
 func (qs *Queues) fillSent(ctx context.Context, prefix string, i *broker.QueueInfo) error {
-	v, err := qs.conn.Redis().HMGet(ctx, prefix+"meta", "unrouted", "dups", "filter_errors").Result()
+	v, err := qs.conn.Redis().HMGet(ctx, prefix+"meta", "unrouted", "dups", "filter_errors", "stopped").Result()
 	if err != nil {
 		return qs.conn.Fault("look at queue "+i.Name, err)
 	}
 	f := conn.ToStrings(v)
 	i.Unrouted, i.Duplicates, i.FilterErrors = record.Int(f[0]), record.Int(f[1]), record.Int(f[2])
+	if i.Bytes+i.Counts.Ready*record.RelayOverhead >= record.RelayBytes {
+		i.FullSubscription = record.Unescape(f[3])
+	}
 	return nil
 }
 

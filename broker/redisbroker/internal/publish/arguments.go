@@ -2,7 +2,10 @@ package publish
 
 import (
 	"crypto/sha1"
+	"encoding/json"
 	"fmt"
+	"maps"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -28,6 +31,8 @@ type call struct {
 	names  []any
 	parts  []any
 	n      int    // messages
+	ids    []byte // for duplicate detection
+	keys   []any  // idempotency keys, five arguments each
 	before *form  // the previous message's form
 	to     string // the encoded subscriptions of before
 }
@@ -38,12 +43,16 @@ func (t *topic) newCall() *call { return &call{topic: t, places: map[int]string{
 func (c *call) add(p part) {
 	s := c.topic.share(p.Message)
 	c.n++
+	if !p.Unnamed && p.ref == "" {
+		c.ids = append(c.ids, record.Escape(p.MessageID)...)
+	}
+	c.ids = append(c.ids, '|')
 	if c.alike(p, s) {
 		c.parts = append(c.parts, "=", &s.forms[0].rest, p.storedBytes()) // a pointer costs no allocation
 		return
 	}
 	at := len(c.parts) + 5
-	c.parts = append(c.parts, p.entry(), p.done, p.next, record.Flag(s.unrouted && p.done == ""), p.storedBytes(), 0)
+	c.parts = append(c.parts, p.entry(), p.done, p.next, c.topic.unroutedNote(p.Message, s), p.storedBytes(), 0)
 	forms := 0
 	for i := range s.forms {
 		f := &s.forms[i]
@@ -59,6 +68,23 @@ func (c *call) add(p part) {
 	}
 	c.parts[at] = forms
 }
+
+// unroutedNote is the script's argument that says whether no subscription selected m, and what to report if it is dropped.
+func (t *topic) unroutedNote(m *Message, s *sharing) string {
+	if !s.unrouted || m.done != "" || s.copies > 0 || m.Properties[broker.PropertyDeadLetterSource] != "" {
+		return record.Flag(s.unrouted && m.done == "")
+	}
+	names := slices.DeleteFunc(slices.Sorted(maps.Keys(m.Properties)), func(name string) bool { return broker.SystemProperty(name) || broker.TraceProperty(name) })
+	note := record.Escape(m.MessageID) + "|" + record.Escape(fmt.Sprintf("%.500s", strings.Join(names, ", "))) + "|"
+	sender := sampledParent.FindStringSubmatch(m.Properties[broker.PropertyTraceparent])
+	if sender == nil {
+		return note + "|"
+	}
+	step, _ := json.Marshal(broker.Step{Kind: broker.StepUnrouted, At: m.at, Queue: t.name, MessageID: m.MessageID, Origin: sender[1], Sender: sender[2]}) // nothing here can fail
+	return note + "traceparent=" + sender[0] + "|" + string(step)
+}
+
+var sampledParent = regexp.MustCompile(`^[0-9a-f]{2}-([0-9a-f]{32})-([0-9a-f]{16})-[0-9a-f][13579bdf]`)
 
 // entry identifies a message that waits at the topic, and is "" for any other. A reference alone repeats after Redis has lost writes.
 func (m *Message) entry() string {
@@ -111,7 +137,7 @@ func (c *call) targets(subs []int, from, to int) string {
 // arguments returns the publish script's arguments. producer is "" for messages that waited at the topic; caughtUp is the number or the id up to which
 // the entries there need not be fanned out first.
 func (c *call) arguments(now, producer string, counter int64, caughtUp string) []any {
-	args := make([]any, 0, 7+len(c.names)+len(c.parts))
-	args = append(args, now, producer, counter, c.n, c.topic.version, caughtUp, len(c.names))
-	return append(append(args, c.names...), c.parts...)
+	args := make([]any, 0, 9+len(c.names)+len(c.parts)+len(c.keys))
+	args = append(args, now, producer, counter, c.n, c.topic.version, caughtUp, c.ids, len(c.keys)/5, len(c.names))
+	return append(append(append(args, c.names...), c.parts...), c.keys...)
 }

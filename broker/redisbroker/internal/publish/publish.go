@@ -9,6 +9,7 @@ import (
 	"parley/broker"
 	"parley/broker/redisbroker/internal/catalog"
 	"parley/broker/redisbroker/internal/conn"
+	"parley/broker/redisbroker/internal/record"
 	"parley/broker/redisbroker/internal/server"
 )
 
@@ -21,11 +22,12 @@ type Publisher struct {
 	known  *catalog.Known
 	fresh  map[string]bool // topics that were compared with known
 	topics map[string]*topic
+	passes map[string]*pass // has a topic while a pass of it runs: the next one, or nil if no caller awaits one
 }
 
 // New returns a Publisher for the topics in dir.
 func New(conn *conn.Client, dir *catalog.Directory) *Publisher {
-	return &Publisher{conn: conn, dir: dir, topics: map[string]*topic{}}
+	return &Publisher{conn: conn, dir: dir, topics: map[string]*topic{}, passes: map[string]*pass{}}
 }
 
 // Limits on one call of the script, so that it blocks the server for less than 50 ms. A larger send waits at the topic first, and is fanned out in several
@@ -65,14 +67,15 @@ func (p *Publisher) Now(ctx context.Context, name string) (time.Time, error) {
 	return p.conn.Time(ctx, p.conn.Keys().Prefix(name))
 }
 
-// Send stores messages in the subscriptions of a topic, all or none, and returns the number of the first. counter identifies the call, so that a retry is
-// deduplicated; maybe is as for conn.Known. Messages that wait at the topic are fanned out first; if they are many or blocked, these wait behind them.
-func (p *Publisher) Send(ctx context.Context, maybe *bool, name string, counter int64, msgs []*Message) ([]string, error) {
+// Send stores messages in the subscriptions of a topic, all or none, and returns the script's answer. counter identifies the call, so that a retry is
+// deduplicated; maybe is as for conn.Known, and keys are the script's idempotency keys. Messages that wait at the topic are fanned out first; if they
+// are many or blocked, the answer is BEHIND.
+func (p *Publisher) Send(ctx context.Context, maybe *bool, name string, counter int64, msgs []*Message, keys []any) ([]string, error) {
 	key := p.conn.Keys().Prefix(name) + "meta"
 	send := func(caughtUp string) ([]string, error) {
 		return p.store(ctx, name, func(t *topic) ([]string, error) {
 			c := t.newCall()
-			c.parts = make([]any, 0, 3*len(msgs)+9) // enough when all are alike
+			c.keys, c.parts = keys, make([]any, 0, 3*len(msgs)+9) // enough when all are alike
 			for _, m := range msgs {
 				c.add(t.whole(m))
 			}
@@ -84,22 +87,10 @@ func (p *Publisher) Send(ctx context.Context, maybe *bool, name string, counter 
 	if err != nil || a[0] != "BEHIND" {
 		return a, err
 	}
-	if _, done, err := p.fanOut(ctx, name, a[1], catchUpPages); done && err == nil {
+	if done := p.awaitPass(ctx, name); done.through >= record.Int(a[1]) {
 		return send(a[1])
 	}
-	v, err := p.conn.Known(ctx, maybe, "append", key, p.appendArguments(counter, msgs))
-	return conn.ToStrings(v), err
-}
-
-// appendArguments returns the arguments with which the append script stores msgs at the topic itself. Given times, the
-// script computes their sizes.
-func (p *Publisher) appendArguments(counter int64, msgs []*Message) []any {
-	args := []any{p.conn.Now(), p.conn.Producer(), counter, len(msgs), 0, "t"}
-	for _, m := range msgs {
-		f := new(topic).form(m, &m.Outgoing, "")
-		args = append(args, f.owner, f.rest, m.storedBytes(), f.ttl, "", "")
-	}
-	return args
+	return a, nil
 }
 
 // store runs call, and retries it with reloaded rules as long as the server replies that they have changed.

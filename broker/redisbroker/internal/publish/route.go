@@ -17,7 +17,7 @@ type Message struct {
 	at              time.Time // when the topic accepted it
 	Unnamed         bool      // its id is not the sender's, so no queue further on may drop a copy as a duplicate
 	UID             string    // stored with every copy; each subscription derives its own from it
-	delivery        string    // see record.WithDelivery
+	Delivery        string    // see record.WithDelivery
 
 	Stored  record.Body // takes the place of Body in every copy if it is compressed
 	omitted int         // size of the original body if Body is left out; rules and limits need no more than that
@@ -174,9 +174,9 @@ func (t *topic) form(m *Message, out *broker.Outgoing, rule string) form {
 	if d := t.settings.DefaultTTL; d > 0 && (ttl == 0 || d < ttl) {
 		ttl = d
 	}
-	f := form{rest: record.WithUID(record.WithDelivery(record.RestOf(out, out.MessageID), m.delivery), uid), ttl: record.Duration(ttl)}
+	f := form{rest: record.WithUID(record.WithDelivery(record.RestOf(out, out.MessageID), m.Delivery), uid), ttl: record.Duration(ttl)}
 	if out.Properties[broker.PropertyHops] != "" {
-		f.rest = record.RestOfForwarded(*out, uid, m.delivery)
+		f.rest = record.RestOfForwarded(*out, uid, m.Delivery)
 	}
 	if m.Unnamed && out.MessageID == m.MessageID || out.Properties[broker.PropertyDeadLetterSource] != "" { // no queue further on may drop it as a duplicate
 		f.rest = record.Unnamed(f.rest)

@@ -13,40 +13,96 @@ import (
 )
 
 const (
-	readAtOnce   = 64 // maximum waiting messages read from a topic per call
-	catchUpPages = 16 // reads that a sender fans out before it queues its own messages after the rest
+	readAtOnce = 64 // maximum waiting messages read from a topic per call
+	passPages  = 16 // reads of one pass. A sender awaits one pass, and then queues its own messages after the rest
 )
 
 // Waiting fans out the messages waiting at a topic: scheduled ones that are due, those that handlers sent, and those with very many copies. Any number of clients
 // may call it at once; each copy is stored once. It returns how many messages it processed, which is 0 if the topic is disabled or a subscription is full.
 func (p *Publisher) Waiting(ctx context.Context, name string) (int, error) {
-	n, _, err := p.fanOut(ctx, name, "+", math.MaxInt)
-	return n, err
+	for n := 0; ; {
+		done := p.awaitPass(ctx, name)
+		n += done.stored
+		if !done.hasMore {
+			return n, done.err
+		}
+	}
 }
 
-// fanOut is Waiting for the messages up to the number last, in at most pages reads. done says that none of them is left.
-func (p *Publisher) fanOut(ctx context.Context, name, last string, pages int) (n int, done bool, err error) {
+// pass is one fan-out of what waits at a topic. A client runs one at a time for each topic, or each sender would publish all that waits.
+type pass struct {
+	ended   chan struct{}
+	stored  int
+	through int64 // no message up to this number is left to fan out
+	hasMore bool  // it stopped after passPages
+	err     error
+}
+
+// awaitPass returns the first pass that starts after the call. The pass outlives ctx, since other callers share it.
+func (p *Publisher) awaitPass(ctx context.Context, name string) *pass {
+	p.mu.Lock()
+	next, isRunning := p.passes[name]
+	if next == nil {
+		next = &pass{ended: make(chan struct{})}
+		p.passes[name] = next
+	}
+	p.mu.Unlock()
+	if !isRunning {
+		go p.runPasses(name)
+	}
+	select {
+	case <-next.ended:
+		return next
+	case <-ctx.Done():
+		return &pass{err: ctx.Err()}
+	}
+}
+
+func (p *Publisher) runPasses(name string) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for next := p.passes[name]; next != nil; next = p.passes[name] {
+		p.passes[name] = nil
+		p.mu.Unlock()
+		next.err = p.fanOut(p.conn.Life(), name, next)
+		close(next.ended)
+		p.mu.Lock()
+	}
+	delete(p.passes, name)
+}
+
+// fanOut runs a pass. It reads on while it finds only entries that are left to maintenance, since the next pass starts with them again.
+func (p *Publisher) fanOut(ctx context.Context, name string, done *pass) error {
 	key, from, skipped := p.conn.Keys().Prefix(name), "-", "0"
-	for range pages {
+	for page := 0; page < passPages || done.stored == 0; page++ {
 		size, err := p.conn.EntrySize(ctx, key)
 		if err != nil {
-			return n, false, err
+			return err
 		}
-		list, err := p.conn.Redis().XRangeN(ctx, key+"s:5", from, last, int64(record.Fitting(record.BudgetBytes/2, size, readAtOnce))).Result()
-		if err != nil || len(list) == 0 {
-			return n, err == nil, p.conn.Fault("publish what waits at topic "+name, err)
+		list, err := p.conn.Redis().XRangeN(ctx, key+"s:5", from, "+", int64(record.Fitting(record.BudgetBytes/2, size, readAtOnce))).Result()
+		if err != nil {
+			return p.conn.Fault("publish what waits at topic "+name, err)
+		}
+		if len(list) == 0 {
+			done.through = math.MaxInt64
+			return nil
 		}
 		msgs, err := p.waiting(ctx, name, list, &skipped)
 		if err != nil {
-			return n, false, err
+			return err
 		}
 		stored, err := p.storeWaiting(ctx, name, msgs)
-		if n += stored; err != nil || stored < len(msgs) {
-			return n, false, err
+		done.stored += stored
+		if stored > 0 {
+			done.through = msgs[stored-1].number
+		}
+		if err != nil || stored < len(msgs) {
+			return err
 		}
 		from = "(" + list[len(list)-1].ID
 	}
-	return n, false, nil
+	done.hasMore = true
+	return nil
 }
 
 // storeWaiting stores the copies of msgs in order, and returns how many messages are done. A call is all or none, so when a subscription has no room
@@ -99,7 +155,7 @@ func (p *Publisher) waiting(ctx context.Context, name string, list []redis.XMess
 		}
 		header, _ := record.ParseHeader(head)
 		msgs = append(msgs, &Message{Outgoing: out, Stored: stored, omitted: omitted, at: m.EnqueuedAt, Unnamed: header.Again != "", UID: m.UID(name), number: m.SequenceNumber, ref: x.ID, header: head, after: *skipped})
-		msgs[len(msgs)-1].delivery = record.DeliveryIn(header.Properties)
+		msgs[len(msgs)-1].Delivery = record.DeliveryIn(header.Properties)
 	}
 	return msgs, p.progress(ctx, name, msgs)
 }

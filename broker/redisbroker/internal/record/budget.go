@@ -12,6 +12,9 @@ const (
 	MaxExpandedBytes = 64 << 20
 )
 
+// A topic with a full subscription is full at RelayBytes, and each waiting message counts RelayOverhead more than its size, as in scripts/lazy/relay.lua.
+const RelayBytes, RelayOverhead = 1 << 20, 128
+
 // Fitting is how many entries of at most size bytes fit in budget: at least one, and no more than most.
 func Fitting(budget, size, most int) int {
 	return min(most, max(1, budget/max(size, 1)))

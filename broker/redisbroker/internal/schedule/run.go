@@ -25,6 +25,8 @@ func (r *Registry) Run(ctx context.Context, s *broker.ScheduleInfo) (time.Time, 
 	case answer[0] == "UNFINISHED":
 		return time.Time{}, broker.ErrQueueInUse.With("schedule %q did not run, since it has overlap: skip and its last run, %s@%s, is unfinished in queue %q",
 			s.Name, s.Name, answer[1], s.Queue).WithHint(": wait for that run, or cancel or delete it")
+	case answer[0] == "FULL":
+		return time.Time{}, broker.ErrQuota.With("schedule %q did not run, since queue %s: receive or purge some of it, or raise its max_size", s.Name, record.Unescape(answer[1]))
 	case answer[0] == "OFF":
 		return time.Time{}, broker.ErrQueueDisabled.With("schedule %q did not run, since queue %q is %s", s.Name, s.Queue, answer[1]).
 			WithHint(": turn it on with %s", english.Command("queue enable %s", s.Queue))

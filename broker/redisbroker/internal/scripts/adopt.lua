@@ -10,6 +10,8 @@ if not c then return {'NOENT'} end
 local _, why = closed(c, ARGV[2])
 if why or not can_send(c) then return {'REFUSED', why or 'the queue ' .. ARGV[2] .. ' is ' .. c.status} end
 if c.jobs and is_fenced(c) then return {'REFUSED', 'the queue ' .. ARGV[2] .. ' waits for a sweep of receipts'} end
+local overflow = c.topic and topic_overflow(c)
+if overflow then return {'REFUSED', 'the queue ' .. overflow} end
 if #ARGV == 2 then return {'OK'} end
 local names, came = {}, {}
 for i = 3, #ARGV, 4 do names[#names + 1] = ARGV[i] end

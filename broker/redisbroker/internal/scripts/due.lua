@@ -16,6 +16,7 @@ local P, promoted, more = c.P, 0, false
 local has_runtime_schedules = call('EXISTS', P .. 'rsd') == 1
 local has_inputs = c.jobs and call('EXISTS', P .. JOB_KEY.inputs) == 1
 local full = (has_runtime_schedules or has_inputs or c.held) and redis_is_full(c)
+local overflow = c.topic and topic_overflow(c) -- schedules wait for a full topic
 call('HDEL', P .. 'meta', '_')
 grace(c)
 
@@ -56,6 +57,8 @@ local function each_due(key, numbered)
     return list[i]
   end
 end
+
+local function none_due() end
 
 -- filing returns the tasks that file unread entries. Few queues need their parts.
 local function filing()
@@ -123,7 +126,7 @@ if can_send(c) then
     if conv and cron then again_later('tm', h, cron, waits or at) end
     c.dirty = true
   end
-  for name in each_due('sd') do
+  for name in overflow and none_due or each_due('sd') do
     local at = int(tonumber(call('ZSCORE', P .. 'sd', name)))
     local waits = call('HGET', P .. 'sdn', name)
     local record = call('HGET', P .. 'sdr', name)
@@ -155,8 +158,8 @@ end
 -- runtime_schedules returns whether more of them are due, and when to look again. There may be very many, so they wait while Redis is full.
 local function runtime_schedules()
   local function soonest() return tonumber(call('ZRANGE', P .. 'rsd', 0, 0, 'WITHSCORES')[2] or 0) end
-  if full and soonest() <= now then
-    block(c, 'schedules', 'Redis%20is%20full')
+  if (full or overflow) and soonest() <= now then
+    block(c, 'schedules', full and 'Redis%20is%20full' or 'the%20topic%20is%20full')
     return false, now + 1000
   end
   unblock(c, 'schedules')
@@ -234,7 +237,10 @@ local jobs_go = call('EXISTS', P .. JOB_KEY.finished, P .. JOB_KEY.inputs) > 0 a
 if jobs_go > 0 and call('EXISTS', P .. JOB_KEY.inputs) == 1 then jobs_go = math.min(jobs_go, yield_inputs(c, full)) end
 more = more or jobs_go == now
 local dead = dead_readers()
-if c.ready <= 0 then unblock(c, 'fan-out') end -- what waited at a topic may have expired or been purged
+if c.topic and c.ready <= 0 then -- what waited there may have expired or been purged
+  unblock(c, 'fan-out')
+  call('HDEL', P .. 'meta', 'stopped')
+end
 flush_endpoints(c)
 local review_again, review_request = 0, ''
 if c.held then
@@ -249,6 +255,7 @@ for _, k in ipairs({'retry', 'sch', 'tm', 'sd', 'lt', 'cl', 'rd', JOB_KEY.early_
     if r[2] then
       local s = math.ceil(tonumber(r[2]))
       if k == 'rd' then s = s + 1 end
+      if k == 'sd' and overflow then s = math.max(s, now + 1000) end
       if next_due == 0 or s < next_due then next_due = s end
     end
   end

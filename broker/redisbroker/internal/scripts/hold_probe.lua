@@ -6,7 +6,7 @@
 --   reject its own sends or hold it back.
 local queue = open(sub(KEYS[1], 1, -5))
 if not queue then return {'NOENT'} end
-local is_half_empty = can_send(queue) and (queue.maxsize == 0 or quota_used(queue) <= queue.maxsize / 2)
+local is_half_empty = can_send(queue) and (queue.maxsize == 0 or quota_used(queue) <= queue.maxsize / 2) and not (queue.topic and topic_overflow(queue))
 local is_empty = can_send(queue) and queue.ready + queue.locked + queue.retrying <= 0
 local reply = {'OK', is_half_empty and '1' or '0', is_empty and '1' or '0'}
 for _, hold in ipairs(hold_state(queue).holds) do reply[#reply + 1] = hold.target end

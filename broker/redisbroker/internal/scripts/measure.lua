@@ -6,9 +6,9 @@
 --   when the oldest dead letter died (ms, '' when there is none); how many texts follow of the dead letters that are there, by reason: each reason
 --   and its number, of about 100 reasons; these; then the same of those that ever were. Then, of a job queue, how many jobs are scheduled,
 --   completed, failed, cancelled and waiting, and how many were evicted early for each cause, with commas between them; '' of another queue.
---   Last, how many runs its schedules have skipped and missed, with a comma between them; '' if it has neither schedules nor such runs.
+--   Then how many runs its schedules have skipped and missed, with a comma between them; '' if it has neither schedules nor such runs. Last, a topic's unrouted messages.
 local call, P = redis.call, string.sub(KEYS[1], 1, -5)
-local seq = call('HMGET', KEYS[1], 'name', 'seq', JOB_META.settings, 'runs_skipped', 'runs_missed')
+local seq = call('HMGET', KEYS[1], 'name', 'seq', JOB_META.settings, 'runs_skipped', 'runs_missed', 'unrouted')
 if not seq[1] then return 'NOENT' end
 local now = ARGV[1]
 if now == '' then
@@ -39,4 +39,5 @@ end
 out[#out + 1] = table.concat(jobs, ',')
 local has_schedules = seq[4] or seq[5] or call('EXISTS', P .. 'sdr', P .. 'rsdr') > 0
 out[#out + 1] = has_schedules and (seq[4] or '0') .. ',' .. (seq[5] or '0') or ''
+out[#out + 1] = seq[6] or '0'
 return out

@@ -1,16 +1,19 @@
 -- publish: store copies of messages in subscriptions of a topic, as the client has shared them out by the topic's rules, all or none. Messages that waited
 -- at the topic leave it with their last copy.
--- lib: names base entry lock producers stored scheduled foreign waits notify park giveback dialog transmit reach gate fairindex
+-- lib: names base entry lock producers idempotency stored scheduled foreign waits notify park giveback dialog transmit reach gate fairindex
 -- KEYS 1: meta of the topic; its subscriptions are in the same slot.
 -- ARGV 1: now in ms, '' for the server's  2: producer name, '' when the messages waited at the topic  3: counter of the call  4: number of messages
 --   5: version of the rules  6: number up to which the caller has fanned out what waited at the topic, 0 none; if these
---   waited, the id of the last entry before them that it leaves to maintenance, 0 none  7: number of subscriptions, then the name of each; then for each message:
+--   waited, the id of the last entry before them that it leaves to maintenance, 0 none  7: for duplicate detection, each message's id (if its sender
+--   gave one) and a |  8: number of idempotency keys  9: number of subscriptions, then the name of each; then for each message:
 --   where it waited (its reference, a colon and the SHA-1 of its header) or '', the last subscription that had its copy or '',
---   the one that has it after this call or '' when all have, 1 when no subscription wanted it, body, number of
---   forms; for each form: owner ('' or s:<session>), rest, ttl ms or '', reason of a dead letter or '', its description, and the places in the list
+--   the one that has it after this call or '' when all have, 0 if a subscription selected it, else 1 if it is kept all the same, else the note for
+--   report_unrouted (lazy/notify.lua), body, number of forms; for each form: owner ('' or s:<session>), rest, ttl ms or '', reason of a dead letter or '', its description, and the places in the list
 --   of the subscriptions that get it, joined by blanks. Or '=', rest and body only, of one that never waited and whose one form has the owner, ttl and
 --   subscriptions of the form before. The place 0 is the topic itself, for a dead letter. The reason - only counts a filter error.
--- RETURNS FULL, why and how many bytes, when a subscription has no room for its copies: then there is none. OK and the sequence number of the first, or for a repeat SAME and that number; STALE when the rules have changed, and nothing is stored; OFF;
+--   Then the idempotency keys, as for append.
+-- RETURNS FULL, why and how many bytes, when a subscription has no room for its copies: then there is none. OK or SAME and the answer of append, with ,u<place> for each
+--   message that is dropped as unrouted; STALE when the rules have changed, and nothing is stored; OFF;
 --   BEHIND and the topic's last number when these would overtake messages that wait there; NOENT; DUP when the counter is older than the last call of this producer.
 local now = clock(ARGV[1])
 local c = open(sub(KEYS[1], 1, -5))
@@ -25,15 +28,51 @@ if last then
   end
   if tonumber(f[1]) > count then return {'DUP'} end
 end
-if not can_send(c) then return {'OFF', c.status} end
+
+-- Repeats need no active topic, no current rules and no room.
+local repeats, new, ids, known_ids = {}, n, nil, nil
+local keyed = ARGV[8] ~= '0' and keyed_sends(P, now, #ARGV + 1 - 5 * ARGV[8], repeats)
+for _ in pairs(repeats) do new = new - 1 end
+if new > 0 and not can_send(c) then return {'OFF', c.status} end
+if producer ~= '' and c.gate then
+  ids = {}
+  for id in string.gmatch(ARGV[7], '[^|]*|') do ids[#ids + 1] = repeats[#ids + 1] and '' or id end
+  known_ids = duplicates(c, now, ids)
+  for place in pairs(known_ids) do repeats[place], new = true, new - 1 end
+end
+
+-- accept ends a send from outside, after its copies are stored. unrouted has the places of the dropped messages.
+local function accept(unrouted)
+  if ids then remember(c, now, ids, known_ids) end
+  local answer, numbers = int(c.seq + 1), {}
+  if new > 0 then leave_out(c, nil) end -- the numbers are the topic's, and no entries of its own have them
+  c.seq, c.dirty = c.seq + new, true
+  if keyed or new < n or next(unrouted) then
+    local taken = c.seq - new
+    for place = 1, n do
+      if not repeats[place] then
+        taken = taken + 1
+        numbers[place] = int(taken)
+      end
+      if repeats[place] or unrouted[place] then answer = answer .. (unrouted[place] and ',u' or ',') .. int(place - 1) end
+    end
+    if keyed then answer = answer .. record_keys(keyed, now, numbers, unrouted) end
+  end
+  call('HSET', P .. 'pc', producer, int(count) .. '|' .. answer .. '|' .. int(now))
+  if not last then forget_producers(c, now) end
+  flush()
+  return {'OK', answer}
+end
+if new == 0 then return accept({}) end
+
 if call('HGET', KEYS[1], 'rules') ~= ARGV[5] then return {'STALE'} end
-local first_waiting = producer == '' and string.match(ARGV[8 + ARGV[7]], '^(.*):')
+local first_waiting = producer == '' and string.match(ARGV[10 + ARGV[9]], '^(.*):')
 -- Since the caller read these, a failover may have brought back earlier ones.
 if first_waiting and call('XRANGE', P .. 's:5', '(' .. ARGV[6], '(' .. first_waiting, 'COUNT', '1')[1] then return {'BEHIND', int(c.seq)} end
 -- The messages wait for room behind a subscription that forwards too, if the first does (lazy/relay.lua).
 local may_wait = first_waiting and tonumber(string.match(first_waiting, '^%d+')) <= c.last_waiting
-local subs, at, bounded = {[0] = c}, 8, false
-for i = 1, tonumber(ARGV[7]) do
+local subs, at, bounded = {[0] = c}, 10, false
+for i = 1, tonumber(ARGV[9]) do
   subs[i] = open(P .. 's/' .. ARGV[at] .. ':')
   if not subs[i] then return {'STALE'} end -- it was deleted just now
   subs[i].stream = subs[i].P .. 's:5'
@@ -48,15 +87,15 @@ local function full()
     local size = bytes_of(rest, body)
     for k in string.gmatch(to, '%d+') do sizes[tonumber(k)] = (sizes[tonumber(k)] or 0) + size end
   end
-  for _ = 1, n do
+  for place = 1, n do
     if ARGV[i] == '=' then
-      add(ARGV[i + 1], ARGV[i + 2])
+      if not repeats[place] then add(ARGV[i + 1], ARGV[i + 2]) end
       i = i + 3
     else
       local body, forms = ARGV[i + 4], tonumber(ARGV[i + 5])
       for f = i + 6, i + 6 * forms, 6 do
         to = ARGV[f + 5]
-        if ARGV[f + 3] ~= '-' then add(ARGV[f + 1], body) end
+        if ARGV[f + 3] ~= '-' and not repeats[place] then add(ARGV[f + 1], body) end
       end
       i = i + 6 + 6 * forms
     end
@@ -77,6 +116,7 @@ if producer == '' then
     local is_backpressure = may_wait and (limit == 0 or tonumber(refused[3]) <= limit)
     if not is_backpressure then block(c, 'fan-out', refused[2] .. '; receive from it or raise its max_size') end
     if c.last_waiting > 0 or c.room then hold_topic(c, full_subscription) end
+    if c.ready > 0 then call('HSET', KEYS[1], 'stopped', full_subscription.name) end -- see topic_overflow
   end
   if c.held and not refused then lift_drained(c) end
   if refused then flush() else unblock(c, 'fan-out') end
@@ -147,22 +187,20 @@ local function copy(to, owner, rest, ttl, body)
   end
 end
 
-local first, unrouted, refuse = c.seq + 1, 0, nil
-if producer ~= '' then
-  leave_out(c, nil) -- the numbers are the topic's, and no entries of its own have them
-  c.seq = c.seq + n
-  c.dirty = true
-end
+local unrouted, dropped, refuse = 0, {}, nil
 local to, owner, ttl -- of the latest form
-for _ = 1, n do
+for place = 1, n do
   local entry = ARGV[at]
   if entry == '=' then
-    copy(to, owner, ARGV[at + 1], ttl, ARGV[at + 2])
+    if not repeats[place] then copy(to, owner, ARGV[at + 1], ttl, ARGV[at + 2]) end
     at = at + 3
   else
     local body, forms = ARGV[at + 4], tonumber(ARGV[at + 5])
-    local here = entry == '' or leaves(entry, ARGV[at + 1], ARGV[at + 2])
-    if here and ARGV[at + 3] == '1' then unrouted = unrouted + 1 end
+    local here = not repeats[place] and (entry == '' or leaves(entry, ARGV[at + 1], ARGV[at + 2]))
+    if here and ARGV[at + 3] ~= '0' then
+      unrouted, dropped[place] = unrouted + 1, ARGV[at + 3] ~= '1' or nil
+      if dropped[place] then report_unrouted(c, now, ARGV[at + 3]) end
+    end
     at = at + 6
     for _ = 1, forms do
       owner, ttl, to = ARGV[at], ARGV[at + 2], ARGV[at + 5]
@@ -182,9 +220,7 @@ for _ = 1, n do
   end
 end
 if unrouted > 0 then call('HINCRBY', KEYS[1], 'unrouted', unrouted) end
-if producer ~= '' then
-  if not last then forget_producers(c, now) end
-  call('HSET', P .. 'pc', producer, int(count) .. '|' .. int(first) .. '|' .. int(now))
-end
+if producer ~= '' then return accept(dropped) end
+if c.ready <= 0 then call('HDEL', KEYS[1], 'stopped') end
 flush()
-return {'OK', int(first)}
+return {'OK'}

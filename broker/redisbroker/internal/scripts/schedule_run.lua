@@ -3,7 +3,7 @@
 -- KEYS 1: meta of the queue.
 -- ARGV 1: now in ms, '' for the server's  2: flags (d direct writes, r it was set at run time)  3: number of this call, never the same twice
 --   4: name, escaped  5: who asked.
--- RETURNS OK and the run's planned time, the same again when the call is repeated within a minute; OFF and the status; GONE when the queue does
+-- RETURNS OK and the run's planned time, the same again when the call is repeated within a minute; OFF and the status; FULL and why; GONE when the queue does
 --   not have the schedule; UNFINISHED and the planned time of the last run, when overlap is skip; NOENT.
 local now = clock(ARGV[1])
 local c = open(sub(KEYS[1], 1, -5))
@@ -18,6 +18,8 @@ local kind = is_runtime and 'rsd' or 'sd'
 local schedules = c.P .. kind
 if call('HEXISTS', schedules .. 'r', name) == 0 then return {'GONE'} end
 if would_overlap(c, kind, name) then return {'UNFINISHED', call('HGET', schedules .. 'l', name) or ''} end
+local overflow = c.topic and topic_overflow(c)
+if overflow then return {'FULL', overflow} end
 c.direct = find(ARGV[2], 'd', 1, true) ~= nil
 
 -- The planned time is the run's message id, so it must differ from those of other runs. Cron times are whole seconds.

@@ -13,9 +13,11 @@ type answer struct {
 	first      int64          // sequence number of the first stored message; the others follow consecutively. 0 if they have none yet
 	duplicates []int          // indexes of the messages dropped as duplicates, ascending
 	replays    map[int]string // for each send with a known idempotency key: index of its first message → stored record; cut drops them
+	unrouted   []int          // places in the whole call of the messages that no subscription got, ascending
+	offset     int            // place in the whole call of the first message
 }
 
-// parseAnswer parses the append script's reply: the first number, the comma-separated indexes of duplicates, then the replays.
+// parseAnswer parses the append script's reply: the first number, the comma-separated indexes of duplicates and (after a u) of unrouted messages, then the replays.
 func parseAnswer(s string) (answer, error) {
 	s, replays, _ := strings.Cut(s, "&")
 	number, places, some := strings.Cut(s, ",")
@@ -28,11 +30,15 @@ func parseAnswer(s string) (answer, error) {
 		return a, err
 	}
 	for p := range strings.SplitSeq(places, ",") {
+		list := &a.duplicates
+		if strings.HasPrefix(p, "u") {
+			list, p = &a.unrouted, p[1:]
+		}
 		i, err := strconv.Atoi(p)
 		if err != nil {
 			return a, err
 		}
-		a.duplicates = append(a.duplicates, i)
+		*list = append(*list, i)
 	}
 	return a, nil
 }
@@ -55,11 +61,9 @@ func parseReplays(s string) (map[int]string, error) {
 
 // cut splits an answer after the first n messages.
 func (a answer) cut(n int) (these, others answer) {
-	if len(a.duplicates) == 0 { // nearly always
-		return a, answer{first: a.number(n)}
-	}
 	k, _ := slices.BinarySearch(a.duplicates, n)
-	these, others = answer{first: a.first, duplicates: a.duplicates[:k]}, answer{first: a.number(n - k)}
+	these = answer{first: a.first, duplicates: a.duplicates[:k], unrouted: a.unrouted, offset: a.offset}
+	others = answer{first: a.number(n - k), unrouted: a.unrouted, offset: a.offset + n}
 	for _, i := range a.duplicates[k:] {
 		others.duplicates = append(others.duplicates, i-n)
 	}
@@ -68,6 +72,7 @@ func (a answer) cut(n int) (these, others answer) {
 
 // write fills in r for the message at index i.
 func (a answer) write(i int, r *broker.Receipt) {
+	_, r.Unrouted = slices.BinarySearch(a.unrouted, a.offset+i)
 	k, dropped := slices.BinarySearch(a.duplicates, i)
 	if r.Duplicate = dropped; !dropped {
 		r.SequenceNumber = a.number(i - k)

@@ -9,7 +9,7 @@ import (
 
 // However a call's messages are divided among those who sent them, each learns of its own.
 func TestAnswersAreCut(t *testing.T) {
-	for _, s := range []string{"7", "7,0", "7,1,2", "7,0,4", "7,0,1,2,3,4"} {
+	for _, s := range []string{"7", "7,0", "7,1,2", "7,0,4", "7,0,1,2,3,4", "7,u0", "7,u1,2,u4"} {
 		whole, err := parseAnswer(s)
 		if err != nil {
 			t.Fatal(err)
@@ -30,7 +30,7 @@ func TestAnswersAreCut(t *testing.T) {
 			}
 		}
 	}
-	for _, s := range []string{"", "x", "7,", "7,x"} {
+	for _, s := range []string{"", "x", "7,", "7,x", "7,u"} {
 		if a, err := parseAnswer(s); err == nil {
 			t.Errorf("%q is taken for %+v", s, a)
 		}

@@ -46,8 +46,8 @@ func (s *sender) recall(ctx context.Context, job *sendJob, out []broker.Receipt)
 		}
 	}
 	rest = make([]int, 0, len(job.ids))
-	args, ids := job.args, job.ids
-	job.args, job.ids, job.n = nil, nil, 0
+	args, ids, shared := job.args, job.ids, job.shared
+	job.args, job.ids, job.shared, job.n = nil, nil, nil, 0
 	for i := range ids {
 		if d, ok := found[i]; ok && d.job.stored {
 			d.job.write(d.index, &out[i])
@@ -55,6 +55,9 @@ func (s *sender) recall(ctx context.Context, job *sendJob, out []broker.Receipt)
 		}
 		rest = append(rest, i)
 		job.args, job.ids, job.n = append(job.args, args[6*i:6*i+6]...), append(job.ids, ids[i]), job.n+1
+		if shared != nil {
+			job.shared = append(job.shared, shared[i])
+		}
 	}
 	return rest, nil
 }

@@ -112,7 +112,7 @@ func (ss *Senders) send(ctx context.Context, queue string, job *sendJob, msgs []
 		}
 	}
 	if e.Settings.Topic != nil {
-		return ss.sendToTopic(ctx, &e.Settings, job, msgs, out)
+		return ss.sendToTopic(ctx, e.Settings.Name, job, msgs, out)
 	}
 	return ss.store(ctx, queue, job, out)
 }

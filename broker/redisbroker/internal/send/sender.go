@@ -38,10 +38,10 @@ type sender struct {
 
 // sendJob is one Send call.
 type sendJob struct {
-	args     []any         // six per message, the append script's form with times (flag t); in a fan-out job, the message and five empty ones
-	timed    bool          // a message has times or a compressed body, so append's fast path, which counts stored sizes, cannot be used
-	bodies   []record.Body // as they are stored; only for a topic with compression
-	share    bool          // the messages are fanned out to a topic's subscriptions at once
+	args     []any              // six per message, the append script's form with times (flag t)
+	timed    bool               // a message has times or a compressed body, so append's fast path, which counts stored sizes, cannot be used
+	bodies   []record.Body      // as they are stored; only for a topic with compression
+	shared   []*publish.Message // the messages, if they are to be fanned out to a topic's subscriptions at once
 	copies   int
 	key      *idempotency      // nil: none
 	replay   string            // the record of the key, if the server knew it
@@ -61,8 +61,9 @@ type sendJob struct {
 	taken bool // it is, or was, in a call
 	told  bool // done is closed
 	// known is closed once it is known whether the messages are stored. It is nil unless a caller got an unknown outcome.
-	known  chan struct{}
-	stored bool
+	known     chan struct{}
+	stored    bool
+	foundFull bool // see flight
 }
 
 const (
@@ -142,11 +143,12 @@ func (s *sender) await(ctx context.Context, job *sendJob) error {
 
 // flight is one call for several jobs.
 type flight struct {
-	args  []any
 	jobs  []*sendJob
 	since time.Time
 	maybe bool  // an earlier try may have been executed
 	count int64 // call counter, by which the server detects a retry
+
+	foundFull bool // a subscription had no room for all of its messages together
 }
 
 // run makes calls until nothing is pending.
@@ -192,17 +194,14 @@ func (s *sender) next() *flight {
 		j.taken, j.joined = true, len(jobs) > 1
 	}
 	f := &flight{jobs: jobs, since: time.Now(), count: s.counter}
-	if !jobs[0].share {
-		f.args = s.arguments(jobs)
-	}
 	s.counter++
 	return f
 }
 
 // arguments are those of the script append. Most messages have no times: then a call is half as long.
-func (s *sender) arguments(jobs []*sendJob) []any {
-	n, props, each, flag := 0, 0, 3, flags(jobs)
-	for _, j := range jobs {
+func (s *sender) arguments(f *flight) []any {
+	n, props, each, flag := 0, 0, 3, flags(f.jobs)
+	for _, j := range f.jobs {
 		n += j.n
 		props += j.props
 	}
@@ -210,18 +209,18 @@ func (s *sender) arguments(jobs []*sendJob) []any {
 		each = 6
 	}
 	args := make([]any, 0, 6+each*n)
-	args = append(args, s.senders.conn.Now(), s.senders.conn.Producer(), s.counter, n, props, flag)
-	for _, j := range jobs {
+	args = append(args, s.senders.conn.Now(), s.senders.conn.Producer(), f.count, n, props, flag)
+	for _, j := range f.jobs {
 		for i := 0; i < len(j.args); i += 6 {
 			args = append(args, j.args[i:i+each]...)
 		}
 	}
-	return appendKeys(args, jobs)
+	return appendKeys(args, f.jobs)
 }
 
 // joins reports whether j may be in one call with first.
 func (j *sendJob) joins(first *sendJob) bool {
-	return j.share == first.share && j.whileOff == first.whileOff && !j.alone && !first.alone
+	return (j.shared == nil) == (first.shared == nil) && j.whileOff == first.whileOff && !j.alone && !first.alone
 }
 
 // cut takes the next batch off the pending jobs.
@@ -257,7 +256,7 @@ func (s *sender) finish(f *flight, a answer, err error) bool {
 			continue
 		}
 		j.answer, a = a.cut(j.n)
-		j.stored, j.replay = err == nil, replays[place]
+		j.stored, j.replay, j.foundFull = err == nil, replays[place], f.foundFull
 		place += j.n
 		if !j.told {
 			j.tell(err)
@@ -323,9 +322,11 @@ func (s *sender) call(f *flight) (answer, error) {
 
 // ask makes the call and returns what the script says.
 func (s *sender) ask(ctx context.Context, f *flight) ([]string, error) {
-	if f.jobs[0].share {
-		return s.senders.topics.Send(ctx, &f.maybe, s.queue, f.count, f.shared())
+	if f.jobs[0].shared != nil {
+		if a, err := s.publish(ctx, f); a != nil || err != nil {
+			return a, err
+		}
 	}
-	v, err := s.senders.conn.Known(ctx, &f.maybe, "append", s.key, f.args)
+	v, err := s.senders.conn.Known(ctx, &f.maybe, "append", s.key, s.arguments(f))
 	return conn.ToStrings(v), err
 }

@@ -59,7 +59,11 @@ how many.`,
 			if r.Duplicate {
 				return g.Out.Object(cmd, r, "message id", r.MessageID, "duplicate", "dropped as a duplicate: the queue has already seen this message id")
 			}
-			return errors.Join(err, g.Out.Object(cmd, r, "sequence number", r.SequenceNumber, "message id", r.MessageID, "count", max(1, r.Count)))
+			pairs := []any{"sequence number", r.SequenceNumber, "message id", r.MessageID, "count", max(1, r.Count)}
+			if r.Unrouted {
+				pairs = append(pairs, "unrouted", "dropped: no subscription selected it; parley rule test shows why")
+			}
+			return errors.Join(err, g.Out.Object(cmd, r, pairs...))
 		}),
 	}
 	f := cmd.Flags()

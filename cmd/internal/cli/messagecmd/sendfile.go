@@ -72,6 +72,9 @@ func (f *sentFile) send(cmd *cobra.Command, c *cmdutil.Link, queue string) error
 	if err != nil {
 		return f.stopped(sent, err)
 	}
+	if sent.Unrouted > 0 {
+		f.out.Warn(fmt.Sprintf("no subscription selected %d of the messages, so the topic dropped them", sent.Unrouted))
+	}
 	return f.out.Object(cmd, sent, "queue", queue, "count", sent.Count, "duplicates", sent.Duplicates, "sequence number", sent.First, "last", sent.Last)
 }
 

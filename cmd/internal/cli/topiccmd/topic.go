@@ -1,6 +1,7 @@
 package topiccmd
 
 import (
+	"fmt"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -55,6 +56,9 @@ func (g commands) showTopic() *cobra.Command {
 				pairs = append(pairs, "dead letters of "+subscription.Name, subscription.Counts.DeadLetter)
 			}
 			pairs = append(pairs, "compression", q.Compression)
+			if q.MaxSize > 0 {
+				pairs = append(pairs, "max size", fmt.Sprintf("%d bytes, of which %d are used", q.MaxSize, q.QuotaBytes))
+			}
 			if q.Topic.FilterDialect != "" {
 				pairs = append(pairs, "filter dialect", q.Topic.FilterDialect)
 			}

@@ -355,7 +355,8 @@ function apply.q(c, X, q, rest, body)
     X.waits_in_topic = X.target and X.target.topic and waits_for_others(c)
   end
   local t, waits_in_topic = X.target, X.waits_in_topic
-  if t and t.status == 'active' and not t.gate and c.tx == 0 and not (waits_in_topic and is_relay_full(t, #body)) then
+  local is_full = t and t.topic and (waits_in_topic and is_relay_full(t, #body) or topic_overflow(t))
+  if t and t.status == 'active' and not t.gate and c.tx == 0 and not is_full then
     if waits_in_topic then expect_waiting_send(t) end
     append_plain(t, X.now, '', '', rest, body)
   else

@@ -44,12 +44,30 @@ local function told_as(c, now, reason)
   return left < 100 and reason or 'other'
 end
 
--- first_dead tells of dead letter n in the sub-queue t of c when none of its reason came for ten minutes: of many that die alike one is told.
-function first_dead(c, now, t, reason, n, id)
+-- is_first_of notes that something has happened for that reason, and reports whether nothing had for ten minutes.
+local function is_first_of(c, now, reason)
   local as = told_as(c, now, reason)
   local last = tonumber(call('HGET', c.P .. 'rl', as) or 0)
   call('HSET', c.P .. 'rl', as, int(now))
-  if last > now - QUIET and last <= now then return end
+  return last <= now - QUIET or last > now
+end
+
+-- report_unrouted is for a message that a topic drops. note is its id|the names of its properties|, and in a sampled trace traceparent=…|its step
+-- for the trail, which is trimmed as in package trail.
+function report_unrouted(topic, now, note)
+  local id, names, step = string.match(note, '^([^|]*)|([^|]*)|[^|]*|(.*)$')
+  if step ~= '' then
+    note_dropped(topic, 'parley.unrouted', note)
+    call('XADD', topic.P .. 'trail', 'MAXLEN', '~', '10000', '*', 'step', step)
+    call('PEXPIRE', topic.P .. 'trail', '86400000')
+  end
+  if not rawget(topic, 'has_unrouted') and is_first_of(topic, now, 'parley.unrouted') then event(topic, now, 'unrouted', 'message_id', id, 'property_names', names) end
+  topic.has_unrouted = true
+end
+
+-- first_dead tells of dead letter n in the sub-queue t of c when none of its reason came for ten minutes: of many that die alike one is told.
+function first_dead(c, now, t, reason, n, id)
+  if not is_first_of(c, now, reason) then return end
   event(c, now, 'dead_letters', 'reason', reason, 'path', t.name, 'sequence_number', n, 'message_id', id)
   if not c.ndl then return end
   local body = cjson.encode({type = 'dead_letters', queue = plain_text(c.name), reason = plain_text(reason), path = plain_text(t.name), sequence_number = tonumber(n),

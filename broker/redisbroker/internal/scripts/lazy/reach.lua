@@ -54,12 +54,13 @@ function refusal(t, q, now, m)
   local is_counted_already = m.resubmitted_from == t -- a queue's transfer dead letters are part of its quota
   if t.status == 'off' or is_counted_already then return end
   if m.is_relayed and is_relay_full(t, #m.body, m.claim) then return 'ForwardDestinationQuotaExceeded', 'the queue ' .. q .. ' is full' end
-  if not t.gate then return end
+  if not (t.gate or t.topic) then return end
   if duplicates(t, now, {m.rest})[1] then
     if t.jobs and is_held_by_cancelled_job(t, m.rest) then return 'JobBeingCancelled', 'a job of ' .. q .. ' with that id is still being cancelled' end
     return
   end
-  local full = overfills(t, now, m.rest, m.body, m.claim)
+  local has_asked = m.is_relayed or m.claim and m.claim.source == '' -- a topic's own schedules and outbox ask before they send
+  local full = t.topic and not has_asked and topic_overflow(t, m.claim) or overfills(t, now, m.rest, m.body, m.claim)
   if full then return 'ForwardDestinationQuotaExceeded', 'the queue ' .. full end
 end
 
@@ -104,7 +105,7 @@ function deliver(t, now, m)
   end
   if t.gate and repeated(t, now, m.rest) then
     if t.jobs then note_dropped_start(t, now, m) end
-    note_duplicate(t, m.rest)
+    note_dropped(t, 'parley.duplicate', m.rest)
     return
   end
   if t.jobs then return start_job(t, now, m.delay ~= '' and now + tonumber(m.delay), m.rest, m.body) end

@@ -21,8 +21,8 @@ function note_unattempted(queue, reason, id, header)
   queue.has_unattempted = true
 end
 
--- note_duplicate has a sampled trace show where its message was dropped. Duplicates leave most of the list to dead letters.
-function note_duplicate(queue, rest)
+-- note_dropped has a sampled trace show where its message was dropped, as a duplicate or as unrouted. These leave most of the list to dead letters.
+function note_dropped(queue, reason, rest)
   if not find(rest, '[|&]traceparent=%x+%-%x+%-%x+%-%x[13579bdf]') then return end
-  if call('LLEN', queue.P .. 'unattempted') < MAX_UNATTEMPTED / 10 then note_unattempted(queue, 'parley.duplicate', string.match(rest, '^[^|,]*'), rest) end
+  if call('LLEN', queue.P .. 'unattempted') < MAX_UNATTEMPTED / 10 then note_unattempted(queue, reason, string.match(rest, '^[^|,]*'), rest) end
 end

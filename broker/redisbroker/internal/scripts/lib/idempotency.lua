@@ -20,8 +20,8 @@ local function keyed_sends(prefix, now, at, dropped)
 end
 
 -- record_keys stores the keys of the first sends; numbers has the sequence number of each stored message. It returns what the repeats add to
--- the call's answer: &<place>=<record> for each.
-local function record_keys(sends, now, numbers)
+-- the call's answer: &<place>=<record> for each. unrouted, if given, has the places of the messages that a topic has dropped.
+local function record_keys(sends, now, numbers, unrouted)
   local repeats = ''
   for _, s in ipairs(sends) do
     if s.repeated then
@@ -31,6 +31,7 @@ local function record_keys(sends, now, numbers)
       for place = s.from, s.to do
         first = first or numbers[place]
         if not numbers[place] then places = places .. string.format(',%d', place - s.from) end
+        if unrouted and unrouted[place] then places = places .. string.format(',u%d', place - s.from) end
       end
       redis.call('SET', s.key, string.format('%d ', now + s.window) .. s.note .. ' ' .. (first or '0') .. places, 'PX', s.window)
     end

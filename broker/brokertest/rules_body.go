@@ -26,7 +26,7 @@ var bodyRules = []test{
 			e.sendTo(newsTopic, delayed)
 			e.advance(time.Minute)
 			e.equal("what the action copied", props(e, path("large"), "tenant"), "[acme acme]")
-			e.equal("copies", fmt.Sprint(e.drainAll(path("large")), e.drainAll(path("small"))), "[sent forwarded] [delayed]")
+			e.equal("copies", fmt.Sprint(e.drainIDs(path("large")), e.drainIDs(path("small"))), "[sent forwarded] [delayed]")
 		}
 	}},
 	{"a rule that fails on a body reads it again at a resubmit", func(e *env) {
@@ -40,7 +40,7 @@ var bodyRules = []test{
 		e.must(err)
 		_, err = e.h.Broker.Resubmit(e.ctx, path("s"), dead[1].SequenceNumber)
 		e.wantErr("resubmit what is not JSON", err, broker.ErrNoSubscription)
-		e.equal("resubmitted", e.drainAll(path("s")), "[typed]")
+		e.equal("resubmitted", e.drainIDs(path("s")), "[typed]")
 	}},
 	{"a dead letter that would be forwarded to a topic is judged by its body", func(e *env) {
 		e.topic(broker.Topic{}, sub("s", broker.Rule{Name: "r", SQL: "body.data.quantity > 1000"}))
@@ -48,8 +48,9 @@ var bodyRules = []test{
 		e.apply(broker.Definitions{Queues: []broker.QueueSettings{via}})
 		w := e.open(via.Name, 1)
 		for id, quantity := range map[string]int{"wanted": 1001, "unwanted": 1} {
-			e.sendTo(via.Name, order(id, quantity, 20_000))
-			w.commit(w.one(id), bury(0, "Bad"))
+			m := order(id, quantity, 20_000)
+			e.sendTo(via.Name, m)
+			w.commit(w.one(string(m.Body)), bury(0, "Bad"))
 		}
 		e.alter(via.Name, func(q *broker.QueueSettings) { q.ForwardTo = newsTopic })
 		for _, d := range e.dead(via.Name) {
@@ -58,11 +59,23 @@ var bodyRules = []test{
 			}
 		}
 		e.advance(time.Second)
-		e.equal("forwarded", fmt.Sprint(e.drainAll(path("s")), deadOf(e, path("s"))), "[wanted] []")
+		e.equal("forwarded", fmt.Sprint(e.drainIDs(path("s")), deadOf(e, path("s"))), "[wanted] []")
 	}},
 }
 
 func order(id string, quantity, padding int) broker.Outgoing {
 	const body = `{"note": "%s", "account": "acme", "data": {"quantity": %d}}`
 	return broker.Outgoing{MessageID: id, Body: fmt.Appendf(nil, body, strings.Repeat("x", padding), quantity)}
+}
+
+// drainIDs is drainAll for messages whose bodies are too long to compare.
+func (e *env) drainIDs(queue string) (ids []string) {
+	e.t.Helper()
+	waiting, err := e.h.Broker.Peek(e.ctx, queue, 0, 100)
+	e.must(err)
+	for i := range waiting {
+		ids = append(ids, waiting[i].MessageID)
+	}
+	e.drainAll(queue)
+	return ids
 }

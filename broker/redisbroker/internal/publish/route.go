@@ -20,7 +20,7 @@ type Message struct {
 	Delivery        string    // see record.WithDelivery
 
 	Stored  record.Body // takes the place of Body in every copy if it is compressed
-	omitted int         // size of the original body if Body is left out; rules and limits need no more than that
+	omitted int         // size of the original body if Body is left out
 
 	number int64  // at the topic; 0 when it does not wait there
 	ref    string // where it waits at the topic; "" when it does not
@@ -33,6 +33,13 @@ type Message struct {
 
 // size is the message size that limits and rules see. It includes a body that was left out.
 func (m *Message) size() int { return m.Size() + m.omitted }
+
+func (m *Message) originalBody() ([]byte, error) {
+	if m.omitted > 0 && m.Stored.IsCompressed() {
+		return m.Stored.Original()
+	}
+	return m.Body, nil
+}
 
 // storedBytes is the body of each copy.
 func (m *Message) storedBytes() []byte {
@@ -115,13 +122,16 @@ func (t *topic) seenByRules(m *Message) *filter.Message {
 	if m.omitted > 0 {
 		seen.SetSystem(filter.Size, filter.Int(int64(m.size())))
 	}
+	if t.bodyPaths != nil {
+		seen.SetBody(t.bodyPaths, m.originalBody)
+	}
 	if t.azure {
 		seen.UseAzureDialect(m.number)
 	}
 	return seen
 }
 
-// Wants reports whether any subscription of a topic would get m, even as a dead letter, if it were sent now. The body may be missing.
+// Wants reports whether any subscription of a topic would get m, even as a dead letter, if it were sent now. The body may be missing, unless ReadsBody.
 func (p *Publisher) Wants(ctx context.Context, name string, m *broker.Message) (bool, error) {
 	t, err := p.topic(ctx, name)
 	if err != nil {

@@ -105,7 +105,8 @@ func (c *checker) ruleMeaning(stated Rule, r broker.Rule, at []any) {
 		if n == nil || value.Type != broker.PropertyText || c.f.isLiteral(path) {
 			continue
 		}
-		if n = unaliased(n); n.Tag != "!!str" || isBareTimestamp(n) {
+		n = unaliased(n)
+		if n.Tag != "!!str" || isBareTimestamp(n) {
 			c.bad(fmt.Sprintf("rule %q: %s would be compared with the string %q; put it in quotes, or write true, false, a decimal number or a full timestamp",
 				r.Name, name, value.Text), path...)
 		}

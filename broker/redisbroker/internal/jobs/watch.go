@@ -11,19 +11,23 @@ import (
 
 // WatchJob implements broker.Jobs.
 func (js *Jobs) WatchJob(ctx context.Context, queue, id, uid string, yield func(broker.Job) bool) error {
-	seen, err := js.Job(ctx, queue, id, uid)
-	if err != nil || !yield(seen) || seen.Status.Done() {
-		return err
+	var seen broker.Job
+	if uid == "" { // notifications name a job by its number
+		var err error
+		if seen, err = js.Job(ctx, queue, id, ""); err != nil || !yield(seen) || seen.Status.Done() {
+			return err
+		}
+		uid = seen.UID
 	}
-	number, _, _ := strings.Cut(seen.UID, "-")
+	number, _, _ := strings.Cut(uid, "-")
 	changed, stop := js.hub.WatchJob(js.conn.Keys().Prefix(queue), number)
 	defer stop()
-	polled, stopPolls := js.poller.watch(js.conn.Keys().Prefix(queue), seen.UID)
+	polled, stopPolls := js.poller.watch(js.conn.Keys().Prefix(queue), uid)
 	defer stopPolls()
 	for {
-		job, err := js.show(ctx, queue, id, seen.UID, "", publishFor.Milliseconds())
+		job, err := js.show(ctx, queue, id, uid, "", publishFor.Milliseconds())
 		switch {
-		case err != nil && ctx.Err() == nil && !errors.Is(err, broker.ErrUnreachable):
+		case err != nil && (seen.UID == "" || ctx.Err() == nil && !errors.Is(err, broker.ErrUnreachable)):
 			return err
 		case err != nil:
 			polled.doubt()

@@ -36,7 +36,8 @@ func (d historyDesk) evictAsOlderHost(count int) {
 	prefix := strings.TrimSuffix(list, "jobs:finished")
 	const evict = `local P = ARGV[1]
 		local number, size, id = string.match(redis.call('LPOP', KEYS[1]), '^%d+ (%d+) %a+ (%d+) (.*)$')
-		redis.call('DEL', P .. 'job:' .. number)
+		redis.call('HDEL', P .. 'jobs:states', number)
+		redis.call('HDEL', P .. 'jobs:starts', number)
 		redis.call('ZREM', P .. 'jobs:completed', number)
 		redis.call('HDEL', P .. 'jobs:ids', id)
 		return redis.call('HINCRBY', P .. 'meta', 'jobbytes', 0 - size)`

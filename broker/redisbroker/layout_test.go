@@ -39,7 +39,7 @@ var (
 	fieldWriter = regexp.MustCompile(`\b(?:write_job\(|store_fields\(|update_job\(c, |(?:move_job|end_job)\(c, [^,]+, )[^,]+, (.*)`)
 	// These take a name first.
 	fieldReader = regexp.MustCompile(`\b(?:read_fields?|has_field|delete_fields|store_new_field|try_store_field|add_to_field)\(\w+, '`)
-	recordKey   = regexp.MustCompile(`JOB_KEY\.record\b|call_?\('H\w+', (record_key\(|\w+\.key\b)`)
+	recordKey   = regexp.MustCompile(`JOB_KEY\.(record|states|starts)\b|call_?\('H\w+', \w+\.key\b`)
 	innerCall   = regexp.MustCompile(`\([^()]*\)`)
 )
 
@@ -58,7 +58,7 @@ func TestNoScriptSpellsANameOfTheLayout(t *testing.T) {
 			if fieldReader.MatchString(line) || slices.Contains(writtenFields(line), "''") {
 				t.Errorf("%s:%d uses a field that is not in package layout; add it there", file, i+1)
 			}
-			if name != "jobhash" && recordKey.MatchString(line) {
+			if name != "jobhash" && name != "upgrade_jobs" && recordKey.MatchString(line) {
 				t.Errorf("%s:%d reaches a job's record by itself; use job/jobhash.lua", file, i+1)
 			}
 		}

@@ -19,7 +19,7 @@ func TestQueueMemoryCountsEveryKey(t *testing.T) {
 	t.Parallel()
 	const size = 100_000
 	// These are estimated from counters, so TestMemoryUsageTellsTheKindsOfDataApart and usage.txt fill them through the product.
-	byCounters := []string{"s:", "sch", "schm", "schn", "job:", "early"}
+	byCounters := []string{"s:", "sch", "schm", "schn", "job:", "jobs:states", "jobs:starts", "early"}
 	x, filling := newRig(t, nil), strings.Repeat("x", size)
 	for name := range keysInUse(t) {
 		if strings.HasPrefix(name, "{ns}") || slices.Contains(byCounters, name) {

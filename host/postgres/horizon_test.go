@@ -75,7 +75,7 @@ func TestAJobThatAnOlderReleaseHasSweptCompletes(t *testing.T) {
 			number, _, _ := strings.Cut(r.start("a", result).UID, "-")
 			r.runJob().die()
 			r.sql("DELETE FROM parley.pending")
-			r.check(r.redis.Client(t).HSet(t.Context(), "{shop/work}:job:"+number, "result", result).Err())
+			redistest.SetJobFields(t, r.redis.Client(t), "{shop/work}:job:"+number, "result", result)
 			if result == "" {
 				r.actAsOlderRelease()
 			}

@@ -13,6 +13,9 @@ import (
 	"parley/sdk/flow"
 )
 
+// setJob stands in the place of a command, for redistest.SetJobFields.
+const setJob = "set job"
+
 // damageable returns a rig, and what runs a command on its Redis.
 func damageable(t *testing.T, cluster bool) (*rig, func(command ...any)) {
 	t.Parallel()
@@ -26,7 +29,17 @@ func damageable(t *testing.T, cluster bool) (*rig, func(command ...any)) {
 		url, client = s.URL(), s.Client(t)
 	}
 	x := rigOn(t, parley.Options{URL: url})
-	return x, func(command ...any) { x.check(client.Do(x.ctx, command...).Err()) }
+	return x, func(command ...any) {
+		if command[0] != setJob {
+			x.check(client.Do(x.ctx, command...).Err())
+			return
+		}
+		var fields []string
+		for _, word := range command[2:] {
+			fields = append(fields, word.(string))
+		}
+		redistest.SetJobFields(t, client, command[1].(string), fields...)
+	}
 }
 
 // auditFinds checks that an audit reports want, and returns what a repair leaves.
@@ -79,12 +92,12 @@ func TestAnAuditNamesACompletedJobWithAnOpenJournal(t *testing.T) {
 	x.host(parley.Workflow(func(w *flow.Workflow, _ any) (any, error) { return nil, nil }))
 	x.start("o", "")
 	x.await("o", "completed")
-	do("HSET", "{default/in}:job:1", "flow", "1,,0,0,0,100,1,position.")
+	do(setJob, "{default/in}:job:1", "flow", "1,,0,0,0,100,1,position.")
 	left := x.auditFinds("job o with a closed journal")
 	if len(left) != 1 || !strings.Contains(left[0].Got, "no repair can mend") {
 		t.Errorf("a repair left %+v", left)
 	}
-	do("HSET", "{default/in}:job:1", "flow", ",completed,1,0,0,100,1,position.")
+	do(setJob, "{default/in}:job:1", "flow", ",completed,1,0,0,100,1,position.")
 }
 
 func TestARepairCancelsChildrenWithoutAParent(t *testing.T) {
@@ -98,7 +111,7 @@ func TestARepairCancelsChildrenWithoutAParent(t *testing.T) {
 			})
 			report, err := x.Repair(x.ctx)
 			x.equal("repaired in a whole family", []any{report.Repaired, err}, "[[] <nil>]")
-			do("HSET", "{default/in}:job:1", "flow", ",,0,0,0,100,1,position.") // so the purge forgets them, as a second one used to
+			do(setJob, "{default/in}:job:1", "flow", ",,0,0,0,100,1,position.") // so the purge forgets them, as a second one used to
 			_, err = x.Purge(x.ctx, "in")
 			x.check(err)
 			x.equal("left", x.auditFinds("awaited by job o of queue in"), "[]")

@@ -32,7 +32,7 @@ func TestConsecutiveStepsBypassTheBacklog(t *testing.T) {
 		_, _ = fmt.Sscanf(stats["Commandstats"]["cmdstat_"+command], "calls=%d", &n) // 0 if it was never called
 		return n
 	}
-	if calls("xadd") < steps || calls("lpush") > steps/4 {
+	if calls("xadd") > steps/2 || calls("lpush") > steps/4 {
 		t.Errorf("%d steps took %d XADD and %d LPUSH", steps, calls("xadd"), calls("lpush"))
 	}
 }

@@ -179,7 +179,7 @@ func TestAResubmitOnlyUndoesAChildThatAnEarlierReleaseLeft(t *testing.T) {
 	_, err := x.Send(x.ctx, "kids", broker.Outgoing{MessageID: "child"})
 	x.check(err)
 	x.onlyJob("kids", broker.JobFailed)
-	x.check(server.Client(t).HSet(x.ctx, "{default/kids}:job:1", "parent", "start,in,gone").Err())
+	redistest.SetJobFields(t, server.Client(t), "{default/kids}:job:1", "parent", "start,in,gone")
 	fixed.Store(true)
 	x.resubmitAll("kids")
 	x.equal("steps", x.noted(), "reserve release")

@@ -115,7 +115,7 @@ func TestAFullQueueAcceptsEverySignalOfARace(t *testing.T) {
 	}
 
 	// An older host commits a step. It writes only these two fields, and leaves the others stale.
-	do("HSET", "{default/in}:job:"+x.number("older"), "flow", ",,0,0,0,100,1,position.", "waits", `signal%20"z"`)
+	do(setJob, "{default/in}:job:"+x.number("older"), "flow", ",,0,0,0,100,1,position.", "waits", `signal%20"z"`)
 	wantFull("older", "a")
 	x.signal("older", "z", jsonText(1000))
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"parley/broker"
+	"parley/broker/redisbroker/internal/catalog"
 	"parley/broker/redisbroker/internal/conn"
 	"parley/broker/redisbroker/internal/layout"
 	"parley/broker/redisbroker/internal/record"
@@ -75,21 +76,20 @@ func (au *Auditor) notAwaited(ctx context.Context, queue string, children []chil
 	if _, err := pipe.Exec(ctx); err != nil {
 		return nil, err
 	}
-	parents, inTransit := make([]*redis.SliceCmd, len(children)), make([]*redis.IntCmd, len(children))
+	parents, inTransit := make([]catalog.JobCmd, len(children)), make([]*redis.IntCmd, len(children))
 	for i, c := range children {
 		prefix := au.conn.Keys().Prefix(c.parentQueue)
 		number, _ := numbers[i].Val()[0].(string)
-		parents[i] = pipe.HMGet(ctx, prefix+layout.KeyRecord+number, layout.FieldState, layout.FieldFlow, layout.FieldHeard+c.escapedID)
+		parents[i] = catalog.ReadJob(ctx, pipe, prefix, number, layout.FieldState, layout.FieldFlow, layout.FieldHeard+c.escapedID)
 		inTransit[i] = pipe.XLen(ctx, prefix+"tx:queue:"+record.Escape(queue))
 	}
 	if _, err := pipe.Exec(ctx); err != nil {
 		return nil, err
 	}
 	for i, c := range children {
-		state, _ := parents[i].Val()[0].(string)
-		flow, _ := parents[i].Val()[1].(string)
-		hadCompleted := parents[i].Val()[2] != nil // the child completed in writes that Redis lost, so it must finish and not be undone
-		if !awaitsChildren(state, flow) && !hadCompleted && inTransit[i].Val() == 0 {
+		parent := parents[i].Fields()
+		_, hadCompleted := parent[layout.FieldHeard+c.escapedID] // the child completed in writes that Redis lost, so it must finish and not be undone
+		if !awaitsChildren(parent[layout.FieldState], parent[layout.FieldFlow]) && !hadCompleted && inTransit[i].Val() == 0 {
 			suspects = append(suspects, c)
 		}
 	}

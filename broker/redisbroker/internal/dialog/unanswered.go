@@ -7,13 +7,12 @@ import (
 	"strings"
 	"time"
 
-	"github.com/redis/go-redis/v9"
 
 	"parley/broker"
+	"parley/broker/redisbroker/internal/catalog"
 	"parley/broker/redisbroker/internal/conn"
 	"parley/broker/redisbroker/internal/layout"
 	"parley/broker/redisbroker/internal/record"
-	"parley/broker/redisbroker/internal/server"
 )
 
 // maxRequests is how far an initiator's sends may be ahead of its replies. One that sends more is streaming.
@@ -145,18 +144,18 @@ func (ds *Dialogs) awaitedByTheirJobs(ctx context.Context, queue string, handles
 	if err != nil {
 		return nil, err
 	}
-	pipe, pending, signals := ds.conn.Redis().Pipeline(), make([]*redis.StringCmd, len(handles)), make([]string, len(handles))
+	pipe, jobs, signals := ds.conn.Redis().Pipeline(), map[int]catalog.JobCmd{}, make([]string, len(handles))
 	for i, link := range conn.ToStrings(links) {
 		if fields := strings.SplitN(link, "|", 4); len(fields) == 4 {
 			number, _, _ := strings.Cut(fields[1], "-")
-			pending[i], signals[i] = pipe.HGet(ctx, prefix+layout.KeyRecord+number, layout.FieldPending), fields[2]
+			jobs[i], signals[i] = catalog.ReadJob(ctx, pipe, prefix, number, layout.FieldPending), fields[2]
 		}
 	}
-	if _, err := pipe.Exec(ctx); err != nil && !server.IsNil(err) {
+	if _, err := pipe.Exec(ctx); err != nil {
 		return nil, err
 	}
 	for i, handle := range handles {
-		if pending[i] != nil && record.AwaitsSignal(pending[i].Val(), signals[i]) {
+		if job, isLinked := jobs[i]; isLinked && record.AwaitsSignal(job.Fields()[layout.FieldPending], signals[i]) {
 			awaited = append(awaited, handle)
 		}
 	}

@@ -41,7 +41,7 @@ type scannedQueue struct {
 func isCountedByUsage(name string) bool {
 	switch name {
 	case "sch", "schm", "schn", "events", "trail", "archive", "archive:ends", "archive:order", "archive:spans", "d:s:5", "d:s:sys", "t:s:5", "t:s:sys",
-		layout.KeyEarly, layout.KeyFinished, layout.KeyIDs:
+		layout.KeyEarly, layout.KeyFinished, layout.KeyIDs, layout.KeyStates, layout.KeyStarts:
 		return true
 	}
 	return strings.HasPrefix(name, "s:") || strings.HasPrefix(name, layout.KeyRecord) || isJobIndex(name)

@@ -11,6 +11,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"parley/broker"
+	"parley/broker/redisbroker/internal/catalog"
 	"parley/broker/redisbroker/internal/layout"
 	"parley/broker/redisbroker/internal/record"
 	"parley/internal/jobhistory"
@@ -47,12 +48,12 @@ func (js *Jobs) CopyPage(ctx context.Context, q *broker.QueueSettings, by jobhis
 	}
 	entries := reply[2:]
 	// A finished record no longer changes, so it needs no script, which would cost Redis several times as much.
-	records := make([]*redis.MapStringStringCmd, len(entries))
+	records := make([]catalog.JobCmd, len(entries))
 	var gate *redis.StringCmd
 	_, err = js.conn.Redis().Pipelined(ctx, func(pipe redis.Pipeliner) error {
 		for i, entry := range entries {
 			_, number := record.ParseFinished(entry)
-			records[i] = pipe.HGetAll(ctx, prefix+layout.KeyRecord+number)
+			records[i] = catalog.ReadJob(ctx, pipe, prefix, number)
 		}
 		gate = pipe.HGet(ctx, prefix+"meta", "gate")
 		return nil
@@ -63,7 +64,7 @@ func (js *Jobs) CopyPage(ctx context.Context, q *broker.QueueSettings, by jobhis
 	hidesInput := q.Jobs.DropInput || strings.Contains(gate.Val(), "n") // the cached settings may be behind
 	var jobs []*Archived
 	for _, stored := range records {
-		a, err := js.readWhole(ctx, q.Name, stored.Val(), hidesInput)
+		a, err := js.readWhole(ctx, q.Name, stored.Fields(), hidesInput)
 		if err != nil {
 			return 0, false, err
 		}

@@ -8,6 +8,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"parley/broker"
+	"parley/broker/redisbroker/internal/catalog"
 	"parley/broker/redisbroker/internal/layout"
 	"parley/broker/redisbroker/internal/record"
 	"parley/internal/jobhistory"
@@ -15,10 +16,10 @@ import (
 
 // Forget deletes those of the jobs with these uids that are in Redis and have finished. Hosts repeat it, so a job that is gone costs no script.
 func (js *Jobs) Forget(ctx context.Context, queue string, uids []string) error {
-	stored := make([]*redis.SliceCmd, len(uids))
+	stored := make([]catalog.JobCmd, len(uids))
 	_, err := js.conn.Redis().Pipelined(ctx, func(pipe redis.Pipeliner) error {
 		for i, uid := range uids {
-			stored[i] = pipe.HMGet(ctx, js.conn.Keys().Prefix(queue)+layout.KeyRecord+strconv.FormatInt(numberOf(uid), 10), layout.FieldUID)
+			stored[i] = catalog.ReadJob(ctx, pipe, js.conn.Keys().Prefix(queue), strconv.FormatInt(numberOf(uid), 10), layout.FieldUID)
 		}
 		return nil
 	})
@@ -26,7 +27,7 @@ func (js *Jobs) Forget(ctx context.Context, queue string, uids []string) error {
 		return js.conn.Fault("read the jobs of "+queue, err)
 	}
 	for i, uid := range uids {
-		if stored[i].Val()[0] != uid {
+		if stored[i].Fields()[layout.FieldUID] != uid {
 			continue
 		}
 		jobs, err := js.read(ctx, queue, noInput, uid)

@@ -60,8 +60,11 @@ func (m *Migrator) convertQueues(ctx context.Context, prefixes []string) error {
 		for i, answer := range m.conn.CallMany(ctx, "upgrade_queue", some, m.conn.Now(), record.Flag(needsIndexes)) {
 			step, err := answer.Value, answer.Err
 			for err == nil && step != "DONE" {
-				if step == "INDEXES" {
+				switch step {
+				case "INDEXES":
 					err = m.rebuildIndexes(ctx, some[i])
+				case "JOBS":
+					err = m.packJobs(ctx, some[i])
 				}
 				if err == nil {
 					step, err = m.conn.Repeat(ctx, "upgrade_queue", some[i]+"meta", m.conn.Now(), record.Flag(needsIndexes))
@@ -73,6 +76,14 @@ func (m *Migrator) convertQueues(ctx context.Context, prefixes []string) error {
 		}
 	}
 	return nil
+}
+
+func (m *Migrator) packJobs(ctx context.Context, prefix string) error {
+	for {
+		if step, err := m.conn.Repeat(ctx, "upgrade_jobs", prefix+"meta", m.conn.Now()); err != nil || step == "DONE" {
+			return err
+		}
+	}
 }
 
 // hasWritesOfFirstRelease compares the number of connections by 0.1 with that at which a later release last rebuilt all indexes, with no host of 0.1 left.

@@ -3,7 +3,7 @@
 -- lib: none
 -- KEYS 1: meta of the queue.
 -- ARGV 1: now in ms, '' for the server's  2: 1 if release 0.1 may have written to it since its indexes were last rebuilt.
--- RETURNS DONE, also if there was nothing to do; MORE; or INDEXES, when upgrade_indexes must run before the next step.
+-- RETURNS DONE, also if there was nothing to do; MORE; INDEXES or JOBS, when upgrade_indexes or upgrade_jobs must run before the next step.
 local call = redis.call
 local DAY_MS = 86400000
 local prefix = string.sub(KEYS[1], 1, -#'meta' - 1)
@@ -42,6 +42,7 @@ local function convert_jobs(meta)
   local has_jobs = (settings or '') ~= ''
   call('HDEL', meta, 'jobbytelimit', 'joblisted', 'jobsuspect', 'jobbalance')
   if has_jobs then call('HSET', meta, JOB_META.settings, settings .. ' ' .. ((byte_limit or '') ~= '' and byte_limit or '0')) end
+  if call('EXISTS', prefix .. JOB_KEY.ids, prefix .. JOB_KEY.finished) > 0 then call('HSET', meta, 'packing', '1 0') end
   if has_jobs or held then call('HSET', meta, 'nextdue', '1') end -- some releases left work out of it, which due finds
   if inbox and inbox ~= '0' then -- 0.4 and 0.5 wrote 1. Later releases replaced that with the time, after which such a host counted for another day
     local now = tonumber(ARGV[1]) or call('TIME')[1] * 1000 + 1000
@@ -70,6 +71,7 @@ for _, name in ipairs(overlaps) do
 end
 if #overlaps == 100 then return 'MORE' end
 if call('EXISTS', prefix .. 'migration', prefix .. 'd:migration', prefix .. 't:migration') > 0 then return 'INDEXES' end
+if call('HEXISTS', KEYS[1], 'packing') == 1 then return 'JOBS' end
 
 for _, entity in ipairs(entities) do
   local status = call('HGET', entity .. 'meta', 'upgrading')

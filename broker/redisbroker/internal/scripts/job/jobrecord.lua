@@ -1,6 +1,6 @@
 -- link: lazy
 -- jobrecord: the records of a job queue (gate letter j). A job is a session with one message, which names its job in the property parley.job.
--- job:<number> is the record; the number is the sequence number of its first message. jobs:ids maps each id to its oldest unfinished job, or
+-- job/jobhash.lua stores its record; its number is the sequence number of its first message. jobs:ids maps each id to its oldest unfinished job, or
 -- else to its latest. A job's state is scheduled, active (queued, running or retrying, as its lock says), waiting (job/workflow.lua), dead
 -- (failed, with a dead letter) or final: completed, cancelled or failed. docs/internals/redis.md lists the fields.
 -- Scripts that only read jobs lack the parts for workflows, so those are called through lazy.
@@ -25,10 +25,10 @@ function is_large_header(bytes) return bytes > 1024 end
 -- The fields that a job without a journal does not need in order to complete are read when the first of them is asked for.
 local further_fields = {__index = function(job, field)
   local v = read_fields(job, FIELD.started, FIELD.inbox, FIELD.digest, FIELD.force, FIELD.upgrade, FIELD.restored, FIELD.filed, FIELD.backoff, FIELD.priority,
-    FIELD.dialogs)
+    FIELD.dialogs, FIELD.kept)
   local further = {
     started = v[1], inbox = present(v[2]), digest = v[3], force = v[4], upgrade = present(v[5]), restored = v[6],
-    filed = present(v[7]), backoff = present(v[8]), priority = present(v[9]), dialogs = present(v[10]),
+    filed = present(v[7]), backoff = present(v[8]), priority = present(v[9]), dialogs = present(v[10]), kept = present(v[11]),
   }
   setmetatable(job, {__index = further})
   return further[field]
@@ -43,7 +43,7 @@ function job_numbered(c, number)
       FIELD.cancel, FIELD.next, FIELD.after, FIELD.mail, FIELD.parent, FIELD.large, FIELD.output)
     charge(1, 0)
     records[number] = v[1] and setmetatable({
-      number = number, key = record.key, changed = false, id = v[1], uid = v[2], state = v[3], message = v[4], attempts = v[5], ref = present(v[6]),
+      prefix = c.P, number = number, key = record.key, changed = false, id = v[1], uid = v[2], state = v[3], message = v[4], attempts = v[5], ref = present(v[6]),
       size = present(v[7]), flow = v[8], cancel = v[9], next = present(v[10]), after = present(v[11]), mail = v[12], parent = v[13],
       large = present(v[14]), output = v[15],
     }, further_fields)
@@ -63,11 +63,16 @@ function job_with_id(c, id)
   return ids[id] and job_numbered(c, ids[id])
 end
 
--- look_up_jobs finds the numbers of the jobs with these sessions in one command, for active_job.
+-- look_up_jobs reads the jobs with these sessions in two commands, for active_job.
 function look_up_jobs(c, groups)
   local known, ids = cache_of(c).ids, {}
-  for i, group in ipairs(groups) do ids[i] = sub(group, 3) end
-  for i, number in ipairs(hmget(c.P .. JOB_KEY.ids, ids, #ids)) do known[ids[i]] = number end
+  for _, group in ipairs(groups) do
+    local id = sub(group, 3)
+    if known[id] == nil then ids[#ids + 1] = id end
+  end
+  local numbers = hmget(c.P .. JOB_KEY.ids, ids, #ids)
+  for i, number in ipairs(numbers) do known[ids[i]] = number end
+  load_states(c.P, numbers)
 end
 
 function unfinished(job) return job and UNFINISHED[job.state] and job end
@@ -85,18 +90,26 @@ function job_in(c, header)
   return number and unfinished(job_numbered(c, number))
 end
 
--- note_first_attempt records the delivery of a job to which nothing has happened since its start, without loading the record. It reports false
--- for any other job, and for a child.
+-- note_first_attempt records the delivery of a job to which nothing has happened since its start, without decoding the record. It reports false
+-- for any other job.
 function note_first_attempt(c, number)
   local cache = cache_of(c)
-  if cache.records[number] ~= nil then return false end
-  local record = record_of(c.P, number)
-  local state, attempts, flow, cancel, parent = unpack(read_fields(record, FIELD.state, FIELD.attempts, FIELD.flow, FIELD.cancel, FIELD.parent))
-  if state ~= 'active' or attempts or flow or cancel or parent then return false end
+  if cache.records[number] ~= nil or not start_plain_record(c.P, number) then return false end
   charge(1, 0)
-  store_fields(record, FIELD.attempts, '1', FIELD.started, the_time_text)
   cache.changed[#cache.changed + 1] = number
   return true
+end
+
+-- complete_plain_job is end_job for such a job, whose session is g. It returns what flush_jobs needs of it, or nothing for any other job.
+function complete_plain_job(c, g, ref, version)
+  local cache, id = cache_of(c), sub(g, 3)
+  local number = cache.ids[id]
+  local uid = number and complete_plain_record(c.P, number, ref, version)
+  if not uid then return end
+  local ended = {number = number, id = id, uid = uid, state = 'completed', size = false, is_plain = true}
+  cache.changed[#cache.changed + 1], cache.completed[#cache.completed + 1], cache.ended[#cache.ended + 1] = number, number, ended
+  charge(1, 0)
+  return ended
 end
 
 -- active_job returns the job whose session is g, if its message is in the queue.
@@ -119,7 +132,7 @@ function ref_of_job(job) return job.ref or job.message .. '-0' end
 function write_job(job, ...)
   local changes = {...}
   for i = 1, #changes, 2 do job[changes[i]] = present(changes[i + 1]) end
-  store_fields(job, ...)
+  change_fields(job, changes)
 end
 
 -- update_job is write_job for a change that waiters are told of.
@@ -144,9 +157,15 @@ function move_job(c, job, state, ...)
   update_job(c, job, FIELD.state, state, ...)
 end
 
+-- batch_job_writes has flush write the records that the rest of this call changes.
+function batch_job_writes(c)
+  cache_of(c)
+  defer_records()
+end
+
 -- new_job returns a job that has no record until move_job gives it a state.
 function new_job(c, number)
-  local job = record_of(c.P, number)
+  local job = new_record_of(c.P, number)
   cache_of(c).records[number] = job
   return job
 end
@@ -239,5 +258,6 @@ function flush_jobs(c)
   if #cache.changed > 0 and tonumber(call('HGET', c.P .. 'meta', JOB_META.watched_until) or 0) >= the_time then
     publish(c, 'j ' .. table.concat(cache.changed, ',') .. ' ' .. c.P)
   end
+  flush_records()
   c.jobs = {}
 end

@@ -62,11 +62,9 @@ end
 -- note_attempt records a delivery of the job, and returns the properties that its message gets for it.
 local function note_attempt(c, job, inbox)
   if job.output then close_output(c, job) end
-  if job.is_continued then
-    write_job(job, FIELD.message, job.message, FIELD.ref, job.ref, FIELD.attempts, '1')
-  elseif job.attempts == '0' then -- waiters are not told of each step of a workflow
+  if job.attempts == '0' then -- waiters are not told of each step of a workflow
     write_job(job, FIELD.attempts, '1')
-  else
+  elseif not job.is_continued then
     update_job(c, job, FIELD.attempts, int((job.attempts or 0) + 1), FIELD.started, job.started or the_time_text)
   end
   local properties = ''
@@ -77,6 +75,8 @@ local function note_attempt(c, job, inbox)
   if job.parent then properties = properties .. parent_version_property(c, job) end
   if not job.flow then return job.cancel and properties .. '&' .. PROPERTY.cancelled .. '=1' or properties end
   if job.cancel then write_job(job, FIELD.told, '1') end
+  local step_uid = job.kept and string.match(job.kept, ' (.+)')
+  if step_uid then properties = properties .. '&parley.uid=' .. step_uid end -- of two, the later counts
   return properties .. '&' .. PROPERTY.journal .. '=' .. journal_head(job)
 end
 
@@ -84,8 +84,12 @@ end
 function deliver_jobs(H)
   local c, started, inbox = H.c, {}, has_inbox(H.me)
   if inbox then c.jobs.older_release_until = note_inbox_reader(c) end
+  local numbers = {}
+  for i = 4, H.nr, 2 do numbers[i / 2 - 1] = job_number_in(H.reply[i]) or false end
+  batch_job_writes(c)
+  load_states(c.P, numbers)
   for i = 4, H.nr, 2 do
-    local number = job_number_in(H.reply[i])
+    local number = numbers[i / 2 - 1]
     if number and not inbox and note_first_attempt(c, number) then
       started[#started + 1] = number
     elseif number then
@@ -126,14 +130,21 @@ end
 
 local VERSION_DIGITS = 12 -- of a digest, as ShortDigest in package broker
 
+local function short_version(digest) return digest and digest ~= '' and sub(digest, 1, VERSION_DIGITS) end
+
 -- ended_by returns the field and value that record the version which completes a job, or nothing if that is not known.
 function ended_by(digest)
-  if digest and digest ~= '' then return FIELD.ended_by, sub(digest, 1, VERSION_DIGITS) end
+  if short_version(digest) then return FIELD.ended_by, short_version(digest) end
 end
 
 -- complete_job ends the job whose message ref commits as a unit, unless the commit makes a dead letter of it. A workflow is left
 -- in X.stepped, for continue_workflow after the unit's effects.
 function complete_job(c, X, unit, g, ref, reader, version)
+  batch_job_writes(c)
+  X.completed = X.completed or {}
+  local is_plain_commit = not (X.dead or X.receipts or X.journaled and X.journaled[unit])
+  X.completed[unit] = is_plain_commit and complete_plain_job(c, g, ref, short_version(version)) or nil
+  if X.completed[unit] then return end
   local job = active_job(c, g)
   if not job or ref_of_job(job) ~= ref then return end
   if X.dead and X.dead[ref] then return job.inbox and has_inbox(reader) and update_job(c, job, FIELD.inbox, '') end
@@ -141,35 +152,42 @@ function complete_job(c, X, unit, g, ref, reader, version)
     X.stepped = X.stepped or {}
     if job.large then copy_large_input(c, job) end
     local attempts = job.backoff and call('HMGET', c.P .. 'att', ref, 'e' .. ref)
-    return table.insert(X.stepped, {job = job, header = (read(c, ref)), attempts = attempts})
+    local header = read(c, ref)
+    if header and X.continued and lazy.may_keep_message(job, header, reader) then X.unconsumed[ref] = true end
+    return table.insert(X.stepped, {job = job, ref = ref, header = header, attempts = attempts})
   end
   if job.attempts ~= '1' then keep_errors(c, job) end
   end_job(c, job, 'completed', ended_by(version))
-  X.completed = X.completed or {}
   X.completed[unit] = job
 end
 
 function continue_workflows(c, X)
+  local spent = {}
   for _, stepped in ipairs(X.stepped) do
-    if stepped.header then
-      continue_workflow(c, stepped.job, stepped.header, stepped.attempts, X.continued)
-    else
-      end_lost_job(c, stepped.job)
-    end
+    local is_continued = stepped.header and continue_workflow(c, stepped.job, stepped.header, stepped.attempts, X.continued)
+    if not stepped.header then end_lost_job(c, stepped.job) end
+    if not is_continued and X.unconsumed and X.unconsumed[stepped.ref] then spent[#spent + 1] = stepped.ref end
   end
+  consume(c, spent, 1, #spent)
 end
 
 -- store_result applies the effect J. Without a uid it is for the job that the unit has completed. Outside a turn, X.job is the receipt's job,
 -- which may still wait for the delivery that ends it. With a colon before the uid, the effect has the result's type.
 function store_result(c, X, uid, result)
-  local field = FIELD.result
+  local field, own = FIELD.result, X.completed and X.completed[tonumber(X.applying)]
   if sub(uid, 1, 1) == ':' then field, uid = FIELD.result_type, sub(uid, 2) end
-  local job = X.job or uid == '' and X.completed and X.completed[tonumber(X.applying)] or uid ~= '' and job_with_uid(c, uid)
+  local plain = own and own.is_plain and (uid == '' or uid == own.uid) and own
+  if plain and field == FIELD.result and not plain.size and add_plain_result(c.P, plain.number, result) then
+    plain.size = #result
+    return
+  end
+  local job = X.job or plain and job_numbered(c, plain.number) or uid == '' and own or uid ~= '' and job_with_uid(c, uid)
   local is_stored_by_turn = X.job and job.state == 'completed' and (read_field(job, field) or '') ~= '' -- see receipt_handles
   if is_stored_by_turn then return end
   if job and (job.state == 'completed' or job.state == 'active' or job.state == 'scheduled' or job.state == 'dead' and may_have_committed(c, job)) then
     update_job(c, job, field, result, FIELD.size, grown_size(job, result))
   end
+  if plain then plain.size = job.size end
 end
 
 -- fail_job notes that the message with that header has become the dead letter number. errors is as in att.

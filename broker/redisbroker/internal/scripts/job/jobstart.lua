@@ -53,6 +53,9 @@ end
 -- mark_repeated_jobs sets dropped[i] if rests[i] has the id of an unfinished job and may not debounce it, or has run already. It only reads.
 function mark_repeated_jobs(c, rests, dropped)
   local owners = {} -- of the unfinished jobs, by id
+  local sessions = {}
+  for i, rest in ipairs(rests) do sessions[i] = 's:' .. (id_in(rest) or '') end
+  look_up_jobs(c, sessions)
   for i, rest in ipairs(rests) do
     local id = id_in(rest)
     if id and has_run_before(c, id, rest) then
@@ -160,6 +163,7 @@ function start_job(c, now, due, rest, body)
   local waiting = current and (current.next and job_numbered(c, current.next) or can_debounce(c, current) and current)
   if waiting then return debounce_job(c, waiting, due, rest, body) end
 
+  batch_job_writes(c)
   local job, uid = new_job(c, number), number .. '-' .. sub(random, 1, 8)
   job.id, job.priority = id, priority_in(rest)
   local message, ref

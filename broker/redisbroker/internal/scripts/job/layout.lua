@@ -4,6 +4,8 @@
 -- The keys of a job queue.
 local JOB_KEY = {
   record = 'job:',
+  states = 'jobs:states',
+  starts = 'jobs:starts',
   journal_suffix = ':journal',
   mail_suffix = ':mail',
   index = 'jobs:',
@@ -88,6 +90,7 @@ local FIELD = {
   flow = 'flow',
   waits = 'waits',
   pending = 'pending',
+  kept = 'kept',
   digest = 'digest',
   upgrade = 'upgrade',
   mail = 'mail',

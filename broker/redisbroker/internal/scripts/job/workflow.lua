@@ -1,6 +1,6 @@
 -- link: lazy
--- workflow: jobs with a journal. Like any job, a workflow has exactly one message. Each commit consumes it and files the next, which is scheduled
--- while the workflow waits. Signals and the outcomes of children go to its mail, and only wake it. The host owns the journal's content; the record's
+-- workflow: jobs with a journal. Like any job, a workflow has exactly one message. A commit consumes it and files the next, which is scheduled
+-- while the workflow waits, or keeps it for a step that is due at once (job/turn_continued.lua). Signals and the outcomes of children go to its mail, and only wake it. The host owns the journal's content; the record's
 -- field flow has what scripts need of it.
 -- lib: park scheduled giveback foreign signalquota stepbackoff jobstart
 local NEVER = 2147483647000 -- ms for which the message of a workflow without a deadline is scheduled
@@ -61,6 +61,7 @@ end
 -- next_rest is the rest of the header of a workflow's next message, given the header of the last one or its rest. The sender's properties stay, for
 -- fairness and tracing. The uid is new, so that a database's inbox takes the message as new.
 function next_rest(c, job, header)
+  if job.kept then write_job(job, FIELD.kept, '') end
   local message_type, properties = string.match(header, '^[^|]*|[^|]*|[^|]*|[^|]*|[^|]*|[^|]*|[^|]*|([^|]*)|([^|]*)')
   if not properties then message_type, properties = string.match(header, '^[^|]*|([^|]*)|([^|]*)') end
   properties = sub(string.gsub('&' .. properties, '&parley%.[^&]*', ''), 2, -1)
@@ -93,12 +94,13 @@ function file_next_step(c, job, rest, is_retry)
   if is_retry then resume_attempts(c, job, ref) end
 end
 
--- store_next_step is file_next_step for a message that this call delivers, so deliver_jobs writes the record. It returns the entry's id and header.
+-- store_next_step is file_next_step for a message that this call delivers, in its first attempt. It returns the entry's id and header.
 function store_next_step(c, job, rest)
   local header = back_lane_header(c, job, rest)
-  job.message = put(c, 'back', header, '', job.number)
-  local id = job.message .. '-' .. job.number
-  job.ref, job.attempts, job.is_continued = id .. '/b', '0', true
+  local message = put(c, 'back', header, '', job.number)
+  local id = message .. '-' .. job.number
+  write_job(job, FIELD.message, message, FIELD.ref, id .. '/b', FIELD.attempts, '1', FIELD.kept, message .. ' ')
+  job.is_continued = true
   c.ready = c.ready + 1
   charge(2, #header)
   return id, header
@@ -195,26 +197,27 @@ function write_journal(c, job, target, flow, page, taken, result)
   end
 end
 
--- continue_workflow ends a workflow whose message, with that header, was consumed, or files its next message. Only the record decides, since the
+-- continue_workflow ends a workflow whose message, with that header, has committed, or files its next message. Only the record decides, since the
 -- commit's effects may have come earlier, as a database's receipt. If the list continued is given, one whose next step is due is only added
--- to it; see job/turn_continued.lua.
+-- to it, and the result is true; see job/turn_continued.lua.
 function continue_workflow(c, job, header, attempts, continued)
   local flow = job.flow and flow_of(job) or {wake = 0, pages = 0}
   if flow.outcome then return end_job(c, job, job.force or flow.outcome) end
-  local rest = next_rest(c, job, header)
   if job.inbox then write_job(job, FIELD.inbox, '', FIELD.filed, job.flow and int(flow.pages) or '') end
   if job.backoff then end_step_backoff(job, attempts) end
   if job.size then write_job(job, FIELD.errors, '', FIELD.size, '') end
   if job.mail and has_quota(c) then release_signals(c, job.number) end
   if not job.flow then -- its first receipt is still to come, and the delivery waits for that
-    return requeue_job(c, job, rest, '')
+    requeue_job(c, job, next_rest(c, job, header), '')
+    return
   end
   if flow.wake and flow.wake <= the_time or (job.mail or '0') ~= '0' or job.upgrade or owes_cancel(job) then
     local is_retry = position_of(job).resume_slot
-    if continued and not (is_retry or goes_to_tail(job)) then return table.insert(continued, {job = job, rest = rest}) end
-    return file_next_step(c, job, rest, is_retry)
+    if not continued or is_retry or goes_to_tail(job) then return file_next_step(c, job, next_rest(c, job, header), is_retry) end
+    continued[#continued + 1] = {job = job, header = header}
+    return true
   end
-  local message = append_scheduled(c, flow.wake or the_time + NEVER, 's:' .. job.id, '', rest, '')
+  local message = append_scheduled(c, flow.wake or the_time + NEVER, 's:' .. job.id, '', next_rest(c, job, header), '')
   move_job(c, job, 'waiting', FIELD.message, message, FIELD.ref, '', FIELD.attempts, '0')
   if job.dialogs then lazy.note_awaited_replies(c, job) end
 end

@@ -67,11 +67,19 @@ local function check_commits(settlement)
   settlement.any_commit_rejected = next(settlement.rejected) ~= nil
 end
 
--- consume_all consumes the messages of all commits straight from ARGV, and returns their number and size.
-local function consume_all(queue, now)
+-- consume_all consumes the messages of all commits straight from ARGV, except the set unconsumed. It returns the number and size of all.
+local function consume_all(queue, now, unconsumed)
   local first, last = request.plain_refs.first, request.group_refs.last -- the two lists are adjacent
   if queue.retention and request.group_refs.length > 0 then retain_received(queue, now, ARGV, request.group_refs.first, last) end
-  if request.usual_lane_only then consume_range(queue, first, last, request) else consume(queue, ARGV, first, last) end
+  if unconsumed and next(unconsumed) then
+    local refs = {}
+    for i = first, last do refs[#refs + 1] = not unconsumed[ARGV[i]] and ARGV[i] or nil end
+    consume(queue, refs, 1, #refs)
+  elseif request.usual_lane_only then
+    consume_range(queue, first, last, request)
+  else
+    consume(queue, ARGV, first, last)
+  end
   call_chunked('HSET', queue.P .. 'dc', ARGV, request.resolved_counts.first, request.resolved_counts.last)
   call_chunked('HDEL', queue.P .. 'att', ARGV, request.attempt_fields.first, request.attempt_fields.last)
   for i = request.unsequenced_handles.first, request.unsequenced_handles.last do
@@ -96,7 +104,7 @@ local function consume_commits(settlement)
   if settlement.any_commit_rejected or settlement.effects.dead then
     count, bytes = consume_accepted(settlement)
   else
-    count, bytes = consume_all(queue, settlement.now)
+    count, bytes = consume_all(queue, settlement.now, settlement.effects.unconsumed)
   end
   count_commits(queue, count, bytes)
 end
@@ -120,11 +128,11 @@ local function settle_units(queue, now)
   check_commits(settlement)
   local any_fails = settlement.any_commit_rejected or request.uncommitted.length > 0
   local followers = any_fails and request.has_followers and stop_runs(settlement)
-  consume_commits(settlement)
-  if followers then return_followers(queue, request.reader, followers) end
   -- A continued workflow has no message until the fetch stage, so nothing else may happen to jobs in between.
   local may_continue = queue.jobs and not (any_fails or settlement.effects.dead or queue.fair or queue.limited)
-  if may_continue then settlement.effects.continued = {} end
+  if may_continue then settlement.effects.continued, settlement.effects.unconsumed = {}, {} end
+  consume_commits(settlement)
+  if followers then return_followers(queue, request.reader, followers) end
   apply_effects(settlement)
   release_committed_groups(settlement)
   if settlement.any_commit_rejected or settlement.effects.retried then roll_back_rejected(settlement) end

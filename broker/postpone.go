@@ -12,6 +12,10 @@ const (
 	PropertyUnanswered     = "parley.postponed_unanswered" // postponements after a call without a response, if Settlement.MaxUnanswered was set
 )
 
+// PropertyRedisFull marks the delivery of a job that must not begin a workflow, because Redis is full. As the Reason of a VerdictRelease, it makes
+// the job wait for about the Pause.
+const PropertyRedisFull = "parley.redis_full"
+
 // DefaultMaxPostponement is how long a message may be postponed, from the first time on.
 const DefaultMaxPostponement = 24 * time.Hour
 

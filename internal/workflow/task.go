@@ -77,6 +77,9 @@ func (t *taskRound) message() *broker.Message { return &t.Unit.Messages[0] }
 func (e *Engine) Task(ctx context.Context, l Lease, parallel int) (Round, error) {
 	t := e.newRound(&l, &TaskReply{Parallel: parallel})
 	m := t.message()
+	if t.takeFullMark() {
+		return Round{Task: Task{Done: true}, Settlement: new(t.awaitRoom())}, nil
+	}
 	if m.Journal != nil {
 		if err := t.load(ctx); err != nil {
 			s, err := t.settleUnreadable(err)

@@ -273,7 +273,7 @@ func verdictOf(s *broker.Settlement, client string) verdict {
 		if s.JobCancelled {
 			v.kind = "K"
 		}
-		if s.Reason == suspectWaits {
+		if s.Reason == suspectWaits || s.Reason == broker.PropertyRedisFull {
 			v.pause, v.random = s.Pause.Milliseconds(), strconv.FormatFloat(rand.Float64(), 'f', 4, 64)
 		}
 	case broker.VerdictDefer:

@@ -1,5 +1,5 @@
 -- job_checkpoint: store a workflow's progress, with the effects of its step, while a worker keeps the job's lock.
--- lib: names base entry lock stored foreign waits notify park attempt dead giveback dialog retain transmit instant scheduled reach effects receipts gate fairindex jobrecord joboutput fullredis
+-- lib: names base entry lock stored foreign waits notify park attempt dead giveback dialog retain transmit instant scheduled reach effects receipts gate fairindex jobrecord joboutput fullredis journalgrowth
 -- KEYS 1: meta of the queue.
 -- ARGV 1: now in ms, '' for the server's  2: 1 if effects may write to other queues  3: namespace  4: the lock token
 --   5: the position that the host has read, '' without a journal  6: the level of cancellation that it has read, '' if it has
@@ -21,7 +21,7 @@ if job.cancel and owes_cancel(job) and cancel_level(job) ~= tonumber(cancellatio
 
 c.direct = ARGV[2] == '1'
 local X, effect_count = {ns = ARGV[3], direct = c.direct, now = now, sh = {}}, tonumber(ARGV[9])
-X.is_redis_full = effect_count > 1 and redis_is_full(c) -- one effect is the journal's
+X.is_redis_full = (effect_count > 1 or c.held) and redis_is_full(c) -- one effect is the journal's
 local rejected = check_all(c, X, 10, effect_count, {'s:' .. job.id})
 if rejected[1] then return rejected[1] end
 
@@ -29,7 +29,9 @@ delete_fields(job, FIELD.hurried) -- as the first write, it also lets a full Red
 local out = job.output and output_of(job)
 local has_open_output = out and out.phase ~= ''
 if has_open_output and output_ending == 'discard' then close_attempt(out) end
+local journal_bytes = X.is_redis_full and unfinished_journal_bytes({{job = job}})
 apply_all(c, X, 10, effect_count, rejected)
+if journal_bytes then account_journals(c, X, unfinished_journal_bytes({{job = job}}) - journal_bytes) end
 if X.added then account_commits(c, X, 0, 0) end
 if has_open_output then
   if output_ending == '' then

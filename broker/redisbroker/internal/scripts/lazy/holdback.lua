@@ -200,6 +200,7 @@ function account_commits(queue, effects, count, bytes)
   if state.window and not state.holds[1] then state.window = state.window + count end
   local freed = bytes + count * MESSAGE_OVERHEAD
   local growth = (state.growth or 0) + (effects.added or 0) - freed
+  if state.growth and not effects.is_redis_full then call('HDEL', queue.P .. 'meta', 'journal_growth') end
   state.growth = effects.is_redis_full and math.min(growth, 2 * ALLOWED_GROWTH) or nil
   if effects.is_redis_full and account_state(queue, effects.state_added or 0, freed - (effects.added or 0)) then
     hold_back(queue, 'redis_full', 'queue:' .. queue.name)
@@ -229,7 +230,7 @@ function review_holds(queue, is_redis_full)
   local state, review = hold_state(queue), ''
   if not is_redis_full then
     state.growth = nil
-    call('HDEL', queue.P .. 'meta', 'state_growth')
+    call('HDEL', queue.P .. 'meta', 'state_growth', 'journal_growth')
   end
   lift_holds(queue, function(hold)
     if hold.reason == 'redis_full' then return not is_redis_full end

@@ -71,8 +71,8 @@ function died_apart() return 'its process died or stalled again after it was set
 local PAUSE_PER_WAITING_MS, MOST_ADDED_PAUSE_MS = 20, 10000
 local LIST_LIFETIME_MS = '60000' -- longer than any pause
 
--- delay_suspect puts back, uncounted, a suspect that its process may not run yet.
-function delay_suspect(queue, now, unit)
+-- delay_release puts back, uncounted, a suspect that its process may not run yet, or a workflow that a full Redis may not begin.
+function delay_release(queue, now, unit)
   local job = queue.jobs and active_job(queue, unit.group)
   local attempts = job and tonumber(job.attempts or '0')
   if attempts and attempts > 1 then update_job(queue, job, FIELD.attempts, int(attempts - 1)) end
@@ -85,7 +85,7 @@ function delay_suspect(queue, now, unit)
   if queue.passing then pause_ms = lazy.pause_of(queue, unit.group, pause_ms) end
   requeue(queue, now, unit.group, refs, pause_ms)
   local due = call('ZSCORE', queue.P .. 'retry', member)
-  if not due then return end
+  if not due or unit.reason ~= 'parley.suspect' then return end
   call('ZADD', list, due, member)
   call('PEXPIRE', list, LIST_LIFETIME_MS)
 end

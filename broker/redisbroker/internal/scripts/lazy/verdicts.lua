@@ -10,7 +10,7 @@ function read_details(unit)
   unit.pause_ms = tonumber(ARGV[at]) -- -1 for the usual backoff
   unit.jitter = tonumber(ARGV[at + 1]) -- from 0 to 1
   unit.last_error = ARGV[at + 2] -- followed by a | and who made the attempt. Of a D that no handler has seen: parley.unattempted
-  unit.reason = ARGV[at + 3] -- of P: max_postponement in ms, 0 for none. Of G: parley.suspect, to delay one
+  unit.reason = ARGV[at + 3] -- of P: max_postponement in ms, 0 for none. Of G: parley.suspect or parley.redis_full, to delay it
   unit.description = ARGV[at + 4] -- of P and G: refund, to return rate-limit tokens. Of P also: snooze, or max_unanswered if its call got no response
   unit.changes = ARGV[at + 5] -- changed properties, of a rollback or a dead letter
   return unit
@@ -157,6 +157,6 @@ function apply_verdict(settlement, unit, holder)
     local max_unanswered, is_snooze = tonumber(unit.description), unit.description == 'snooze'
     return postpone(queue, now, group, refs, unit.last_error, pause_ms, tonumber(unit.reason), max_unanswered, is_snooze)
   end
-  if unit.reason == 'parley.suspect' then delay_suspect(queue, now, unit) else back(queue, group, refs) end
+  if unit.reason == 'parley.suspect' or unit.reason == 'parley.redis_full' then delay_release(queue, now, unit) else back(queue, group, refs) end
   return 'back'
 end

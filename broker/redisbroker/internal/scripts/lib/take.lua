@@ -1,5 +1,5 @@
 -- take: handing out. A hand collects the units of one turn: it takes slots, claims bodies, drops what ended or expired on sight.
--- lib: delivery_lines resumed
+-- lib: delivery_lines resumed journalgrowth
 -- copy_of returns n values of t from t[at] on. A list that is made in one step costs less than one that grows, also where its values are replaced, or are nil
 -- and only make room.
 local function copy_of(t, at, n)
@@ -82,6 +82,7 @@ end
 local function reply_of(H, record, lines)
   local reply = H.reply
   if H.units > 0 and (H.failed or call('EXISTS', H.c.P .. 'resumed') == 1) then mark_resumed(H) end
+  if H.c.held and H.c.jobs and H.units > 0 then mark_unbegun(H) end
   H.out[H.no + 1] = ''
   reply[1], reply[2], reply[3] = delivery_lines(lines), record, table.concat(H.out, '\n', 1, H.no + 1)
   return reply

@@ -280,13 +280,21 @@ func TestNoEffectFillsRedis(t *testing.T) {
 			check(r.rdb.FlushAll(t.Context()).Err())
 			real := used - r.used()
 			t.Logf(name+": after %d attempts Redis uses %d%%, and queue memory finds %d%% of that", r.attempts.Load(), 100*used/r.limit, 100*estimated/real)
-			if used > r.limit*90/100 { // also if Redis doubles its tables meanwhile, which adds a tenth at once
-				t.Errorf("it is stopped at %d%%, where others' finished jobs are evicted", 100*used/r.limit)
-			}
 			if estimated < real*2/3 || estimated > real*4/3 {
 				t.Errorf("queue memory finds %d bytes of %d", estimated, real)
 			}
 		})
+	}
+}
+
+// Near 65,536 delayed messages, Redis doubles three tables at once, which adds a tenth of these 32 MiB.
+func TestOnePluginIsStoppedBeforeFinishedJobsAreEvicted(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
+	r := startCrowdedRedis(t, habits["EffectSendTo a topic, delayed"])
+	r.awaitStop()
+	if used := r.used(); used > r.limit*90/100 {
+		t.Errorf("it is stopped at %d%%", 100*used/r.limit)
 	}
 }
 

@@ -28,7 +28,7 @@ var needsRoom = regexp.MustCompile(`^> (` + strings.Join([]string{
 
 // On a full Redis, a commit with effects also records how much it has added, which takes its reader off the plain script.
 var (
-	newHold   = regexp.MustCompile(`(?m)^      \+ (held = \|0\|0\|0\|-?\d+\||state_growth = \d+)\n`)
+	newHold   = regexp.MustCompile(`(?m)^      \+ (held = \|0\|0\|0\|-?\d+\||(state|journal)_growth = \d+)\n`)
 	plainFlag = regexp.MustCompile(`(?m)^(    reply .*) plain$`)
 )
 

@@ -47,6 +47,7 @@ func build(w *flow.Workflow, size int) {
 func TestAFullRedisBeginsNoNewWorkflow(t *testing.T) {
 	const workflows, journalBytes = 150, 200_000
 	x := newSmallRig(t)
+	x.options = append(x.options, parley.Concurrency(1)) // what it has prefetched begins
 	for i := range workflows {
 		x.start(fmt.Sprint(i), "false")
 	}
@@ -69,7 +70,7 @@ func TestAFullRedisBeginsNoNewWorkflow(t *testing.T) {
 		counts := x.counts()
 		return counts.Ready+counts.Locked == 0 && hasGoneOn() > 0 && hasGoneOn()+counts.Retrying == workflows
 	})
-	if begun := hasGoneOn(); begun > workflows/2 {
+	if begun := hasGoneOn(); begun > workflows*2/3 {
 		t.Errorf("%d of %d workflows have begun on a full Redis", begun, workflows)
 	}
 	var events []broker.Event

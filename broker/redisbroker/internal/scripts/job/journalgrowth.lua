@@ -23,7 +23,7 @@ function account_journals(queue, effects, added)
   local growth = math.max(before + added, 0)
   effects.added = effects.added or 0
   call('HSET', queue.P .. 'meta', 'journal_growth', int(growth))
-  if before <= ALLOWED_JOURNALS and growth > ALLOWED_JOURNALS then event(queue, the_time, 'held_back', 'reason', 'redis_full', 'target', queue.name) end
+  if before <= ALLOWED_JOURNALS and growth > ALLOWED_JOURNALS then report_own_growth(queue) end
 end
 
 -- mark_unbegun tells the reader which of its jobs must not begin a workflow (broker.PropertyRedisFull). Only their handler shows which would.

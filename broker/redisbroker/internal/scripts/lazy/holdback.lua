@@ -183,6 +183,8 @@ function weigh_state(queue, effects, group, key, value)
   effects.added, effects.state_added = effects.added or 0, (effects.state_added or 0) + change
 end
 
+function report_own_growth(queue) event(queue, the_time, 'held_back', 'reason', 'redis_full', 'target', queue.name) end
+
 local function state_growth(queue) return tonumber(call('HGET', queue.P .. 'meta', 'state_growth') or 0) end
 
 -- account_state is for a commit on a full Redis that has freed so many bytes beyond its sends. It reports whether the queue keeps too much.

@@ -43,6 +43,20 @@ func TestARetriedMessageRunsAgainUntilItCommits(t *testing.T) {
 	r.wantBodies("in", "")
 }
 
+func TestARetryCountsAlsoIfTheSweepHasAppliedTheReceipt(t *testing.T) {
+	tier.Slow(t)
+	r := newBatchRig(t)
+	r.send("", "a", "b", "c")
+	d := r.receive(10).claim().commitRetrying(1)
+	if !must(r.b.ApplyReceipt(t.Context(), "in", d.receipt())) {
+		t.Fatal("the receipt was not applied")
+	}
+	d.settle()
+	r.wantBodies("in", "b")
+	r.receive(10).claim().commit().settle()
+	r.want("a c b", "a c b")
+}
+
 func TestOnlyNewMessagesRunInTheRepeatOfACommittedBatch(t *testing.T) {
 	tier.Slow(t)
 	r := newBatchRig(t)

@@ -23,15 +23,17 @@ type attempt struct {
 
 	number    int
 	messages  int
-	lead      lead      // the message that identifies the attempt
-	batch     []batched // its other messages; empty unless steps are kept
-	isRetry   bool      // see host.IsRetry
-	isBatch   bool      // of plain messages
-	hasFailed bool      // one of its messages has failed before
+	lead      lead         // the message that identifies the attempt
+	batch     []batched    // its other messages; empty unless steps are kept
+	isRetry   bool         // see host.IsRetry
+	isBatch   bool         // of plain messages
+	isMixed   bool         // its messages do not share a trace, so each has its own sampling decision
+	members   []unitMember // empty for one message
+	hasFailed bool         // one of its messages has failed before
 	load      *host.Load
 	bodySize  int
 	parent    trace.SpanContext   // the producer's, when this is its child
-	links     []trace.SpanContext // producers
+	links     []trace.SpanContext // the first two producers
 	previous  trace.SpanContext   // the attempt before; not valid for the first
 	context   trace.SpanContext
 	live      trace.Span // of Options.TracerProvider; nil without one
@@ -209,6 +211,9 @@ func (at *attempt) identify(messages []broker.Message) {
 			others[0].sender, others = sc, others[1:]
 		}
 		at.addProducer(sc)
+		if len(messages) > 1 {
+			at.members = append(at.members, unitMember{id: messages[i].MessageID, sender: sc})
+		}
 		if i == 0 {
 			at.baggage = c.baggage
 		} else if c.baggage != at.baggage {
@@ -219,6 +224,7 @@ func (at *attempt) identify(messages []broker.Message) {
 		}
 	}
 	at.baggage = usableBaggage(at.baggage)
+	at.sampleMembers(messages)
 	at.joinWorkflow(messages[first].Journal)
 	at.place()
 }
@@ -227,15 +233,9 @@ func (at *attempt) identify(messages []broker.Message) {
 const maxMalformed = 8
 
 func (at *attempt) addProducer(sc trace.SpanContext) {
-	if !sc.IsValid() {
-		return
+	if sc.IsValid() && len(at.links) < 2 && !slices.ContainsFunc(at.links, sc.Equal) {
+		at.links = append(at.links, sc)
 	}
-	for _, l := range at.links {
-		if l.Equal(sc) {
-			return
-		}
-	}
-	at.links = append(at.links, sc)
 }
 
 // place computes the span contexts of the attempt, its parent and the previous attempt.
@@ -263,7 +263,7 @@ func (at *attempt) parentOf(n int) trace.SpanContext {
 	switch {
 	case isJob && (one || n <= maxJobAttempts):
 		return at.parentInJob(n)
-	case len(at.links) == 1 && (one || n == 1 && at.lead.resubmitted == 0 && !at.lead.repeats):
+	case len(at.links) == 1 && !at.isMixed && (one || n == 1 && at.lead.resubmitted == 0 && !at.lead.repeats):
 		return at.links[0]
 	case len(at.links) == 0 && one && n > 1 && at.t.tracer == nil:
 		return at.contextOf(1)
@@ -362,7 +362,7 @@ func (at *attempt) settleApart() {
 			m.fate = cmp.Or(at.settled.Retried, broker.RolledBack)
 		}
 		if m.fate != broker.Deferred && m.index < len(at.delivered) {
-			at.delivered[m.index].fate = m.fate
+			at.delivered[m.index].fate, at.delivered[m.index].reason = m.fate, cmp.Or(m.reason, broker.OutcomeDeadLettered)
 		}
 	}
 }

@@ -247,8 +247,8 @@ func TestABatchOfSeveralProducersIsARootWithLinks(t *testing.T) {
 		message("m3", 0, map[string]string{Traceparent: producer}),
 	}, host.Result{}, broker.Committed)
 	s := b.named("process orders")
-	if s.Parent.IsValid() || len(s.Links) != 2 || value(s, "messaging.batch.message_count") != "3" {
-		t.Errorf("got parent %v, %d links, %s messages; want a root with 2 links and 3", s.Parent.IsValid(), len(s.Links), value(s, "messaging.batch.message_count"))
+	if s.Parent.IsValid() || len(s.Links) != 3 || value(s, "messaging.batch.message_count") != "3" {
+		t.Errorf("got parent %v, %d links, %s messages; want a root with 3 of each", s.Parent.IsValid(), len(s.Links), value(s, "messaging.batch.message_count"))
 	}
 }
 

@@ -21,8 +21,8 @@ type counted struct {
 	process, handler, settle, scripts       family[*histogram]
 	requests, jobs, calls, statements       family[*histogram]
 
-	typeDeliveries, sent, consumed, failedJobs family[*counter]
-	typeDurations, sends, waits                family[*histogram]
+	deliveries, typeDeliveries, sent, consumed, failedJobs family[*counter]
+	typeDurations, sends, waits                            family[*histogram]
 }
 
 // counter is one series of a sum.
@@ -118,6 +118,7 @@ func newCounted() *counted {
 		calls:      newFamily(metricNames.CallDuration, "Duration of the HTTP calls of handlers and push endpoints", long),
 		statements: newFamily(metricNames.StatementDuration, "Duration of the SQL statements of handlers", long),
 
+		deliveries:     newFamily(metricNames.Deliveries, "Deliveries of messages that have ended, by outcome and reason", number),
 		typeDeliveries: newFamily(metricNames.TypeDeliveries, "Deliveries of messages that have ended, by message type and outcome", number),
 		typeDurations:  newFamily(metricNames.TypeDuration, "Duration of the attempt of each delivered message, by message type", long),
 		consumed:       newFamily(metricNames.ConsumedMessages, "Messages that were delivered to handlers and workers", number),
@@ -136,7 +137,7 @@ func newCounted() *counted {
 }
 
 func (c *counted) counters() []*family[*counter] {
-	return []*family[*counter]{&c.attempts, &c.fuel, &c.losses, &c.webhooks, &c.steps, &c.typeDeliveries, &c.sent, &c.consumed, &c.failedJobs}
+	return []*family[*counter]{&c.attempts, &c.fuel, &c.losses, &c.webhooks, &c.steps, &c.deliveries, &c.typeDeliveries, &c.sent, &c.consumed, &c.failedJobs}
 }
 
 func (c *counted) histograms() []*family[*histogram] {

@@ -14,7 +14,7 @@ import (
 	"parley/host"
 )
 
-// How many log lines of a guest a span carries, and how many links.
+// How many log lines of a guest a span carries, and how many links besides those of a batch.
 const (
 	maxEvents = 128
 	maxLinks  = 128
@@ -32,7 +32,7 @@ func (at *attempt) emit() {
 	s := at.t.direct.newSpan()
 	s.t, s.res, s.live, s.name, s.kind = at.t, at.resource(), at.live, clean(at.spanName()), trace.SpanKindConsumer
 	s.context, s.parent, s.start, s.end = own, at.parent, at.start, at.end()
-	s.attributes, s.links = at.appendAttributes(s.attributes), at.linkList()
+	s.attributes, s.links = at.appendAttributes(s.attributes), at.linkList(own)
 	if at.settled.Stalled { // the attempt's span is that of Died, and this one adds what the handler did
 		s.name, s.kind, s.links = clean("discard "+at.queue), trace.SpanKindInternal, nil
 		s.attributes = []attribute.KeyValue{attr.Plugin.String(clean(at.plugin)), attr.Outcome.String(at.outcome())}
@@ -75,17 +75,18 @@ func (at *attempt) end() time.Time {
 	return at.start
 }
 
-func (at *attempt) linkList() []sdktrace.Link {
-	if len(at.links) == 0 && !at.previous.IsValid() {
-		return nil
+// linkList gives each message of a batch a link, which is all that leads from its id or its trace to the attempt. That of a message without a
+// sender leads to the attempt itself.
+func (at *attempt) linkList(own trace.SpanContext) (links []sdktrace.Link) {
+	for _, m := range at.members[:min(len(at.members), broker.MaxBatch)] {
+		to, kind := m.sender, "producer"
+		if !to.IsValid() {
+			to, kind = own, "attempt"
+		}
+		links = append(links, sdktrace.Link{SpanContext: to, Attributes: []attribute.KeyValue{attr.Link.String(kind), attr.MessageID.String(clean(m.id))}})
 	}
-	most := maxLinks - 1
-	if at.isBatch { // a link is all that leads from a message's trace to its attempt
-		most = broker.MaxBatch
-	}
-	links := make([]sdktrace.Link, 0, len(at.links)+1)
-	for _, l := range at.links[:min(len(at.links), most)] {
-		links = append(links, sdktrace.Link{SpanContext: l, Attributes: []attribute.KeyValue{attr.Link.String("producer")}})
+	if len(at.members) == 0 && len(at.links) > 0 {
+		links = append(links, sdktrace.Link{SpanContext: at.links[0], Attributes: []attribute.KeyValue{attr.Link.String("producer")}})
 	}
 	if at.previous.IsValid() {
 		links = append(links, sdktrace.Link{SpanContext: at.previous, Attributes: []attribute.KeyValue{attr.Link.String("previous_attempt")}})

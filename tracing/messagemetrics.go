@@ -11,7 +11,7 @@ import (
 	"parley/broker"
 )
 
-// This file has the metrics that count messages, whereas the others count attempts: those by message type, and OpenTelemetry's for sends.
+// This file has the metrics that count messages, whereas the others count attempts: those by reason and by message type, and OpenTelemetry's for sends.
 
 // typeKey says which series a delivery of a message adds to.
 type typeKey struct{ queue, plugin, kind, outcome string }
@@ -53,8 +53,13 @@ func (m *metrics) seriesOfType(k typeKey) *typeSeries {
 	return s.(*typeSeries)
 }
 
+// deliveriesOf takes a key whose names and reason are bounded.
+func (m *metrics) deliveriesOf(k attemptKey) *counter {
+	return m.deliveries.of(present(attr.Destination.String(label(k.queue)), attr.Plugin.String(label(k.plugin)), attr.Outcome.String(k.outcome), attr.ErrorType.String(k.reason))...)
+}
+
 // countMessages counts what a settled attempt has received and sent.
-func (m *metrics) countMessages(at *attempt, span trace.SpanContext) {
+func (m *metrics) countMessages(at *attempt, series *attemptSeries, span trace.SpanContext) {
 	var end time.Time
 	if !at.ended.IsZero() {
 		end = at.end()
@@ -63,7 +68,11 @@ func (m *metrics) countMessages(at *attempt, span trace.SpanContext) {
 	for _, d := range at.delivered {
 		key.kind, key.outcome = d.kind, at.outcome()
 		if d.fate != broker.Committed && committed {
+			queue, plugin := m.groups.names(at.queue, at.plugin)
 			key.outcome = outcomes[d.fate]
+			m.deliveriesOf(attemptKey{queue, plugin, key.outcome, m.reasons.label(queue, d.reason)}).Add(1)
+		} else {
+			series.deliveries.Add(1)
 		}
 		m.seriesOfType(key).add(at.start, end, span)
 	}
@@ -74,8 +83,9 @@ func (m *metrics) countMessages(at *attempt, span trace.SpanContext) {
 
 // delivered is a message of an attempt.
 type delivered struct {
-	kind string
-	fate broker.Consequence // Committed, unless the attempt's commit dead-letters or retries it
+	kind   string
+	fate   broker.Consequence // Committed, unless the attempt's commit dead-letters or retries it
+	reason string             // of that
 }
 
 // appendTargets appends the queue or topic of each message that effects send, and "" for one on a conversation.

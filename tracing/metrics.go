@@ -46,8 +46,8 @@ type jobKey struct {
 
 // attemptSeries are the series that attempts with one attemptKey update.
 type attemptSeries struct {
-	attempts, fuel           *counter
-	process, handler, settle *histogram
+	attempts, deliveries, fuel *counter
+	process, handler, settle   *histogram
 }
 
 func (t *Telemetry) setupMetrics(ctx context.Context, e *endpoint, res *resource.Resource) error {
@@ -99,7 +99,7 @@ func (m *metrics) attempt(at *attempt) {
 	s := m.seriesOf(attemptKey{queue, plugin, at.outcome(), m.reasons.label(queue, at.reason())})
 	span := at.exemplar()
 	s.add(at.result.Fuel, at.start, at.ended, &at.settled, span)
-	m.countMessages(at, span)
+	m.countMessages(at, s, span)
 	began := at.lead.jobEnqueued
 	if at.result.Workflow != nil {
 		began = at.result.Workflow.Began
@@ -178,8 +178,9 @@ func (m *metrics) seriesOf(k attemptKey) *attemptSeries {
 	of := present(attr.Destination.String(label(k.queue)), attr.Plugin.String(label(k.plugin)))
 	outcome := append(of[:len(of):len(of)], attr.Outcome.String(k.outcome))
 	s, _ := m.found.LoadOrStore(k, &attemptSeries{
-		attempts: m.attempts.of(present(append(outcome, attr.ErrorType.String(k.reason), system)...)...),
-		fuel:     m.fuel.of(append(of[:len(of):len(of)], system)...),
+		attempts:   m.attempts.of(present(append(outcome, attr.ErrorType.String(k.reason), system)...)...),
+		deliveries: m.deliveriesOf(k),
+		fuel:       m.fuel.of(append(of[:len(of):len(of)], system)...),
 		process: m.process.of(present(append(outcome, attr.ErrorType.String(systemReason(k.reason)), // with the attributes that OpenTelemetry's conventions require
 			system, attr.OperationName.String("process"), subscriptionOf(k.queue))...)...),
 		handler: m.handler.of(of...),

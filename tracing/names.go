@@ -21,7 +21,7 @@ var metricNames = struct {
 	QueueRateLimit, ReloadFailed, ExportFails, HostDifferences, WithdrawnJobs, Unanswered      string
 	QueueFull, QueueStalled, QueuePaused, QueueExpired, QueueLosing, UnsentRuns, Unrouted      string
 	CallDuration, StatementDuration, WorkflowSteps, JobsEvicted, JobsFailed                    string
-	TypeDeliveries, TypeDuration, SentMessages, ConsumedMessages, SendDuration                 string
+	Deliveries, TypeDeliveries, TypeDuration, SentMessages, ConsumedMessages, SendDuration     string
 	ProcessMemory, ProcessCPU, ProcessUptime                                                   string
 	TemplatePlugins, RateLimitBacklog, ScheduleBlocked, LastJobFailed                          string
 	PoolConnections, PoolLimit, PoolWaiters, QueueWait                                         string
@@ -31,6 +31,7 @@ var metricNames = struct {
 	StatementDuration:  "db.client.operation.duration",
 	WebhookRejections:  "parley.webhook.rejections",
 	Attempts:           "parley.attempts",
+	Deliveries:         "parley.deliveries",
 	TypeDeliveries:     "parley.message_type.deliveries",
 	TypeDuration:       "parley.message_type.duration",
 	SentMessages:       "messaging.client.sent.messages",

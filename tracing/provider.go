@@ -67,7 +67,7 @@ func (at *attempt) placeLive() {
 	if inherits && predecessor.IsSampled() && !at.traced {
 		at.startProcess(predecessor)
 	}
-	if at.parent.IsValid() && (!at.isBatch || len(at.links) == 1) {
+	if at.parent.IsValid() {
 		at.links = nil
 	}
 }

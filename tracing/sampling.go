@@ -16,23 +16,58 @@ import (
 
 // predecessor returns the span whose sampling decision attempt n inherits if it starts a trace. It is invalid if the decision is drawn anew.
 func (at *attempt) predecessor(n int) trace.SpanContext {
-	hasOneSender := at.lead.sender.IsValid() && (n > 1 || len(at.links) == 1)
+	hasOneSender := at.lead.sender.IsValid() && (n > 1 || len(at.links) == 1 && !at.isMixed)
+	sampled := slices.IndexFunc(at.members, func(m unitMember) bool { return m.decision.IsSampled() })
 	switch {
 	case at.flow != nil:
 		return at.flow.parent
 	case hasOneSender && !at.lead.repeats: // or else one decision would hold for every run of a timer
 		return at.lead.sender
-	case at.isBatch && slices.ContainsFunc(at.links, at.t.follows): // so that a sampled message does not lose its attempt
-		return at.links[slices.IndexFunc(at.links, at.t.follows)]
+	case sampled >= 0: // so that a sampled message does not lose its attempt
+		return at.members[sampled].decision
 	case n > 1 && at.t.tracer == nil:
 		return at.contextOf(1)
 	}
 	return trace.SpanContext{}
 }
 
-// follows reports whether an attempt that continues the trace of sender is sampled.
-func (t *Telemetry) follows(sender trace.SpanContext) bool {
-	return sender.IsSampled() && t.flags(sender.TraceID(), sender).IsSampled()
+// unitMember is a message of an attempt at several.
+type unitMember struct {
+	id       string
+	sender   trace.SpanContext // not valid without one
+	decision trace.SpanContext // sampled if an attempt at it alone would be; only set in a mixed attempt
+}
+
+// sampleMembers decides for each message of a mixed attempt. A group's message without a sender, such as a timer, goes with the others.
+func (at *attempt) sampleMembers(messages []broker.Message) {
+	lacksSender := slices.ContainsFunc(at.members, func(m unitMember) bool { return !m.sender.IsValid() })
+	at.isMixed = len(at.links) > 1 || lacksSender && (at.isBatch || len(at.links) == 0)
+	for i := 0; at.isMixed && i < len(at.members); i++ {
+		switch m, t := &at.members[i], at.t; {
+		case t.tracer != nil && m.sender.IsValid():
+			m.decision = m.sender
+		case t.tracer != nil: // a TracerProvider decides only when a span starts. This one is never ended, and so never exported
+			m.decision = t.startLive(m.sender, "process "+at.queue, trace.SpanKindConsumer, at.start).SpanContext()
+		case m.sender.IsValid():
+			m.decision = m.sender.WithTraceFlags(t.flags(m.sender.TraceID(), m.sender))
+		default:
+			id := samplingBits(t.opt.Namespace, at.queue, m.id, messages[i].SequenceNumber, 1)
+			m.decision = contextOf(ids{id, trace.SpanID{1}}, t.flags(id, m.sender), trace.TraceState{})
+		}
+	}
+}
+
+// samplesEffect reports whether the trace may go on through one of the attempt's effects. Nothing says which message of a mixed attempt has caused
+// it, so the effects take the decisions of the messages in order. That samples the same share, and the right ones if each message has as many.
+func (at *attempt) samplesEffect(index, effects int) bool {
+	return !at.isMixed || at.members[index*len(at.members)/effects].decision.IsSampled()
+}
+
+// isPassedOn reports whether the handler of a mixed attempt has given a send the trace of one of its messages.
+func (at *attempt) isPassedOn(own trace.SpanContext) bool {
+	return at.isMixed && own.IsValid() && slices.ContainsFunc(at.members, func(m unitMember) bool {
+		return m.sender.TraceID() == own.TraceID() && (m.sender.SpanID() == own.SpanID() || own.TraceID() != at.context.TraceID())
+	})
 }
 
 // rootFlags returns the flags of the new trace id, which inherits the decision of predecessor if that is valid.

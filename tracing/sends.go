@@ -24,7 +24,7 @@ type send struct {
 }
 
 // injectInto gives each staged message, and each effect that makes the broker write one, the context of its own PRODUCER span. A context that the
-// handler set is kept if it belongs to this trace and is not just a copy of the incoming one.
+// handler set is kept if it belongs to this trace and is not just a copy of the incoming one, or if it is passed on from one of a batch's messages.
 func (at *attempt) injectInto(u *broker.Unit, effects []broker.Effect) {
 	for i := range effects {
 		e := &effects[i]
@@ -35,15 +35,28 @@ func (at *attempt) injectInto(u *broker.Unit, effects []broker.Effect) {
 		own := extract(e.Message.Properties)
 		isOwn := own.IsValid() && own.TraceID() == at.context.TraceID() && own.SpanID() != at.lead.sender.SpanID()
 		state, isFull := at.chainState(e)
+		isSampled := at.samplesEffect(i, len(effects))
+		if at.isPassedOn(own) {
+			isOwn, isSampled, state, isFull = true, own.IsSampled(), own.TraceState(), false
+			if isSampled {
+				state, isFull = extendChain(state, spansPerHop, true)
+			}
+		}
 		if isOwn && !isFull {
+			kept := sampledIf(own, isSampled)
 			if count := state.Get(chainKey); count != "" {
 				state, _ = own.TraceState().Insert(chainKey, count) // the entry is valid
-				e.Message.Properties = inject(e.Message.Properties, own.WithTraceState(state), "")
+				kept = kept.WithTraceState(state)
+			}
+			if !kept.Equal(own) {
+				e.Message.Properties = inject(e.Message.Properties, kept, "")
 			}
 			continue
 		}
 		s := send{kind: kind, id: childID(at.context, i), message: e.Message.MessageID, messageType: e.Message.Type, errorCode: e.Code}
-		sc, parent := contextOf(ids{at.context.TraceID(), s.id}, at.context.TraceFlags(), state), at.context
+		parent := sampledIf(at.context, isSampled)
+		sc := contextOf(ids{parent.TraceID(), s.id}, parent.TraceFlags(), state)
+		isFull = isFull && isSampled
 		if isFull {
 			sc, parent = sc.WithTraceID(hashed(s.id[:]).trace), trace.SpanContext{}
 		}
@@ -56,11 +69,16 @@ func (at *attempt) injectInto(u *broker.Unit, effects []broker.Effect) {
 			s.root = sc
 		}
 		e.Message.Properties = inject(e.Message.Properties, sc, at.baggage)
-		if at.traced {
+		if at.traced && (isSampled || sc.IsSampled()) {
 			s.to = peerOf(e, u, effects)
 			at.sends = append(at.sends, s)
 		}
 	}
+}
+
+// sampledIf clears the sampled flag of sc unless mayBe is set.
+func sampledIf(sc trace.SpanContext, mayBe bool) trace.SpanContext {
+	return sc.WithTraceFlags(sc.TraceFlags().WithSampled(mayBe && sc.IsSampled()))
 }
 
 // chainState is extendChain for a message that the attempt stages.

@@ -80,7 +80,9 @@ func (u *untraced) Settled(s host.Settled) {
 		u.attempt().Settled(s)
 	case m != nil:
 		key := attemptKey{queue: u.told.Queue, plugin: u.told.Plugin, outcome: outcomes[broker.Committed]}
-		m.seriesOf(key).add(u.fuel, u.told.Start, u.ended, &s, trace.SpanContext{})
+		series := m.seriesOf(key)
+		series.add(u.fuel, u.told.Start, u.ended, &s, trace.SpanContext{})
+		series.deliveries.Add(int64(len(u.told.Unit.Messages)))
 		for i := range u.told.Unit.Messages {
 			m.seriesOfType(typeKey{key.queue, key.plugin, u.told.Unit.Messages[i].Type, key.outcome}).add(u.told.Start, cmp.Or(s.End, u.ended), trace.SpanContext{})
 		}

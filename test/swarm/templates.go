@@ -44,10 +44,17 @@ func (p *plan) addTemplate(sections map[string][]any, at site) {
 		queue["durable"], shared["durable"], routing["durable"] = 1, 1, 1
 	}
 	sections["queues"] = append(sections["queues"], shared, routing)
-	sections["plugin_templates"] = []any{map[string]any{
+	template := map[string]any{
 		"name": "tenant-*", "queue": queue, "capabilities": []string{"queue:" + answers}, "secret_key": "file:" + at.keyFile,
 		"instances": pick(d, "pooled", "warm"), "max_queue_readers": d.between(1, 4),
-	}}
+	}
+	sections["plugin_templates"] = []any{template}
+	if p.has["crowd"] {
+		p.addCrowd(sections)
+	}
+	if p.has["crowd"] && queue["jobs"] == nil {
+		template["top"], template["batch_wait"] = pick(d, 3, 100), pick(d, "300ms", "5s")
+	}
 }
 
 func (w *world) admin() *admin.Admin { return admin.New(jobclient.New(w.broker, jobclient.Options{})) }
@@ -57,6 +64,9 @@ func (w *world) startTenants(actors *sync.WaitGroup) {
 		if w.has["templates"] {
 			w.spawn(actors, func() { w.runTenant(name) })
 		}
+	}
+	if w.has["crowd"] {
+		w.spawn(actors, w.runCrowd)
 	}
 }
 
@@ -145,6 +155,9 @@ func (w *world) askTenant(name, id string, delay time.Duration) {
 func (w *world) checkTenants() []string {
 	if !w.has["templates"] {
 		return nil
+	}
+	if problems := w.checkCrowd(); len(problems) > 0 {
+		return problems
 	}
 	for _, name := range tenants {
 		if len(w.every(lostWrites)) > 0 { // that may have been its first deploy

@@ -10,7 +10,12 @@ import (
 func init() {
 	sdk.Handle(func(u *sdk.Unit) error {
 		secret, _ := u.Secret("TOKEN") // Redis may have lost it
-		return u.Send("answers", sdk.Outgoing{ID: u.Message(0).ID(), Body: []byte(strconv.Itoa(len(secret)))})
+		for m := range u.Messages() {
+			if err := u.Send("answers", sdk.Outgoing{ID: m.ID(), Body: []byte(strconv.Itoa(len(secret)))}); err != nil {
+				return err
+			}
+		}
+		return nil
 	})
 }
 

@@ -85,7 +85,7 @@ func (s *attemptSearch) read(ctx context.Context, queue string) error {
 		seen := 0
 		err := s.broker.Activity().Scan(ctx, logName, "", func(e broker.ActivityEntry) bool {
 			var attempt api.RecentAttempt
-			if json.Unmarshal(e.Data, &attempt) != nil {
+			if json.Unmarshal(e.Data, &attempt) != nil || attempt.Slow && attempt.Reason != "" && isRecorded[keyOfAttempt(&attempt.AttemptRef)] {
 				return true
 			}
 			isRecorded[keyOfAttempt(&attempt.AttemptRef)] = true

@@ -197,7 +197,7 @@ func (a *Admin) newestDeadError(ctx context.Context, q *api.Queue) (text string,
 
 // readStatistics takes the traffic for them on a queue that only workers serve.
 func (a *Admin) readStatistics(ctx context.Context, q *api.Queue, e *evidence) error {
-	e.plugin.Total = api.PluginStats{Attempts: e.traffic.Committed + e.traffic.Failed, Failed: e.traffic.Failed}
+	e.plugin.Total = api.PluginStats{Messages: e.traffic.Committed + e.traffic.Failed, Failed: e.traffic.Failed}
 	if len(e.monitors) > 0 {
 		resolution, _ := resolutionFor(inflowSpan) // it is within a day
 		history, err := activity.ReadHistory(ctx, a.broker.Activity(), e.monitors[0].Plugin, resolution, func(queue string) bool { return queue == q.Name })

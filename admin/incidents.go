@@ -290,7 +290,7 @@ func failures(q *api.Queue, found *evidence) (list incidentList) {
 func failingAttempts(q *api.Queue, found *evidence, lastError string) (list incidentList) {
 	total := found.plugin.Total
 	failed := total.Failed + total.Postponed
-	if failed < severalFailures || 3*failed < 2*total.Attempts {
+	if failed < severalFailures || 3*failed < 2*total.Messages {
 		return nil
 	}
 	for _, d := range found.plugin.Destinations {
@@ -313,7 +313,7 @@ func failingAttempts(q *api.Queue, found *evidence, lastError string) (list inci
 	} else if q.Info.Jobs.On() {
 		errorsAreIn = english.Command("job list %s --status retrying", q.Name)
 	}
-	list.add(api.HealthFailing, section, "Attempts of "+q.Name+" fail", fmt.Sprintf("%d of %s failed in %s%s", failed, english.Plural(total.Attempts, "attempt"),
+	list.add(api.HealthFailing, section, "Attempts of "+q.Name+" fail", fmt.Sprintf("%d of %s failed in %s%s", failed, english.Plural(total.Messages, "message"),
 		english.Duration(inflowSpan), lastError), "fix the cause; "+errorsAreIn+" has the errors")
 	return list
 }

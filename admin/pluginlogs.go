@@ -42,8 +42,18 @@ func (a *Admin) PluginLogs(ctx context.Context, req api.PluginLogsRequest, yield
 	}
 	p := principal(ctx)
 	r := logReader{store: a.broker.Activity(), logName: activity.OutputLog(req.Plugin), after: cmp.Or(req.After, "0-0"), yield: yield}
-	r.wanted = func(l *api.PluginLogLine) bool { // the plugin may have read another queue before
-		return p.InScope(l.Queue) && (l.Dropped > 0 || slices.Index(levels, l.Level) >= lowest && (req.MessageID == "" || l.MessageID == req.MessageID))
+	inBatches := map[api.AttemptRef]bool{}         // the attempts at several messages that had the one of req
+	r.wanted = func(l *activity.StoredLine) bool { // the plugin may have read another queue before
+		if req.MessageID != "" && l.Lists(req.MessageID) {
+			inBatches[l.AttemptRef] = true
+		}
+		isOfMessage := req.MessageID == "" || l.MessageID == req.MessageID || l.BatchSize > 0 && inBatches[l.AttemptRef]
+		return p.InScope(l.Queue) && (l.Dropped > 0 || slices.Index(levels, l.Level) >= lowest && isOfMessage)
+	}
+	if req.MessageID != "" && (req.Last > 0 || req.After != "") { // those reads can meet a line of a batch before the one that lists its messages
+		if err := r.store.Scan(ctx, r.logName, "", func(e broker.ActivityEntry) bool { r.decode(e); return true }); err != nil {
+			return err
+		}
 	}
 	var err error
 	if req.Last > 0 {
@@ -62,15 +72,16 @@ type logReader struct {
 	store   activity.Store
 	logName string
 	after   string // the last entry that was read
-	wanted  func(*api.PluginLogLine) bool
+	wanted  func(*activity.StoredLine) bool
 	yield   func(api.PluginLogLine) bool
 	stopped bool // by yield
 }
 
-func (r *logReader) decode(e broker.ActivityEntry) (line api.PluginLogLine, wanted bool) {
+func (r *logReader) decode(e broker.ActivityEntry) (_ api.PluginLogLine, wanted bool) {
+	var line activity.StoredLine
 	err := json.Unmarshal(e.Data, &line)
 	line.ID = e.ID
-	return line, err == nil && r.wanted(&line)
+	return line.PluginLogLine, err == nil && r.wanted(&line)
 }
 
 // readLast yields the newest n lines that are wanted.

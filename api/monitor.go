@@ -54,7 +54,7 @@ type HostMonitor struct {
 	Errors          int64  `json:"errors"`
 	LeaseLosses     int64  `json:"lease_losses"`
 	Attempts        int64  `json:"attempts"`
-	Committed       int64  `json:"committed"`
+	Committed       int64  `json:"committed"` // messages, like the next four
 	RolledBack      int64  `json:"rolled_back"`
 	DeadLettered    int64  `json:"dead_lettered"`
 	Lost            int64  `json:"lost"`

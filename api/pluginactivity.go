@@ -10,7 +10,7 @@ import (
 type PluginLogsRequest struct {
 	Plugin    string
 	Level     string // the lowest: debug, info, warn or error; "" is debug
-	MessageID string // "" for all
+	MessageID string // "" for all; the lines of a batch belong to each of its messages
 	Last      int    // start with the newest so many lines; 0 for all that are kept. It excludes After
 	After     string // start after the line with this id
 	Follow    bool   // go on with new lines until the context ends
@@ -43,7 +43,8 @@ type PluginLogLine struct {
 	ID string `json:"id"`
 	OutputLine
 	AttemptRef
-	Dropped int64 `json:"dropped_lines,omitempty"` // set on the line that reports them, which passes every filter
+	BatchSize int   `json:"batch_size,omitempty"`    // set if the line belongs to an attempt at several messages
+	Dropped   int64 `json:"dropped_lines,omitempty"` // set on the line that reports them, which passes every filter
 }
 
 // PluginFailure is a failed attempt with the end of its output.
@@ -91,20 +92,22 @@ type PluginDetail struct {
 // PluginStats describes some attempts. The percentiles are of the handler's duration, and are within 7 % of the exact ones.
 type PluginStats struct {
 	Attempts  int64   `json:"attempts"`
-	Failed    int64   `json:"failed"` // rolled back, or dead-lettered by the handler
-	Postponed int64   `json:"postponed"`
+	Messages  int64   `json:"messages"`  // of those attempts; a message counts at each delivery
+	Failed    int64   `json:"failed"`    // messages that were rolled back, or that the handler retried or dead-lettered
+	Postponed int64   `json:"postponed"` // messages
 	PerSecond float64 `json:"attempts_per_second"`
 	P50       float64 `json:"p50_seconds"`
 	P95       float64 `json:"p95_seconds"`
 	P99       float64 `json:"p99_seconds"`
 
-	FailedJobs int64 `json:"failed_jobs"` // that ended as failed, or were dead-lettered
+	MessagesPerSecond float64 `json:"messages_per_second"`
+	FailedJobs        int64   `json:"failed_jobs"` // that ended as failed, or were dead-lettered
 }
 
-// FailureRate is the share of attempts that failed, from 0 to 1.
-func (s PluginStats) FailureRate() float64 { return float64(s.Failed) / float64(max(s.Attempts, 1)) }
+// FailureRate is the share of messages that failed, from 0 to 1.
+func (s PluginStats) FailureRate() float64 { return float64(s.Failed) / float64(max(s.Messages, 1)) }
 
-// TypeStats describes the attempts at one message type. Types beyond the first 20 count as "other", and so does a batch of several.
+// TypeStats describes the attempts at one message type. Types beyond the first 20 count as "other". A batch is an attempt at each of its types.
 type TypeStats struct {
 	MessageType string      `json:"message_type"`
 	Total       PluginStats `json:"stats"`

@@ -22,8 +22,8 @@ func HistoryResolutions() []HistoryResolution {
 // Traffic is what happened on a queue during one point of its history.
 type Traffic struct {
 	Enqueued     int64 // messages; a scheduled one counts when it is accepted and again when it is due
-	Committed    int64 // attempts that hosts and external consumers committed
-	Failed       int64 // attempts that were rolled back or dead-lettered
+	Committed    int64 // messages that hosts and external consumers committed
+	Failed       int64 // messages that were rolled back, retried or dead-lettered
 	DeadLettered int64 // messages that entered the DLQ or the transfer DLQ
 	Backlog      int64 // the highest sampled number of ready, locked and retrying messages
 }

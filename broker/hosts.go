@@ -31,9 +31,9 @@ type MonitorReport struct {
 	LimitReached   int64 `json:"limited"` // reader starts denied by the limit (AC-11)
 	Errors         int64 `json:"errors"`
 	LeaseLosses    int64 `json:"lease_losses"`
-	Units          int64 `json:"units"` // attempts delivered
+	Units          int64 `json:"units"` // attempts delivered; the following count messages
 	Committed      int64 `json:"committed"`
-	RolledBack     int64 `json:"rolled_back"` // includes attempts that turned the queue OFF or were rejected
+	RolledBack     int64 `json:"rolled_back"` // includes those that were retried singly, turned the queue OFF or were rejected
 	DeadLettered   int64 `json:"dead_lettered"`
 	Lost           int64 `json:"lost"`
 	Postponed      int64 `json:"postponed,omitempty"`

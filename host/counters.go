@@ -1,6 +1,7 @@
 package host
 
 import (
+	"cmp"
 	"sync/atomic"
 	"time"
 
@@ -16,6 +17,23 @@ type counters struct {
 	turns, empty, units, running, waiting          atomic.Int64
 
 	settled [consequences]atomic.Int64
+}
+
+// addSettled counts each message of a unit by what became of it. retried is as in broker.SettleResult.
+func (c *counters) addSettled(s *broker.Settlement, consequence, retried broker.Consequence) {
+	rest := int64(len(s.Unit.Messages))
+	for _, e := range broker.OwnEndings(s) {
+		if consequence != broker.Committed || e.Kind == broker.EffectDefer {
+			continue
+		}
+		own := broker.DeadLettered
+		if e.Kind == broker.EffectRetry {
+			own = cmp.Or(retried, broker.RolledBack)
+		}
+		c.settled[own].Add(1)
+		rest--
+	}
+	c.settled[consequence].Add(rest)
 }
 
 func (c *counters) turn(units int, waiting int64) {
@@ -59,7 +77,7 @@ type MonitorInfo struct {
 	Turns          int64
 	EmptyTurns     int64
 	Units          int64                        // units delivered
-	Settled        map[broker.Consequence]int64 // settled units by consequence; every consequence is present
+	Settled        map[broker.Consequence]int64 // settled messages by consequence; every consequence is present
 
 	Fault         string    // why the plugin cannot handle messages; "" if it can, or has not run yet
 	RetryAt       time.Time // when the plugin is retried after a fault; zero: no fault

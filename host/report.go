@@ -51,7 +51,7 @@ func (r *reporter) turned(rd broker.Reader, sent []finished, reply *broker.TurnR
 }
 
 func (r *reporter) settled(rd broker.Reader, f *finished, res *broker.SettleResult, settled Settled) {
-	r.count.settled[res.Consequence].Add(1)
+	r.count.addSettled(&f.settlement, res.Consequence, res.Retried)
 	r.countJob(f, res.Consequence)
 	if f.span != nil {
 		f.span.Settled(settled)
@@ -110,7 +110,7 @@ func (r *reporter) abandoned(rd broker.Reader, left []finished, leaseOver, stall
 		switch {
 		case f.settlement.Verdict != broker.VerdictRelease:
 			lost++
-			r.count.settled[broker.Lost].Add(1)
+			r.count.addSettled(&f.settlement, broker.Lost, broker.Lost)
 		case !leaseOver: // the shutdown has interrupted it
 			outcome = Settled{Consequence: broker.Released}
 		case stalled && f.span != nil:

@@ -16,7 +16,9 @@ import (
 	"parley/admin"
 	"parley/api"
 	"parley/broker"
+	"parley/host"
 	"parley/host/postgres"
+	"parley/host/rollout"
 	"parley/internal/testkit/compiled"
 	"parley/internal/testkit/pgtest"
 	"parley/internal/testkit/redistest"
@@ -105,6 +107,64 @@ func TestOneBadMessageOfABatchFailsAlone(t *testing.T) {
 			}
 			if keys := slices.Compact(log.keys["bad"]); len(keys) != 1 || keys[0] == log.keys["a"][0] {
 				t.Errorf("the keys are %v", log.keys)
+			}
+		})
+	}
+}
+
+// settling is a version of a plugin that stages the effects of a function.
+type settling struct {
+	host.Runner
+	digest  string
+	effects func(*broker.Unit) []broker.Effect
+}
+
+func (s settling) Digest() string { return s.digest }
+
+func (s settling) Run(_ context.Context, inv *host.Invocation) host.Result {
+	return host.Result{Settlement: broker.Settlement{Unit: inv.Unit, Effects: s.effects(inv.Unit)}}
+}
+
+func TestTheStableVersionGetsOnlyTheMessagesThatACanaryFails(t *testing.T) {
+	t.Parallel()
+	bury := broker.Effect{Kind: broker.EffectDeadLetter, Index: 1, Reason: "Bad"}
+	impossible := broker.Effect{Kind: broker.EffectCancelTimer, Conversation: "00000002-0000-8000-8000-00000000beef"}
+	for name, c := range map[string]struct {
+		effects []broker.Effect
+		stable  string
+		counts  broker.Tally
+	}{
+		"a dead letter":     {[]broker.Effect{bury}, "b", broker.Tally{Units: 3, Failed: 1}},
+		"a rejected commit": {[]broker.Effect{impossible}, "abc", broker.Tally{Units: 3, Failed: 3, FailedPairs: 6}},
+		"both":              {[]broker.Effect{bury, impossible}, "abc", broker.Tally{Units: 3, Failed: 3, FailedPairs: 6}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			x, ran := newTracedHosts(t), make(chan string, 9)
+			s := x.start("queues: [{name: in, max_delivery_count: 1, retry: {initial: 0s}}]", server.Handler{
+				Queue: "in", Top: 3, BatchWait: new(time.Minute), Concurrency: 1, Handler: new(batchLog).around(nil),
+			})
+			native := must(s.Host().SetRunner("in", settling{}))
+			canary := rollout.NewCanary(settling{native, "old", func(u *broker.Unit) []broker.Effect {
+				ran <- u.Messages[0].MessageID
+				return nil
+			}}, settling{native, "new", func(*broker.Unit) []broker.Effect { return slices.Clone(c.effects) }}, 1)
+			must(s.Host().SetRunner("in", canary))
+			for _, id := range []string{"a", "b", "c"} {
+				x.send(id, "", nil)
+			}
+			redistest.Eventually(t, "the queue to drain", func() bool {
+				return must(s.Client().Broker().Queue(t.Context(), "in")).Counts.Total == 0
+			})
+			x.stop()
+			close(ran)
+			var ids []string
+			for id := range ran {
+				ids = append(ids, id)
+			}
+			slices.Sort(ids)
+			if got := canary.Trial().Canary; got != c.counts || strings.Join(ids, "") != c.stable {
+				t.Errorf("the canary has %+v, and the stable version has got %q", got, ids)
 			}
 		})
 	}

@@ -35,10 +35,11 @@ type pace struct {
 	recordAt time.Time
 }
 
-// isSlow also learns from the duration. What is usual falls quickly and rises slowly, so that neither a cold start nor an outlier hides the next.
-func (p *pace) isSlow(took time.Duration) bool {
+// isSlow also learns from the duration of a commit. What is usual falls quickly and rises slowly, so that neither a cold start nor an outlier hides the next.
+func (p *pace) isSlow(took time.Duration, isCommit bool) bool {
 	isOutlier := p.usual > 0 && took >= slowFactor*p.usual
 	switch {
+	case !isCommit:
 	case p.usual == 0:
 		p.usual = took
 	case took < p.usual:
@@ -82,8 +83,8 @@ func idKeys(ref *api.AttemptRef) []string {
 	return keys
 }
 
-// succeeded keeps the trace of an attempt that is slow, or that has more to show than its step in the trail and is sampled or a retry.
-func (p *plugin) succeeded(inv *host.Invocation, res *host.Result, isSlow bool) {
+// keepAttempt keeps the trace of an attempt that is slow, or that has more to show than its step in the trail and is sampled or a retry.
+func (p *plugin) keepAttempt(inv *host.Invocation, res *host.Result, isSlow bool, reason, text string) {
 	opt := &p.recorder.opt
 	hasDetails := len(res.Spans)+len(res.Calls)+len(res.Statements)+len(res.Attributes) > 0
 	isWanted := isSlow || opt.KeepAll || hasDetails && (inv.Trace != nil && isSampled(inv) || host.IsRetry(inv.Unit))
@@ -111,6 +112,8 @@ func (p *plugin) succeeded(inv *host.Invocation, res *host.Result, isSlow bool) 
 	}
 	trace, size := traceOf(inv, res, now)
 	a := keptAttempt{RecentAttempt: api.RecentAttempt{Time: api.Time(now), Plugin: p.name, AttemptRef: p.ref(inv), AttemptTrace: trace, Slow: isSlow}}
+	a.Reason, a.Text = head(reason, maxReasonBytes), head(text, maxErrorBytes)
+	size += len(a.Text)
 	a.keys = append(idKeys(&a.AttemptRef), StepKey(a.MessageID, a.SequenceNumber))
 	for i := range min(len(inv.Unit.Messages), maxMessages) {
 		if m := &inv.Unit.Messages[i]; m.SequenceNumber != a.SequenceNumber {
@@ -133,6 +136,7 @@ func (r *Recorder) writeAttempts(ctx context.Context, p *plugin, taken *pending)
 	var slow, sampled []broker.ActivityEntry
 	for i := range taken.attempts {
 		a := &taken.attempts[i]
+		a.Reason, a.Text = r.opt.Redact(a.Reason), r.opt.Redact(a.Text)
 		redactTrace(&a.AttemptTrace, r.opt.Redact)
 		if entry := (broker.ActivityEntry{Keys: a.keys, Data: encode(a.RecentAttempt)}); a.Slow {
 			slow = append(slow, entry)

@@ -47,23 +47,21 @@ func (b *failureBudget) admits(now time.Time, isFirstOrLast bool) bool {
 	return b.spent < failureBurst/2 || isFirstOrLast && b.spent < failureBurst
 }
 
-// keepFailures keeps the failure of an attempt. Of a commit it keeps one for each message that it dead-letters or retries, because the others have not failed.
-func (p *plugin) keepFailures(inv *host.Invocation, res *host.Result) {
-	switch s := &res.Settlement; s.Verdict {
-	case broker.VerdictDeadLetter:
-		p.failed(inv, res, cmp.Or(s.Reason, broker.OutcomeDeadLettered), s.Description)
-	case broker.VerdictCommit:
-		for i := range s.Effects {
-			switch e := &s.Effects[i]; e.Kind {
-			case broker.EffectDeadLetter:
-				p.failedOn(inv.Unit.Messages[e.Index:e.Index+1], inv, res, cmp.Or(e.Reason, broker.OutcomeDeadLettered), e.Text)
-			case broker.EffectRetry:
-				p.failedOn(inv.Unit.Messages[e.Index:e.Index+1], inv, res, broker.ReasonRetried, e.RetryText())
-			}
+// keepOwnFailures keeps a failure for each message that a commit dead-letters or retries, because the others have not failed.
+func (p *plugin) keepOwnFailures(inv *host.Invocation, res *host.Result, endings map[int]*broker.Effect) {
+	for i := range inv.Unit.Messages {
+		if isFailure(endings[i]) {
+			reason, text := ownFailure(endings[i])
+			p.failedOn(inv.Unit.Messages[i:i+1], inv, res, reason, text)
 		}
-	default:
-		p.failed(inv, res, s.FailReason, s.FailText)
 	}
+}
+
+func ownFailure(ending *broker.Effect) (reason, text string) {
+	if ending.Kind == broker.EffectRetry {
+		return broker.ReasonRetried, ending.RetryText()
+	}
+	return cmp.Or(ending.Reason, broker.OutcomeDeadLettered), ending.Text
 }
 
 // failed keeps the end of an attempt's output, and adds a line to the log.
@@ -106,7 +104,7 @@ func (p *plugin) failedOn(messages []broker.Message, inv *host.Invocation, res *
 		level, outcome = "warn", "was postponed"
 	}
 	summary, _, _ := strings.Cut(f.Text, "\n")
-	p.pending.addLine(hostLine(level, strings.TrimSuffix(fmt.Sprintf("attempt %d %s: %s: %s", inv.Attempt, outcome, f.Reason, summary), ": "), f.AttemptRef))
+	p.pending.addLine(hostLine(level, strings.TrimSuffix(fmt.Sprintf("attempt %d %s: %s: %s", inv.Attempt, outcome, f.Reason, summary), ": "), f.AttemptRef), messages)
 }
 
 // endOf returns the last lines of each stream. Of a last line that is too long it keeps the start, where an error and its innermost frames are.

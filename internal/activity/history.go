@@ -67,7 +67,7 @@ func (h *History) Detail(monitors []broker.MonitorReport) api.PluginDetail {
 		d.Types = append(d.Types, api.TypeStats{MessageType: name, Total: v.stats(h.end.Sub(h.start))})
 	}
 	slices.SortFunc(d.Types, func(a, b api.TypeStats) int {
-		return cmp.Or(cmp.Compare(b.Total.Attempts, a.Total.Attempts), cmp.Compare(a.MessageType, b.MessageType))
+		return cmp.Or(cmp.Compare(b.Total.Messages, a.Total.Messages), cmp.Compare(a.MessageType, b.MessageType))
 	})
 	for _, digest := range h.latestVersions() {
 		series := api.PluginSeries{SHA256: digest, Total: h.total.Versions[digest].stats(h.end.Sub(h.start)), Points: make([]api.PluginStats, len(h.points))}
@@ -85,7 +85,7 @@ func (h *History) Detail(monitors []broker.MonitorReport) api.PluginDetail {
 func (h *History) latestVersions() (digests []string) {
 	for _, p := range slices.Backward(h.points) {
 		for _, digest := range slices.SortedFunc(maps.Keys(p.Versions), func(a, b string) int {
-			return cmp.Or(cmp.Compare(h.total.Versions[b].Attempts, h.total.Versions[a].Attempts), cmp.Compare(a, b))
+			return cmp.Or(cmp.Compare(h.total.Versions[b].Messages, h.total.Versions[a].Messages), cmp.Compare(a, b))
 		}) {
 			if len(digests) < maxVersions && !slices.Contains(digests, digest) {
 				digests = append(digests, digest)
@@ -96,9 +96,11 @@ func (h *History) latestVersions() (digests []string) {
 }
 
 func (v *Version) stats(over time.Duration) api.PluginStats {
+	seconds := max(over, time.Second).Seconds()
 	return api.PluginStats{
 		// A refusal is counted a moment after its attempt, perhaps in the next point.
-		Attempts: v.Attempts, Failed: min(v.Failed, v.Attempts), Postponed: v.Postponed, PerSecond: float64(v.Attempts) / max(over, time.Second).Seconds(),
+		Attempts: v.Attempts, Messages: v.Messages, Failed: min(v.Failed, v.Messages), Postponed: v.Postponed,
+		PerSecond: float64(v.Attempts) / seconds, MessagesPerSecond: float64(v.Messages) / seconds,
 		P50: v.Durations.percentile(0.50).Seconds(), P95: v.Durations.percentile(0.95).Seconds(), P99: v.Durations.percentile(0.99).Seconds(), FailedJobs: v.FailedJobs,
 	}
 }

@@ -40,16 +40,17 @@ type plugin struct {
 
 // pending is what happened since the writer last came.
 type pending struct {
-	stats        Stats    // without Versions and Types
-	tallies      []*tally // by digest
-	types        []*tally
-	waits        *bucketCounts // nil without any
-	attempts     []keptAttempt
-	attemptBytes int
-	lines        []api.PluginLogLine
-	lineBytes    int
-	failures     []failure
-	failureBytes int
+	stats         Stats    // without Versions and Types
+	tallies       []*tally // by digest
+	types         []*tally
+	waits         *bucketCounts // nil without any
+	attempts      []keptAttempt
+	attemptBytes  int
+	lines         []StoredLine
+	listedBatches map[api.AttemptRef]*struct{} // those that one of lines lists
+	lineBytes     int
+	failures      []failure
+	failureBytes  int
 }
 
 // tally is a Version that is quick to update.
@@ -92,9 +93,8 @@ func tallyIn(all *[]*tally, name string) *tally {
 	return (*all)[len(*all)-1]
 }
 
-// paceOf returns the name under which a unit's message type counts, and its pace.
-func (p *plugin) paceOf(u *broker.Unit) (messageType string, _ *pace) {
-	messageType = typeOf(u)
+// paceOf returns the name under which a message type counts, and its pace.
+func (p *plugin) paceOf(messageType string) (string, *pace) {
 	if known := p.paces[messageType]; known != nil {
 		return messageType, known
 	}
@@ -103,6 +103,27 @@ func (p *plugin) paceOf(u *broker.Unit) (messageType string, _ *pace) {
 	}
 	return messageType, entry(&p.paces, strings.Clone(messageType))
 }
+
+// countMessages calls count for each message of inv, with the tally of its version and with that of its type. It appends those tallies to all.
+func (p *plugin) countMessages(inv *host.Invocation, all []*tally, count func(t *tally, index int)) []*tally {
+	ofVersion, messages := tallyIn(&p.pending.tallies, inv.Digest), inv.Unit.Messages
+	all = append(all, ofVersion)
+	var ofType *tally
+	for i := range messages {
+		if i == 0 || messages[i].Type != messages[i-1].Type {
+			name, _ := p.paceOf(cmp.Or(messages[i].Type, broker.TypeDefault))
+			ofType = tallyIn(&p.pending.types, name)
+		}
+		if !slices.Contains(all, ofType) {
+			all = append(all, ofType)
+		}
+		count(ofVersion, i)
+		count(ofType, i)
+	}
+	return all
+}
+
+func isFailure(ending *broker.Effect) bool { return ending != nil && ending.Kind != broker.EffectDefer }
 
 // Ended implements host.Recorder.
 func (p *plugin) Ended(inv *host.Invocation, res *host.Result) {
@@ -122,60 +143,72 @@ func (p *plugin) Ended(inv *host.Invocation, res *host.Result) {
 		limitTmpBytes: u.TmpBytes, limitTmpFiles: int64(u.TmpFiles),
 	}
 	p.lock()
-	messageType, pace := p.paceOf(inv.Unit)
-	for _, t := range [...]*tally{tallyIn(&p.pending.tallies, inv.Digest), tallyIn(&p.pending.types, messageType)} {
-		t.Attempts++
-		if failed {
-			t.Failed++
-		} else if s.Verdict == broker.VerdictPostpone {
+	endings := broker.OwnEndings(s)
+	for _, t := range p.countMessages(inv, make([]*tally, 0, 2), func(t *tally, index int) {
+		t.Messages++
+		if s.Verdict == broker.VerdictPostpone {
 			t.Postponed++
+		} else if failed && (s.Verdict != broker.VerdictCommit || isFailure(endings[index])) {
+			t.Failed++
 		}
+	}) {
+		t.Attempts++
 		if res.Elapsed > 0 { // else the handler did not run
 			t.durations[bucketOf(res.Elapsed)]++
 		}
 	}
-	succeeded := s.Verdict == broker.VerdictCommit && !failed
-	isSlow := succeeded && res.Elapsed > 0 && pace.isSlow(res.Elapsed)
+	_, pace := p.paceOf(typeOf(inv.Unit))
+	isSlow := res.Elapsed > 0 && pace.isSlow(res.Elapsed, s.Verdict == broker.VerdictCommit)
 	p.pending.stats.Peaks.raise(&used)
 	p.pending.addWaits(inv.Unit, inv.Start)
 	for i := range res.Calls {
 		p.pending.stats.called(&res.Calls[i])
 	}
 	p.mu.Unlock()
-	// An outage postpones each message many times, which would evict the other failures.
-	if failed || s.Verdict == broker.VerdictPostpone && inv.Attempt == 1 && !res.CircuitOpen {
-		p.keepFailures(inv, res)
-	} else if succeeded {
-		p.committed(inv, res, isSlow)
+	reason, text := failureOf(inv, res)
+	switch isRepeat := inv.Attempt > 1 || res.CircuitOpen; {
+	case s.Verdict == broker.VerdictPostpone && isRepeat: // an outage postpones each message many times, which would evict the other failures
+	case s.Verdict == broker.VerdictCommit && failed:
+		p.keepOwnFailures(inv, res, endings)
+	case s.Verdict != broker.VerdictCommit || reason != "":
+		p.failed(inv, res, reason, text)
+	}
+	if isSlow || s.Verdict == broker.VerdictCommit && !failed && reason == "" {
+		p.keepAttempt(inv, res, isSlow, reason, text)
 	}
 }
 
-// committed keeps a commit among the failures if it fails a workflow, or counts against a canary.
-func (p *plugin) committed(inv *host.Invocation, res *host.Result, isSlow bool) {
+// failureOf says why an attempt has failed as a whole. A commit has if it fails its only message or a workflow, or counts against a canary.
+func failureOf(inv *host.Invocation, res *host.Result) (reason, text string) {
 	var farFailure string
 	if res.Settlement.Trial {
 		_, farFailure = workflow.FarFailure(inv.Unit)
 	}
 	switch s := &res.Settlement; {
+	case s.Verdict == broker.VerdictDeadLetter:
+		return cmp.Or(s.Reason, broker.OutcomeDeadLettered), s.Description
+	case s.Verdict != broker.VerdictCommit:
+		return s.FailReason, s.FailText
+	case len(inv.Unit.Messages) == 1 && isFailure(broker.OwnEndings(s)[0]):
+		return ownFailure(broker.OwnEndings(s)[0])
 	case res.Workflow != nil && res.Workflow.Outcome == broker.JobFailed:
-		p.failed(inv, res, broker.ReasonWorkflowFailed, res.Workflow.Error)
+		return broker.ReasonWorkflowFailed, res.Workflow.Error
 	case res.Workflow != nil && res.Workflow.BlockedRequest != "":
-		p.failed(inv, res, broker.ReasonRemoteUnavailable, res.Workflow.BlockedRequest)
+		return broker.ReasonRemoteUnavailable, res.Workflow.BlockedRequest
 	case farFailure != "":
-		p.failed(inv, res, broker.ReasonHandlerError, farFailure)
+		return broker.ReasonHandlerError, farFailure
 	case s.Trial && broker.DialogError(s) != nil:
 		end := broker.DialogError(s)
-		p.failed(inv, res, broker.ReasonHandlerError, fmt.Sprintf("the canary ended a conversation with error %d: %s", end.Code, end.Text))
-	default:
-		p.succeeded(inv, res, isSlow)
+		return broker.ReasonHandlerError, fmt.Sprintf("the canary ended a conversation with error %d: %s", end.Code, end.Text)
 	}
+	return "", ""
 }
 
 // JobFailed counts a job that has ended as failed, or was dead-lettered.
 func (p *plugin) JobFailed(u *broker.Unit, digest string) {
 	p.lock()
 	defer p.mu.Unlock()
-	messageType, _ := p.paceOf(u)
+	messageType, _ := p.paceOf(typeOf(u))
 	tallyIn(&p.pending.tallies, digest).FailedJobs++
 	tallyIn(&p.pending.types, messageType).FailedJobs++
 }
@@ -195,13 +228,14 @@ func (s *Stats) called(c *host.HTTPCall) {
 
 // Refused implements host.Recorder.
 func (p *plugin) Refused(inv *host.Invocation, res *host.Result, why error) {
-	if !broker.FailsMessage(&res.Settlement) { // else Ended has counted it
-		p.lock()
-		messageType, _ := p.paceOf(inv.Unit)
-		tallyIn(&p.pending.tallies, inv.Digest).Failed++
-		tallyIn(&p.pending.types, messageType).Failed++
-		p.mu.Unlock()
-	}
+	endings := broker.OwnEndings(&res.Settlement)
+	p.lock()
+	p.countMessages(inv, nil, func(t *tally, index int) {
+		if !isFailure(endings[index]) { // else Ended has counted it
+			t.Failed++
+		}
+	})
+	p.mu.Unlock()
 	p.failed(inv, res, res.Settlement.ReasonFor(broker.Refused), fmt.Sprint(why))
 }
 
@@ -213,16 +247,27 @@ func (p *plugin) Logged(inv *host.Invocation, line host.LogLine) {
 	l := api.PluginLogLine{OutputLine: outputLine(&line, line.Text), AttemptRef: p.ref(inv)}
 	p.lock()
 	defer p.mu.Unlock()
-	p.pending.addLine(l)
+	p.pending.addLine(l, inv.Unit.Messages)
 }
 
-func (p *pending) addLine(l api.PluginLogLine) {
-	size := len(l.Text) + lineOverhead
+// addLine adds a line that belongs to each of messages.
+func (p *pending) addLine(line api.PluginLogLine, messages []broker.Message) {
+	l := StoredLine{PluginLogLine: line}
+	if len(messages) > 1 {
+		l.BatchSize = len(messages)
+		if p.listedBatches[line.AttemptRef] == nil {
+			l.Batch = hashIDs(messages)
+		}
+	}
+	size := len(l.Text) + len(l.Batch) + lineOverhead
 	if p.lineBytes+size > maxPendingLineBytes {
 		p.stats.DroppedLines++
 		return
 	}
 	p.lines, p.lineBytes = append(p.lines, l), p.lineBytes+size
+	if l.Batch != nil {
+		entry(&p.listedBatches, line.AttemptRef)
+	}
 }
 
 // Dropped implements host.Recorder.

@@ -23,7 +23,8 @@ type Stats struct {
 // Version counts the attempts of one version, or at one message type.
 type Version struct {
 	Attempts   int64     `json:"attempts"`
-	Failed     int64     `json:"failed,omitempty"`
+	Messages   int64     `json:"messages"`         // absent in the points of earlier releases
+	Failed     int64     `json:"failed,omitempty"` // messages, like Postponed
 	Postponed  int64     `json:"postponed,omitempty"`
 	FailedJobs int64     `json:"failed_jobs,omitempty"`
 	Durations  durations `json:"durations,omitempty"`
@@ -118,9 +119,9 @@ func boundedEntry[V any](m *map[string]*V, key string, most int, other string) *
 }
 
 // entry returns the value of a key, which it adds if necessary.
-func entry[V any](m *map[string]*V, key string) *V {
+func entry[K comparable, V any](m *map[K]*V, key K) *V {
 	if *m == nil {
-		*m = map[string]*V{}
+		*m = map[K]*V{}
 	}
 	if (*m)[key] == nil {
 		(*m)[key] = new(V)
@@ -147,7 +148,7 @@ func (s *Stats) add(more *Stats) {
 
 func (v *Version) add(more *Version) {
 	v.Attempts, v.Failed, v.Postponed = v.Attempts+more.Attempts, v.Failed+more.Failed, v.Postponed+more.Postponed
-	v.FailedJobs += more.FailedJobs
+	v.Messages, v.FailedJobs = v.Messages+max(more.Messages, more.Attempts), v.FailedJobs+more.FailedJobs
 	v.Durations.add(more.Durations)
 }
 

@@ -1,10 +1,13 @@
 package activity
 
 import (
+	"bytes"
 	"context"
+	"crypto/sha256"
 	"strconv"
 	"time"
 
+	"parley/api"
 	"parley/broker"
 )
 
@@ -24,7 +27,28 @@ type Store interface {
 	Points(ctx context.Context, plugin string, r broker.HistoryResolution, start time.Time) ([]broker.PluginPoint, error)
 }
 
-// OutputLog has an api.PluginLogLine in each entry.
+// StoredLine is a line of a plugin's log. Of the lines that one attempt at several messages has in one write, the first lists those messages.
+type StoredLine struct {
+	api.PluginLogLine
+	Batch []byte `json:"batch,omitempty"` // a short hash of each id, since 1,000 whole ones would crowd out the lines
+}
+
+const idHashBytes = 6
+
+func hashIDs(messages []broker.Message) (hashes []byte) {
+	for i := range messages {
+		hash := sha256.Sum256([]byte(messages[i].MessageID))
+		hashes = append(hashes, hash[:idHashBytes]...)
+	}
+	return hashes
+}
+
+// Lists reports whether l lists the message among those of its attempt.
+func (l *StoredLine) Lists(messageID string) bool {
+	return l.Batch != nil && bytes.Contains(l.Batch, hashIDs([]broker.Message{{MessageID: messageID}}))
+}
+
+// OutputLog has a StoredLine in each entry.
 func OutputLog(plugin string) string { return "log/" + plugin }
 
 // FailureLog has an api.PluginFailure in each entry. It belongs to the queue, because a dead letter does not name its plugin. An entry's keys
@@ -36,7 +60,7 @@ func StepKey(messageID string, sequenceNumber int64) string {
 	return broker.DeriveUID(messageID, strconv.FormatInt(sequenceNumber, 10))
 }
 
-// SlowLog and SampledLog have an api.RecentAttempt that did not fail in each entry. They are apart, so that many ordinary attempts cannot evict a
+// SlowLog and SampledLog have an api.RecentAttempt in each entry, and only a slow one can have failed. They are apart, so that many ordinary attempts cannot evict a
 // slow one. An entry's keys are the StepKeys and IDKeys of its messages.
 func SlowLog(path string) string { return "slow/" + broker.ParsePath(path).Entity }
 

@@ -167,7 +167,7 @@ plugins: [{name: orders, queue: orders, PUSH}]`,
 			return "postpone", `{"delay": "2s", "description": "UnknownMessageType: no handler"}`
 		})
 	},
-	says:   `(?s)Job a has been postponed \d+ times in 1.*a handler for the type receipt.*Attempts of mail fail. 5 of 5 attempts failed`,
+	says:   `(?s)Job a has been postponed \d+ times in 1.*a handler for the type receipt.*Attempts of mail fail. 5 of 5 messages failed`,
 	alerts: []string{"ParleyWorkStalls"},
 	repair: func(s *site) {
 		s.follow("job cancel mail a")

@@ -56,8 +56,8 @@ func TestPanelValues(t *testing.T) {
 	const (
 		orders    = `service_namespace="ns",instance="a",messaging_destination_name="orders"`
 		host      = `parley_build_info{service_namespace="ns",instance="a"}`
-		committed = `parley_attempts_total{` + orders + `,parley_plugin="shop",parley_outcome="committed"}`
-		failed    = `parley_attempts_total{` + orders + `,parley_plugin="shop",parley_outcome="rolled_back"}`
+		committed = `parley_deliveries_total{` + orders + `,parley_plugin="shop",parley_outcome="committed"}`
+		failed    = `parley_deliveries_total{` + orders + `,parley_plugin="shop",parley_outcome="rolled_back"}`
 		crashed   = `parley_attempts_total{` + orders + `,parley_plugin="shop",error_type="HostCrash"}`
 		added     = `parley_queue_dead_letters_added_total{` + orders + `}`
 		traps     = `parley_queue_dead_letters_reasons_total{` + orders + `,parley_reason="Trap"}`
@@ -81,7 +81,7 @@ func TestPanelValues(t *testing.T) {
 		{"steady failures", "plugin.json", "Failures", map[string]string{host: "1x70", committed: "0+30x70", failed: "0+10x70"}, "{}", 0.25},
 		{"the first failures", "plugin.json", "Failures", map[string]string{host: "1x70", committed: "0x70", failed: "_x69 5 5"}, "{}", 1},
 		{"no host", "plugin.json", "Failures", map[string]string{host: "1x10", committed: "0+10x10"}, "", 0},
-		{"the first failures of a reason", "plugin.json", "Failures by reason", map[string]string{host: "1x70", crashed: "_x69 120 120"}, `{error_type="HostCrash"}`, 0.5},
+		{"the first failures of a reason", "plugin.json", "Failures by reason", map[string]string{host: "1x70", strings.Replace(crashed, "attempts", "deliveries", 1): "_x69 120 120"}, `{error_type="HostCrash"}`, 0.5},
 		{"the first crash", "operations.json", "Lost leases", map[string]string{host: "1x70", crashed: "_x69 3 3"}, `{messaging_destination_name="orders",error_type="HostCrash"}`, 3},
 		{"the first dead letters", "operations.json", newDead, map[string]string{added: "0x59 20x10", traps: "_x60 20x10"}, byReason, 20},
 		{"more dead letters", "operations.json", newDead, map[string]string{added: "20x59 25x10", traps: "20x59 25x10"}, byReason, 5},

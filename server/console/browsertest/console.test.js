@@ -324,7 +324,7 @@ test("the overview leads to the line and the output of a failing TypeScript hand
   await findsCause("failure-trace");
 
   await link("billing").click();
-  await page.locator(".tile", { hasText: "Attempts" }).getByText("42").waitFor();
+  await page.locator(".tile", { hasText: "Messages" }).getByText("42").waitFor();
   await page.locator("#failures summary").first().click();
   await findsCause("failure-plugin");
   await link("Log of this message").click();

@@ -17,6 +17,7 @@ func TestWhichCountsJustifyAPromotion(t *testing.T) {
 		"no traffic":                       {api.Trial{}, false},
 		"one attempt too few":              {api.Trial{Units: 99, KeptUnits: 900}, false},
 		"enough":                           {api.Trial{Units: 100, KeptUnits: 900}, true},
+		"its units were all rolled back":   {api.Trial{Units: 1000, Failed: 10, Discarded: 990, KeptUnits: 1000, KeptFailed: 10}, false},
 		"within the margin":                {api.Trial{Units: 200, Failed: 3, KeptUnits: 200}, true},
 		"worse, but not yet aborted":       {api.Trial{Units: 120, Failed: 10, KeptUnits: 120}, false},
 		"as bad as the stable version":     {api.Trial{Units: 120, Failed: 10, KeptUnits: 1200, KeptFailed: 100}, true},

@@ -65,7 +65,8 @@ func (g commands) printTable(cmd *cobra.Command, t table) error {
 }
 
 func summaryOf(d *api.PluginDetail) []any {
-	pairs := []any{"plugin", d.Plugin, "since", d.Start.Time(), "attempts", d.Total.Attempts, "failed", api.Failures(d.Total.Attempts, d.Total.Failed)}
+	messages := fmt.Sprintf("%d, in %s", d.Total.Messages, english.Plural(d.Total.Attempts, "attempt"))
+	pairs := []any{"plugin", d.Plugin, "since", d.Start.Time(), "messages", messages, "failed", api.Failures(d.Total.Messages, d.Total.Failed)}
 	if d.Total.FailedJobs > 0 {
 		pairs = append(pairs, "failed jobs", d.Total.FailedJobs)
 	}
@@ -82,11 +83,11 @@ func summaryOf(d *api.PluginDetail) []any {
 }
 
 func versionsOf(d *api.PluginDetail) table {
-	t := table{head: []string{"VERSION", "ATTEMPTS", "FAILED", "FAILED JOBS", "POSTPONED", "P50", "P95", "P99", "PEAK RATE", "TREND"}}
+	t := table{head: []string{"VERSION", "MESSAGES", "ATTEMPTS", "FAILED", "FAILED JOBS", "POSTPONED", "P50", "P95", "P99", "PEAK RATE", "TREND"}}
 	for _, v := range d.Versions {
 		s := &v.Total
 		trend, peak := trendOf(v.Points)
-		t.add(broker.ShortDigest(v.SHA256), s.Attempts, api.Percent(s.FailureRate()), s.FailedJobs, s.Postponed,
+		t.add(broker.ShortDigest(v.SHA256), s.Messages, s.Attempts, api.Percent(s.FailureRate()), s.FailedJobs, s.Postponed,
 			english.Seconds(s.P50), english.Seconds(s.P95), english.Seconds(s.P99), fmt.Sprintf("%.1f/s", peak), trend)
 	}
 	return t
@@ -98,8 +99,8 @@ func trendOf(points []api.PluginStats) (trend string, peak float64) {
 	bars, highest := make([]int64, min(len(points), columns)), int64(1)
 	for i, p := range points {
 		bar := &bars[i*len(bars)/len(points)]
-		*bar += p.Attempts
-		highest, peak = max(highest, *bar), max(peak, p.PerSecond)
+		*bar += p.Messages
+		highest, peak = max(highest, *bar), max(peak, p.MessagesPerSecond)
 	}
 	glyphs := []rune("·▁▂▃▄▅▆▇█")
 	for _, n := range bars {

@@ -45,7 +45,7 @@ type measure struct {
 var (
 	enqueued     = measure{"enqueued", "series-accent", func(t broker.Traffic) int64 { return t.Enqueued }}
 	committed    = measure{"committed", "series-ok", func(t broker.Traffic) int64 { return t.Committed }}
-	failed       = measure{"attempts", "series-warn", func(t broker.Traffic) int64 { return t.Failed }}
+	failed       = measure{"messages", "series-warn", func(t broker.Traffic) int64 { return t.Failed }}
 	deadLettered = measure{"dead-lettered", "series-bad", func(t broker.Traffic) int64 { return t.DeadLettered }}
 	backlog      = measure{"waiting or locked", "series-accent", func(t broker.Traffic) int64 { return t.Backlog }}
 )

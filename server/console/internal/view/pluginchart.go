@@ -35,8 +35,8 @@ func PluginCharts(d *api.PluginDetail) []Chart {
 	}
 	unit, scale := durationUnit(d.Total.P99)
 	return []Chart{
-		chart("Throughput", "attempts per second", func(p api.PluginStats) float64 { return p.PerSecond }),
-		chart("Failure rate", "% of attempts", ofAttempts(func(p api.PluginStats) float64 { return 100 * p.FailureRate() })),
+		chart("Throughput", "messages per second", func(p api.PluginStats) float64 { return p.MessagesPerSecond }),
+		chart("Failure rate", "% of messages", ofAttempts(func(p api.PluginStats) float64 { return 100 * p.FailureRate() })),
 		chart("Duration p50", unit, ofAttempts(func(p api.PluginStats) float64 { return scale * p.P50 })),
 		chart("Duration p95", unit, ofAttempts(func(p api.PluginStats) float64 { return scale * p.P95 })),
 		chart("Duration p99", unit, ofAttempts(func(p api.PluginStats) float64 { return scale * p.P99 })),

@@ -218,3 +218,21 @@ func TestATraceShowsWhereItsSendWasDroppedAsADuplicate(t *testing.T) {
 		t.Errorf("got %+v", spans)
 	}
 }
+
+func TestATraceShowsWhereItsSendWasDroppedAsUnrouted(t *testing.T) {
+	t.Parallel()
+	x := newTracedHosts(t)
+	x.start("queues: [{name: in}]\ntopics: [{name: news, subscriptions: [{name: none, rules: []}]}]", server.Handler{
+		Queue: "in",
+		Handler: parley.HandlerFunc(func(_ context.Context, m *parley.Message) error {
+			return m.Send("news", parley.Outgoing{MessageID: "unwanted"})
+		}),
+	})
+	const traceID = "4bf92f3577b34da6a3ce929d0e0e4736"
+	x.send("first", "", map[string]string{"traceparent": "00-" + traceID + "-00f067aa0ba902b7-01"})
+	redistest.Eventually(t, "the span", func() bool { return len(x.named("drop unrouted news")) > 0 })
+	spans := x.named("drop unrouted news")
+	if s := spans[0]; len(spans) != 1 || s.SpanContext.TraceID().String() != traceID || s.Status.Code != 0 || attributeOf(s, "messaging.message.id") != "unwanted" {
+		t.Errorf("got %+v", spans)
+	}
+}

@@ -60,7 +60,7 @@ func everythingWith(t *testing.T, compact bool) *bundle {
 	b.ObserveRequest(httptest.NewRequest("GET", "/v1/queues/orders", nil), "/v1/queues/{queue}")(503)
 	b.ObserveRejectedWebhook("gh", "SignatureMismatch")
 	sent := broker.Outgoing{}
-	b.Produce("orders", &sent).End(broker.Receipt{MessageID: "m1", SequenceNumber: 7}, nil)
+	b.Produce("orders", &sent).End(broker.Receipt{MessageID: "m1", SequenceNumber: 7, Unrouted: true}, nil)
 	two := b.Produce("orders", &broker.Outgoing{})
 	two.add(&broker.Outgoing{})
 	two.End(broker.Receipt{}, nil)

@@ -297,3 +297,23 @@ func TestANewNamespaceNeedsMoreThanSnapshots(t *testing.T) {
 	must(t, b.Restore(t.Context()))
 	must(t, sendOne(t, b, "m"))
 }
+
+func TestAWebhookToATopicWaitsForTheReplica(t *testing.T) {
+	t.Parallel()
+	master := redistest.Start(t)
+	fx := realTime(t, master.URL())
+	subscription := broker.DefaultSubscription("work", "s")
+	subscription.MaxSize = subscription.MaxMessageSize
+	applyDefinitions(t, fx.b, broker.Definitions{Queues: []broker.QueueSettings{broker.DefaultTopic("work"), subscription}})
+	replica := master.StartReplica(t)
+	b := fx.open(t)
+	awaitReplicaCounted(t, b)
+	for _, stream := range []string{b.conn.Keys().Prefix(subscription.Name), b.conn.Keys().Prefix("work")} { // the second one finds no room
+		before := waitsSoFar(t, master)
+		_, err := b.SendWith(t.Context(), "work", broker.SendOptions{IdempotencyKey: stream, StoreWhileOff: true}, broker.Outgoing{Body: make([]byte, subscription.MaxSize)})
+		must(t, err)
+		if waits, copies := waitsSoFar(t, master)-before, replica.Client(t).XLen(t.Context(), stream+"s:5").Val(); waits == 0 || copies != 1 {
+			t.Errorf("after %d calls of WAIT, the replica has %d messages in %s", waits, copies, stream)
+		}
+	}
+}

@@ -2,6 +2,8 @@ package postgres
 
 import (
 	"context"
+	"fmt"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -78,6 +80,39 @@ func TestRowsStayWhileAnUnappliedBatchMayTakeTheirRoom(t *testing.T) {
 	counts := must(r.b.Queue(t.Context(), "small")).Counts
 	if rows := r.sql("SELECT count(*) FROM parley.outbox"); counts.Ready != 4 || counts.TransferDeadLetter != 0 || rows != "2" {
 		t.Errorf("the queue has %+v, and the outbox %s rows; want 4 messages and 2 rows", counts, rows)
+	}
+}
+
+func TestOutboxRowsWaitForAFullTopic(t *testing.T) {
+	tier.Slow(t)
+	const memory, rowBytes, subscription = 12 << 20, 250_000, "full/Subscriptions/s"
+	r := newRig(t)
+	r.apply("topics: [{name: full, subscriptions: [{name: s, max_size: 4MiB}]}]")
+	r.check(r.redis.Client(t).ConfigSet(t.Context(), "maxmemory", strconv.Itoa(memory+4<<20)).Err())
+	const rows = 10 * memory / rowBytes
+	r.sql(fmt.Sprintf("INSERT INTO parley.outbox (queue, session_id, message_id, body) SELECT 'full', 's', n, repeat('x', %d) FROM generate_series(1, %d) n", rowBytes, rows))
+	for range 12 {
+		r.relayAll()
+	}
+	if topic := must(r.b.Queue(t.Context(), "full")); topic.FullSubscription != subscription || topic.Bytes > 2*relayBytes+rowBytes || topic.Counts.TransferDeadLetter > 0 {
+		t.Fatalf("the topic has %d bytes and %+v, and is full for %q", topic.Bytes, topic.Counts, topic.FullSubscription)
+	}
+	arrived := 0
+	for idle := 0; arrived < rows && idle < 10; idle++ {
+		for _, d := range must(r.b.Receive(t.Context(), subscription, broker.ReceiveOptions{Max: 1, Top: 16})) {
+			for _, m := range d.Unit.Messages {
+				arrived, idle = arrived+1, 0
+				if m.MessageID != strconv.Itoa(arrived) {
+					t.Fatalf("row %s arrived as number %d", m.MessageID, arrived)
+				}
+			}
+			must(r.b.Settle(t.Context(), subscription, d.Token, broker.Settlement{Unit: d.Unit}))
+		}
+		r.sql("UPDATE parley.outbox SET retry_at = now() WHERE retry_at IS NOT NULL")
+		r.relayAll()
+	}
+	if arrived != rows {
+		t.Errorf("%d of %d rows arrived", arrived, rows)
 	}
 }
 

@@ -253,3 +253,17 @@ func TestAWebhookCanSetTheMessageType(t *testing.T) {
 	x.want(201, sendCloudEvent+"?type_from_event=true", "d", cloudEvent("1")...)
 	x.equal("types", x.want(200, "GET /v1/queues/shop/messages", "").column("message_type"), "push delivery t")
 }
+
+func TestATopicAnswersWebhooksAndSends(t *testing.T) {
+	t.Parallel()
+	opt := hooks()
+	opt.Webhooks[0].Queue = "front"
+	x := newRig(t, opt)
+	x.want(200, "POST /v1/apply", `topics: [{name: front, max_message_size: 2MiB, subscriptions: [{name: s, max_size: 2MiB, rules: [{name: r, sql: "event = 'push'"}]}]}]`)
+	x.equal("unrouted", x.want(201, "POST /v1/topics/front/messages", "a").get("unrouted"), "true")
+	large := strings.Repeat("x", 3<<19)
+	x.want(201, "POST /hooks/gh", large, github("new", "copied", large)...)
+	x.rejects(429, "QuotaExceeded", "front/Subscriptions/s is full", "POST /v1/topics/front/messages", large, "Idempotency-Key: k", `Parley-Properties: {"event":"push"}`)
+	x.want(201, "POST /hooks/gh", large, github("new", "waits", large)...)
+	x.rejects(429, "QuotaExceeded", "", "POST /hooks/gh", "a", github("new", "rejected", "a")...)
+}

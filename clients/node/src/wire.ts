@@ -270,6 +270,7 @@ export interface Receipt {
   last_sequence_number?: number;
   message_id: string;
   sequence_number: number;
+  unrouted?: boolean;
 }
 
 export interface Schedule {

@@ -110,3 +110,30 @@ plugins:
 	s.wantCount("hooks/Subscriptions/log", "ready", 2)
 	s.must("audit")
 }
+
+func TestAnUnroutedMessageIsSeen(t *testing.T) {
+	t.Parallel()
+	s := newCLI(t)
+	s.apply(`topics: [{name: events, max_size: 1MiB, subscriptions: [{name: usage, rules: [{name: r, sql: "event LIKE 'usage.%'"}]}]}]`)
+	const traceID = "4bf92f3577b34da6a3ce929d0e0e4736"
+	send := func(id, event string, more ...string) string {
+		return s.text(append([]string{"send", "events", "--id", id, "--prop", "event=" + event, "--prop", "traceparent=00-" + traceID + "-00f067aa0ba902b7-01"}, more...)...)
+	}
+	if out := send("selected", "usage.api"); strings.Contains(out, "unrouted") {
+		t.Errorf("a selected message:\n%s", out)
+	}
+	send("delayed", "Usage.api", "--delay", "1ms")
+	redistest.Eventually(t, "the delayed message is dropped", func() bool { return s.must("topic", "show", "events").lines(t)[0]["unrouted"] == 1.0 })
+	for out, want := range map[string]string{
+		send("dropped", "Usage.api"):      "no subscription selected it",
+		s.text("trace", "dropped"):        "no subscription selected it",
+		s.text("trace", "delayed"):        "no subscription selected it",
+		s.text("events"):                  "no subscription selected message delayed, the first for ten minutes; its properties: event",
+		s.text("topic", "show", "events"): "1048576 bytes",
+	} {
+		if !strings.Contains(out, want) {
+			t.Errorf("want %q in:\n%s", want, out)
+		}
+	}
+	wantTrace(t, s, "dropped", "message events | unrouted | no subscription selected it\n")
+}

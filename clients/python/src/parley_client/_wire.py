@@ -263,6 +263,7 @@ Receipt = TypedDict("Receipt", {
     "last_sequence_number": NotRequired['int'],
     "message_id": 'str',
     "sequence_number": 'int',
+    "unrouted": NotRequired['bool'],
 })
 
 Schedule = TypedDict("Schedule", {

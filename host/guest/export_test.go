@@ -1,7 +1,5 @@
 package guest
 
-import "time"
-
 // TakeSnapshot takes one at once, and returns why the plugin has none or why its restores wait.
 func (p *Plugin) TakeSnapshot() (obstacle string) {
 	p.CloseIdle(0)
@@ -36,5 +34,3 @@ func (b *Budget) Squeeze(except *Plugin) {
 func (b *Budget) Uncounted() int64 { return b.recycled.Load() }
 
 func Mappings() int64 { return mappings.Load() }
-
-func (p *Plugin) QuickestStart() time.Duration { return time.Duration(p.startCost.quickest.Load()) }

@@ -14,7 +14,7 @@ func (in *instance) reading() time.Time {
 	return in.now()
 }
 
-// noteReading records that a handler has read a clock; see isPaced.
+// noteReading records that a handler has read a clock; see restored.
 func (in *instance) noteReading() {
 	if reads := &in.plugin.snapshots.readsClock; !reads.Load() && in.handling() {
 		reads.Store(true)

@@ -106,7 +106,7 @@ func (p *Plugin) instantiate(ctx context.Context, inv *host.Invocation, deadline
 // which does not count against the start's timeout. A pool that is merely growing may use every core. For an attempt, it may return an instance that
 // became idle meanwhile.
 func (p *Plugin) replace(ctx context.Context, inv *host.Invocation, most time.Duration) (*instance, error) {
-	if in := p.restored(ctx, inv, inv != nil); in != nil {
+	if in := p.restored(ctx, inv); in != nil {
 		return in, nil
 	}
 	on := &growers
@@ -196,7 +196,6 @@ func (in *instance) start(ctx context.Context, inv *host.Invocation, deadline in
 		}
 	}
 	in.finishStart()
-	p.startCost.noteStart(mono() - began)
 	p.startCost.memory.Store(in.startMemory)
 	return nil
 }

@@ -46,7 +46,7 @@ func Check(wasm []byte, opts Options) (*Plugin, error) {
 	p := &Plugin{
 		opts: opts, program: g, argv: append([]string{programName}, opts.Args...),
 		logs: newLogSink(opts.Log, opts.Name), key: keyOf(opts.Name),
-		stop: make(chan struct{}), idled: make(chan struct{}, 1), pace: make(chan struct{}, 1), finished: make(chan struct{}, 1),
+		stop: make(chan struct{}), idled: make(chan struct{}, 1), finished: make(chan struct{}, 1),
 	}
 	p.httpRules = outbound.PluginRules(httpGrants(opts.Capabilities), opts.Limits.HTTP)
 	p.footprint.budget, p.memory.budget = opts.Budget, opts.Budget

@@ -43,7 +43,6 @@ type Plugin struct {
 
 	slots    chan struct{} // nil, or as many tokens as instances may run
 	idled    chan struct{} // capacity 1: wakes one attempt that waits to start an instance
-	pace     chan struct{} // capacity 1: see awaitPace
 	running  atomic.Int64  // Runs in flight
 	closing  atomic.Bool
 	stopped  atomic.Bool   // Close timed out: attempts end at their next check
@@ -165,7 +164,7 @@ func (p *Plugin) fresh(ctx context.Context, inv *host.Invocation) (*instance, er
 	if p.opts.Instances != PerAttempt {
 		return p.replace(ctx, inv, p.opts.startTime())
 	}
-	if in := p.restored(ctx, inv, false); in != nil {
+	if in := p.restored(ctx, inv); in != nil {
 		return in, nil
 	}
 	return p.instantiate(ctx, inv, p.deadline(), nil)

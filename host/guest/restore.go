@@ -10,8 +10,7 @@ import (
 )
 
 // restored returns an instance from the plugin's snapshot. It is nil if the caller has to start one, which also reports any error.
-// If mayBeIdle, it may return an instance that became idle while the restore waited.
-func (p *Plugin) restored(ctx context.Context, inv *host.Invocation, mayBeIdle bool) *instance {
+func (p *Plugin) restored(ctx context.Context, inv *host.Invocation) *instance {
 	if !p.mayHaveSnapshot() {
 		return nil
 	}
@@ -24,52 +23,18 @@ func (p *Plugin) restored(ctx context.Context, inv *host.Invocation, mayBeIdle b
 		return nil
 	}
 	defer s.release()
-	var pause time.Duration
-	if p.isPaced(s) {
-		pause = time.Duration(p.startCost.quickest.Load())
-		if pause < time.Duration(shortRun) { // a timer could take longer than such a start
-			return nil
-		}
-		if idle := p.awaitPace(pause, inv, mayBeIdle); idle != nil {
-			return idle
-		}
-	}
 	began := mono()
 	defer func() { p.startCost.starting.Add(mono() - began) }()
-	time.Sleep(pause)
-	in.ticks, in.tickOffset = s.ticks, s.ticks-began
+	if len(s.readings) > 0 || p.snapshots.readsClock.Load() {
+		// An id that is made of the time and a counter is unique only in a millisecond that no earlier instance has used.
+		time.Sleep(time.Duration(p.lostAt.Load()-began) + time.Millisecond)
+	}
+	in.ticks, in.tickOffset = s.ticks, s.ticks-mono()
 	if !in.restore(ctx, inv, s) {
 		return nil
 	}
 	p.snapshots.restores.Add(1)
 	return in
-}
-
-// isPaced reports whether restores from s must be as slow as starts. An id that is made of a time and a counter is unique only because the next
-// instance is later by a whole start.
-func (p *Plugin) isPaced(s *snapshot) bool {
-	return len(s.readings) > 0 || p.snapshots.readsClock.Load()
-}
-
-// awaitPace spaces restores as far apart as starts that use every processor. It returns nil, or an idle instance as restored does.
-func (p *Plugin) awaitPace(start time.Duration, inv *host.Invocation, mayBeIdle bool) *instance {
-	var idled <-chan struct{}
-	if mayBeIdle {
-		idled = p.idled
-	}
-	for {
-		select {
-		case p.pace <- struct{}{}:
-			time.AfterFunc(start/time.Duration(growers.most()), func() { <-p.pace })
-			return nil
-		case <-p.stop:
-			return nil
-		case <-idled:
-			if idle := p.take(inv.Workflow.Home()); idle != nil {
-				return idle
-			}
-		}
-	}
 }
 
 // restore gives a new instance the snapshot's state in place of a start. If that fails, the instance is closed.
@@ -100,8 +65,7 @@ func (in *instance) restore(ctx context.Context, inv *host.Invocation, s *snapsh
 	return true
 }
 
-// moveReadings moves the kept time to the middle of the restore's pause, so that it is apart from that of a real start before or after it.
-// No two restores of a plugin get the same millisecond.
+// moveReadings moves the kept time to the present. No two restores of a plugin get the same millisecond.
 func (in *instance) moveReadings(s *snapshot) {
 	if len(s.readings) == 0 {
 		return
@@ -109,7 +73,7 @@ func (in *instance) moveReadings(s *snapshot) {
 	all := &in.plugin.snapshots
 	all.turn.Lock()
 	time.Sleep(time.Duration(all.restoredAt-mono()) + time.Millisecond)
-	step := timeStep(s.wall, in.reading().Add(-time.Duration(in.plugin.startCost.quickest.Load())/2))
+	step := timeStep(s.wall, in.reading())
 	all.restoredAt = mono()
 	all.turn.Unlock()
 	for _, at := range s.readings {

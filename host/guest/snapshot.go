@@ -128,12 +128,9 @@ var errNoRoom = errors.New("the host is short of memory")
 
 func (p *Plugin) takeSnapshot() {
 	taken, err := p.trySnapshot(context.Background()) // the limits of a start bound it, and so does Close
-	switch {
-	case err != nil:
+	if err != nil {
 		p.snapshots.keep(nil, "It has no snapshot to restore them from, because "+err.Error())
-	case p.isPaced(taken):
-		p.snapshots.keep(taken, "It reads a clock, so restoring one from a snapshot waits as long as a start, though without using the CPU")
-	default:
-		p.snapshots.keep(taken, "")
+		return
 	}
+	p.snapshots.keep(taken, "")
 }

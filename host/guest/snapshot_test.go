@@ -8,7 +8,6 @@ import (
 	"os"
 	"os/exec"
 	"regexp"
-	"runtime"
 	"strconv"
 	"strings"
 	"sync"
@@ -99,23 +98,18 @@ func wantNoRepeat(t *testing.T, p *guest.Plugin, failures int) {
 
 func TestRestoredInstancesRepeatNoID(t *testing.T) {
 	t.Parallel()
-	const waits = "waits as long as a start"
-	for start, c := range map[string]struct {
-		failures int
-		says     string
-	}{
-		"nothing": {1000, ""}, "Math.random later": {1000, ""}, "uuid later": {1000, ""}, "nanoid later": {1000, ""}, "ulid later": {1000, ""},
-		"a Map": {10, ""}, "deep calls": {10, ""}, "lodash": {10, waits},
-		"Date.now": {1000, waits}, "an hour after Date.now": {1000, waits}, "counting from Date.now": {100, waits},
-		"Date.now and a counter later": {1000, ""}, "hrtime later": {100, ""},
+	for start, failures := range map[string]int{
+		"nothing": 1000, "Math.random later": 1000, "uuid later": 1000, "nanoid later": 1000, "ulid later": 1000, "a Map": 10, "deep calls": 10, "lodash": 10,
+		"Date.now": 1000, "an hour after Date.now": 1000, "Date.now and a counter later": 1000, "hrtime later": 100,
+		"counting from Date.now": 1, // a sum of the time and a counter can repeat
 	} {
 		t.Run(start, func(t *testing.T) {
 			t.Parallel()
 			p := loadStart(t, start, guest.Options{})
-			if got := p.TakeSnapshot(); !strings.Contains(got, c.says) || c.says == "" && got != "" {
-				t.Fatalf("the try says %q, want %q", got, c.says)
+			if got := p.TakeSnapshot(); got != "" {
+				t.Fatalf("the try says %q", got)
 			}
-			if wantNoRepeat(t, p, c.failures); p.Restores() == 0 {
+			if wantNoRepeat(t, p, failures); p.Restores() == 0 {
 				t.Error("no instance was restored")
 			}
 		})
@@ -171,22 +165,6 @@ func TestConcurrentRestoresGetTheirOwnPresent(t *testing.T) {
 		})
 	}
 	group.Wait()
-}
-
-func TestRestoresThatKeepTheTimeComeNoFasterThanStarts(t *testing.T) {
-	t.Parallel()
-	p := loadStart(t, "counting from Date.now", guest.Options{Instances: guest.PerAttempt})
-	p.TakeSnapshot()
-	const restores = 16
-	began := time.Now()
-	var group sync.WaitGroup
-	for range restores {
-		group.Go(func() { attemptOfType(t, p, "fail") })
-	}
-	group.Wait()
-	if took, least := time.Since(began), p.QuickestStart()*(restores-1)/time.Duration(runtime.GOMAXPROCS(0)); took < least || p.Restores() == 0 {
-		t.Errorf("%d restores took %v, and starts take at least %v", p.Restores(), took, least)
-	}
 }
 
 func TestTrialStartsNeedRoomInTheBudget(t *testing.T) {

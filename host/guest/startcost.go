@@ -18,15 +18,7 @@ const (
 type startCost struct {
 	starting, running atomic.Int64 // nanoseconds
 	replaced          atomic.Int64
-	quickest          atomic.Int64 // nanoseconds of the shortest whole start; 0: none yet
 	memory            atomic.Int64 // bytes of the latest instance after its start
-}
-
-// noteStart records how long a start took. Of concurrent ones, the shorter may be lost.
-func (c *startCost) noteStart(took int64) {
-	if quickest := c.quickest.Load(); quickest == 0 || took < quickest {
-		c.quickest.Store(took)
-	}
 }
 
 // percent returns the share of starts, or 0 if they are those of a pool that merely grows.

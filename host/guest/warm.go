@@ -102,7 +102,7 @@ func (p *Plugin) exchange(ctx context.Context, inv *host.Invocation, failed *ins
 	}
 	p.pool.put(failed)
 	p.startCost.replaced.Add(1)
-	if in := p.restored(ctx, inv, false); in != nil {
+	if in := p.restored(ctx, inv); in != nil {
 		return in, nil
 	}
 	in := p.newInstance(nil)

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/json"
+	jsonv2 "encoding/json/v2"
 	"maps"
 	"reflect"
 	"slices"
@@ -69,6 +70,10 @@ const plainPriority = 5
 
 // Parse fills l from one JSON object and returns its message.
 func (l *MessageInput) Parse(text []byte) (broker.Outgoing, error) {
+	if bytes.HasPrefix(text, []byte("{")) && jsonv2.Unmarshal(text, l, jsonv2.RejectUnknownMembers(true)) == nil {
+		return l.Outgoing()
+	}
+	*l = MessageInput{} // the text is wrong, or has the fields of an exported message; the rest is slower, and tells which
 	if err := checkLineSyntax(text); err != nil {
 		return broker.Outgoing{}, err
 	}

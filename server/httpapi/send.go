@@ -3,7 +3,7 @@ package httpapi
 import (
 	"bytes"
 	"context"
-	"encoding/json"
+	"encoding/json/jsontext"
 	"errors"
 	"fmt"
 	"net/http"
@@ -15,7 +15,6 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/server/httpapi/internal/cloudevent"
-	"parley/server/httpapi/internal/jsonlimit"
 )
 
 var anyBody = map[string]*huma.Schema{"application/octet-stream": binarySchema, "*/*": {}}
@@ -103,19 +102,27 @@ func (h *Handler) sendBatch(ctx context.Context, c *call, _ *none) (api.Sent, er
 	return h.storeWithKey(ctx, c, api.SendOptions{}, messages...)
 }
 
-// splitBatch returns the JSON of each message. It counts them first, so that a long list takes no memory.
-func splitBatch(body []byte) (messages []json.RawMessage, err error) {
-	var batch struct {
-		Messages json.RawMessage `json:"messages"`
+// splitBatch returns the JSON of each message, as parts of body. It keeps none beyond the limit, so that a long list takes no memory.
+func splitBatch(body []byte) (messages [][]byte, err error) {
+	in := jsontext.NewDecoder(bytes.NewBuffer(body), jsontext.AllowDuplicateNames(true), jsontext.AllowInvalidUTF8(true)) // each message is checked later
+	expect := func(kind jsontext.Kind) bool {
+		token, err := in.ReadToken()
+		return err == nil && token.Kind() == kind && (kind != jsontext.KindString || token.String() == "messages")
 	}
-	if jsonlimit.Entries(body) == 1 && json.Unmarshal(body, &batch) == nil && bytes.HasPrefix(batch.Messages, []byte("[")) {
-		if n := jsonlimit.Entries(batch.Messages); n > maxBatch {
-			return nil, broker.ErrMessageSize.With("the batch has %d messages, and the limit is %d: split it", n, maxBatch)
+	count, isBatch := 0, expect(jsontext.KindBeginObject) && expect(jsontext.KindString) && expect(jsontext.KindBeginArray)
+	for ; isBatch && in.PeekKind() != jsontext.KindEndArray; count++ {
+		text, err := in.ReadValue()
+		isBatch = err == nil
+		if end := int(in.InputOffset()); isBatch && count < maxBatch {
+			messages = append(messages, body[end-len(text):end])
 		}
-		err = json.Unmarshal(batch.Messages, &messages)
 	}
-	if err != nil || len(messages) == 0 {
+	isBatch = isBatch && expect(jsontext.KindEndArray) && expect(jsontext.KindEndObject) && len(bytes.TrimSpace(in.UnreadBuffer())) == 0
+	switch {
+	case !isBatch || count == 0:
 		return nil, invalid(`the body must be one JSON object such as {"messages":[{"body":"text"}]}`)
+	case count > maxBatch:
+		return nil, broker.ErrMessageSize.With("the batch has %d messages, and the limit is %d: split it", count, maxBatch)
 	}
 	return messages, nil
 }

@@ -77,7 +77,7 @@ func TestEveryUseCaseAuthorizes(t *testing.T) {
 	a := connect(t, redistest.Shared(t).URL(), redistest.Namespace(t))
 	addDeadLetters(t, a, secret, "Bad", 1)
 	must(t, a.broker.PublishHost(t.Context(), broker.HostReport{Name: "h", Monitors: []broker.MonitorReport{{Queue: secret, Plugin: secret}}}, time.Hour))
-	lists := strings.Fields("QueueNames Queues Topics Schedules Hosts Workers Monitor NamespaceIncidents Plugins SearchPlugins ChoosePlugins Events EventCursor History Trace BulkActions")
+	lists := strings.Fields("QueueNames Queues QueuesAfter Topics TopicsAfter Schedules Hosts Workers Monitor NamespaceIncidents Plugins SearchPlugins ChoosePlugins Events EventCursor History Trace BulkActions")
 	// Any other use case counts as a write, so a new one that checks only for reading fails.
 	reads := append(strings.Fields(`AllDefinitions Audit BulkAction Databases MemoryUsage ServerMemory DeadLetter DeadLetterGroups DeadLetterState DeadLetters Definition
 		Definitions Dialog EachDeadLetter EachEndpoint EndpointPage FailedReloads FindEndpoints HostDifferences Job JobCase JobFailures JobOutput Jobs JobWithSteps MessageFailures Plugin PluginLogs PluginModule PluginTrial PluginVersions QueueWaits Queue ResubmitJobs RetainedMessages

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 
 	"parley/api"
@@ -23,31 +24,64 @@ func (a *Admin) QueueNames(ctx context.Context) ([]string, error) {
 
 // Queues returns all queues, topics and subscriptions with their counts and health. If some cannot be read, it returns the others and an error.
 func (a *Admin) Queues(ctx context.Context) ([]api.Queue, error) {
+	return a.QueuesAfter(ctx, "", math.MaxInt)
+}
+
+// QueuesAfter is Queues for the first most whose names follow after. It reads other queues only to explain one that is stopped or full.
+func (a *Admin) QueuesAfter(ctx context.Context, after string, most int) ([]api.Queue, error) {
 	if err := mayList(ctx); err != nil {
 		return nil, err
 	}
-	infos, failed := a.queueInfos(ctx)
+	infos, failed := a.queueInfosAfter(ctx, after, most)
 	if failed != nil && len(infos) == 0 {
 		return nil, failed
 	}
-	queues, err := a.describeQueues(ctx, infos, infos)
+	related := infos
+	if isPart := after != "" || len(infos) == most; isPart {
+		related = a.relatedTo(ctx, infos)
+	}
+	queues, err := a.describeQueues(ctx, infos, related)
 	return queues, cmp.Or(err, failed)
 }
 
+// relatedTo returns the queues that the description of those in infos depends on.
+func (a *Admin) relatedTo(ctx context.Context, infos []broker.QueueInfo) (related []broker.QueueInfo) {
+	for i := range infos {
+		info := &infos[i]
+		mayBeFull := info.MaxSize > 0 && info.QuotaBytes+int64(info.MaxMessageSize) > int64(info.MaxSize)
+		if info.Status != broker.QueueActive || mayBeFull || len(info.Holds) > 0 {
+			related, _ = a.queueInfos(ctx) // one that cannot be read must not hide these
+			return related
+		}
+		if info.Topic != nil {
+			related = append(related, a.boundedSubscriptions(ctx, info.Name)...)
+		}
+	}
+	return related
+}
+
 func (a *Admin) queueInfos(ctx context.Context) ([]broker.QueueInfo, error) {
+	return a.queueInfosAfter(ctx, "", math.MaxInt)
+}
+
+func (a *Admin) queueInfosAfter(ctx context.Context, after string, most int) ([]broker.QueueInfo, error) {
 	var infos []broker.QueueInfo
 	var unreadable []string
 	var first error
-	err := a.broker.EachQueue(ctx, func(name string, q broker.QueueInfo, err error) bool {
-		switch {
-		case !principal(ctx).InScope(name):
-		case err == nil:
-			infos = append(infos, q)
-		default:
-			first, unreadable = cmp.Or(first, err), append(unreadable, name)
-		}
-		return true
-	})
+	names, err := a.broker.QueueNames(ctx)
+	names = slices.DeleteFunc(slices.Clone(names), func(name string) bool { return name <= after || !principal(ctx).InScope(name) })
+	for err == nil && len(names) > 0 && len(infos)+len(unreadable) < most { // again if one has just been deleted
+		count := min(len(names), most-len(infos)-len(unreadable))
+		err = a.broker.EachNamedQueue(ctx, names[:count], func(name string, q broker.QueueInfo, err error) bool {
+			if err == nil {
+				infos = append(infos, q)
+			} else {
+				first, unreadable = cmp.Or(first, err), append(unreadable, name)
+			}
+			return true
+		})
+		names = names[count:]
+	}
 	if err == nil && first != nil {
 		err = fmt.Errorf("%d of %s cannot be read (%s): %w", len(unreadable), english.Plural(len(unreadable)+len(infos), "queue"), english.FirstFew(unreadable), first)
 	}
@@ -63,14 +97,7 @@ func (a *Admin) Queue(ctx context.Context, name string) (api.Queue, error) {
 	if err != nil {
 		return api.Queue{}, err
 	}
-	var related []broker.QueueInfo
-	mayBeFull := info.MaxSize > 0 && info.QuotaBytes+int64(info.MaxMessageSize) > int64(info.MaxSize)
-	if info.Status != broker.QueueActive || mayBeFull || len(info.Holds) > 0 {
-		related, _ = a.queueInfos(ctx) // one that cannot be read must not hide this queue
-	} else if info.Topic != nil {
-		related = a.boundedSubscriptions(ctx, info.Name)
-	}
-	described, err := a.describeQueues(ctx, []broker.QueueInfo{info}, related)
+	described, err := a.describeQueues(ctx, []broker.QueueInfo{info}, a.relatedTo(ctx, []broker.QueueInfo{info}))
 	if err != nil {
 		return api.Queue{}, err
 	}

@@ -2,6 +2,8 @@ package admin
 
 import (
 	"context"
+	"math"
+	"slices"
 
 	"parley/api"
 	"parley/broker"
@@ -9,6 +11,11 @@ import (
 
 // Topics returns all topics, sorted by name.
 func (a *Admin) Topics(ctx context.Context) ([]api.Topic, error) {
+	return a.TopicsAfter(ctx, "", math.MaxInt)
+}
+
+// TopicsAfter is Topics for the first most whose names follow after.
+func (a *Admin) TopicsAfter(ctx context.Context, after string, most int) ([]api.Topic, error) {
 	if err := mayList(ctx); err != nil {
 		return nil, err
 	}
@@ -16,6 +23,8 @@ func (a *Admin) Topics(ctx context.Context) ([]api.Topic, error) {
 	if err != nil {
 		return nil, err
 	}
+	names = slices.DeleteFunc(names, func(name string) bool { return name <= after })
+	names = names[:min(len(names), most)]
 	topics := make([]api.Topic, len(names))
 	for i, name := range names {
 		q, err := a.broker.Queue(ctx, name)

@@ -46,6 +46,25 @@ func (x *rig) allPages(line, field string, between func()) map[string]int {
 	return seen
 }
 
+func TestAPageOfQueuesOrTopicsReadsOnlyThatPage(t *testing.T) {
+	t.Parallel()
+	x, output := meteredRig(t)
+	var queues, topics []string
+	for i := range 100 {
+		queues, topics = append(queues, fmt.Sprintf("{name: q%d}", i)), append(topics, fmt.Sprintf("{name: t%d}", i))
+	}
+	x.want(200, "POST /v1/apply", fmt.Sprintf("{name: many, queues: [%s], topics: [%s]}", strings.Join(queues, ","), strings.Join(topics, ",")))
+	for _, list := range []string{"queues", "topics"} {
+		all := output(func() { x.want(200, "GET /v1/"+list+"?limit=1000", "") })
+		if page := output(func() { x.want(200, "GET /v1/"+list+"?limit=2", "") }); page > all/5 {
+			t.Errorf("two %s took %d bytes, and all %d", list, page, all)
+		}
+	}
+	if seen := x.allPages("GET /v1/topics?limit=7", "topic", func() {}); len(seen) < len(topics) {
+		t.Errorf("the pages have %d topics", len(seen))
+	}
+}
+
 func TestAPageOfDialogsReadsLittle(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()

@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"context"
 	"encoding/base64"
 	"slices"
 	"strconv"
@@ -85,6 +86,19 @@ func pageOf[T any](p param.Page, items []T, key func(*T) string) (page[T], error
 		pager.add(items[i])
 	}
 	return pager.page(), nil
+}
+
+// pageAfter is pageOf for a list that can be read from a key on.
+func pageAfter[T any](ctx context.Context, p param.Page, read func(ctx context.Context, after string, most int) ([]T, error), key func(*T) string) (page[T], error) {
+	after, err := decodeCursor(p.Cursor)
+	if err != nil {
+		return page[T]{}, err
+	}
+	items, err := read(ctx, after, p.Limit+1)
+	if err != nil {
+		return page[T]{}, err
+	}
+	return pageOf(p, items, key)
 }
 
 // messagePage is one page of messages.

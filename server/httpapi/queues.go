@@ -71,19 +71,11 @@ func (h *Handler) queueRoutes() {
 }
 
 func (h *Handler) listQueues(ctx context.Context, c *call, in *pageInput) (page[api.Queue], error) {
-	queues, err := h.admin.Queues(ctx)
-	if err != nil {
-		return page[api.Queue]{}, err
-	}
-	return pageOf(in.Page, queues, func(q *api.Queue) string { return q.Name })
+	return pageAfter(ctx, in.Page, h.admin.QueuesAfter, func(q *api.Queue) string { return q.Name })
 }
 
 func (h *Handler) listTopics(ctx context.Context, c *call, in *pageInput) (page[api.Topic], error) {
-	topics, err := h.admin.Topics(ctx)
-	if err != nil {
-		return page[api.Topic]{}, err
-	}
-	return pageOf(in.Page, topics, func(t *api.Topic) string { return t.Topic })
+	return pageAfter(ctx, in.Page, h.admin.TopicsAfter, func(t *api.Topic) string { return t.Topic })
 }
 
 func (h *Handler) deleteQueue(ctx context.Context, c *call, in *deleteQueueInput) (deletion, error) {

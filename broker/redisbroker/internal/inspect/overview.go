@@ -25,6 +25,11 @@ func (qs *Queues) EachQueue(ctx context.Context, yield func(name string, q broke
 	if err != nil {
 		return err
 	}
+	return qs.EachNamed(ctx, names, yield)
+}
+
+// EachNamed is EachQueue for those of the names that exist.
+func (qs *Queues) EachNamed(ctx context.Context, names []string, yield func(name string, q broker.QueueInfo, err error) bool) error {
 	seen := qs.askEach(ctx, names, "overview", qs.conn.Now())
 	services := qs.dir.Now().ServicesByQueue()
 	for _, n := range names {

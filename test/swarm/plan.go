@@ -267,7 +267,7 @@ func (p *plan) drawInlets(d dice) {
 				t = p.add(d, topic)
 			}
 			s := p.subscribe(d, t, forwarder)
-			q.inlet, s.settings["forward_to"], s.settings["rules"] = t, q.name, []any{drawRule(d, q.name)}
+			q.inlet, s.settings["forward_to"], s.settings["rules"] = t, q.name, []any{p.drawRule(d, q.name)}
 		case p.has["forwarding"] && d.chance(60):
 			q.inlet = p.add(d, forwarder)
 			q.inlet.settings["forward_to"] = q.name
@@ -276,12 +276,15 @@ func (p *plan) drawInlets(d dice) {
 }
 
 // drawRule returns a subscription's rule for the messages with that route.
-func drawRule(d dice, route string) map[string]any {
+func (p *plan) drawRule(d dice, route string) map[string]any {
 	rule := pick(d,
 		map[string]any{"correlation": map[string]any{program.Route: route}},
 		map[string]any{"sql": fmt.Sprintf("%s = '%s'", program.Route, route)},
 		map[string]any{"sql": program.Route + " = @to", "parameters": map[string]any{"to": route}},
 	)
+	if sql, isSQL := rule["sql"].(string); isSQL && d.chance(50) && !p.has[shortStop] {
+		rule["sql"] = sql + " AND body.ID LIKE '_%' AND NOT EXISTS(body.id)"
+	}
 	if rule["name"] = "route"; d.chance(30) {
 		rule["action"] = "SET routed = 1"
 	}

@@ -55,7 +55,7 @@ var waysIn = []wayIn{
 	{
 		name: "forwarded dead letter", uses: "adopt.lua", source: func(q *broker.QueueSettings) { q.ForwardDeadTo = "t" }, offer: sendingTo("source", 0),
 		advance: func(x *rig) {
-			x.settleNext(func(*broker.Message) broker.Settlement { return broker.Settlement{Verdict: broker.VerdictDeadLetter} })
+			x.settleAtSource(func(*broker.Message) broker.Settlement { return broker.Settlement{Verdict: broker.VerdictDeadLetter} })
 		},
 	},
 	{name: "resubmitted commit", uses: "lazy/again.lua", offer: sendingTo("source", 0), advance: func(x *rig) {
@@ -256,13 +256,13 @@ func (x *rig) allSchedules() []broker.ScheduleInfo {
 
 // passOn is a handler of the queue source that sends its message to the topic.
 func passOn(x *rig) {
-	x.settleNext(func(m *broker.Message) broker.Settlement {
+	x.settleAtSource(func(m *broker.Message) broker.Settlement {
 		return broker.Settlement{Effects: []broker.Effect{{Kind: broker.EffectSendTo, Queue: "t", Message: broker.Outgoing{MessageID: m.MessageID, Body: m.Body}}}}
 	})
 }
 
-// settleNext settles the next message of the queue source, unless that is empty or held back.
-func (x *rig) settleNext(decide func(*broker.Message) broker.Settlement) {
+// settleAtSource settles the next message of the queue source, unless that is empty or held back.
+func (x *rig) settleAtSource(decide func(*broker.Message) broker.Settlement) {
 	got, err := x.b.Receive(x.t.Context(), "source", broker.ReceiveOptions{})
 	x.ok(err)
 	if len(got) > 0 {

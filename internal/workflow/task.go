@@ -77,7 +77,7 @@ func (t *taskRound) message() *broker.Message { return &t.Unit.Messages[0] }
 func (e *Engine) Task(ctx context.Context, l Lease, parallel int) (Round, error) {
 	t := e.newRound(&l, &TaskReply{Parallel: parallel})
 	m := t.message()
-	if t.takeFullMark() {
+	if m.Properties[broker.PropertyRedisFull] != "" {
 		return Round{Task: Task{Done: true}, Settlement: new(t.awaitRoom())}, nil
 	}
 	if m.Journal != nil {

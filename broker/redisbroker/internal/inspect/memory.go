@@ -76,7 +76,7 @@ type Usage struct {
 
 const (
 	notableSamples = 3   // fewer say too little about their sender
-	pluginPasses   = 256 // further ones for all queues of templates' plugins, which may be thousands and have one owner each
+	pluginPasses   = 256 // shared by the deep queues of templates' plugins, which may be thousands and have one owner each
 )
 
 // passes are the replies of usage.lua for one queue.
@@ -105,7 +105,7 @@ func (p passes) bySender() map[string]int64 {
 
 // samplePasses calls usage.lua for each queue as often as its first reply asks.
 func (qs *Queues) samplePasses(ctx context.Context, names []string) (byQueue map[string]passes, failed error) {
-	byQueue, known, leftForPlugins := map[string]passes{}, qs.dir.Now(), pluginPasses
+	byQueue, known := map[string]passes{}, qs.dir.Now()
 	for pass := int64(0); len(names) > 0; pass++ {
 		answers, again := qs.askEach(ctx, names, "usage", qs.conn.Now(), record.JobRecordBytes, pass), []string{}
 		for _, name := range names {
@@ -116,11 +116,8 @@ func (qs *Queues) samplePasses(ctx context.Context, names []string) (byQueue map
 				continue
 			}
 			byQueue[name] = append(byQueue[name], reply)
-			if pass+1 < record.Int(byQueue[name][0][7]) && (leftForPlugins > 0 || !known.IsPlugin(name)) {
+			if pass+1 < record.Int(byQueue[name][0][7]) && (!known.IsPlugin(name) || pass <= pluginPasses/int64(len(names))) {
 				again = append(again, name)
-				if known.IsPlugin(name) {
-					leftForPlugins--
-				}
 			}
 		}
 		names = again

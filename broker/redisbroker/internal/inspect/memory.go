@@ -75,8 +75,8 @@ type Usage struct {
 }
 
 const (
-	notableSamples = 3   // fewer say too little about their sender
-	pluginPasses   = 256 // shared by the deep queues of templates' plugins, which may be thousands and have one owner each
+	notableSamples = 3 // fewer say too little about their sender
+	pluginPasses   = 8 // shared by the deep queues of plugins. Each has one owner and a max_size, and plugins grow while a survey lasts
 )
 
 // passes are the replies of usage.lua for one queue.

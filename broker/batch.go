@@ -2,6 +2,7 @@ package broker
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"time"
 )
@@ -56,30 +57,19 @@ func FailsMessage(s *Settlement) bool {
 	return Buries(s) || s.Verdict == VerdictCommit && slices.ContainsFunc(s.Effects, func(e Effect) bool { return e.Kind == EffectRetry })
 }
 
-// OwnEndings returns the effects with which a commit dead-letters, retries or defers single messages, by the index of each message.
-func OwnEndings(s *Settlement) (endings map[int]*Effect) {
+// OwnFailures returns the effects of s that dead-letter or retry single messages, by the index of each message.
+func OwnFailures(s *Settlement) map[int]*Effect {
+	if s.Verdict != VerdictCommit || !FailsMessage(s) {
+		return nil
+	}
+	failures := map[int]*Effect{}
 	for i := range s.Effects {
-		if e := &s.Effects[i]; e.SettlesMessage() && s.Verdict == VerdictCommit {
-			if endings == nil {
-				endings = map[int]*Effect{}
-			}
-			endings[e.Index] = e
+		if e := &s.Effects[i]; e.SettlesMessage() {
+			failures[e.Index] = e
 		}
 	}
-	return endings
-}
-
-// FailedMessages counts the messages that s rolls back, retries or dead-letters.
-func FailedMessages(s *Settlement) (failed int) {
-	if s.Verdict == VerdictRollback || s.Verdict == VerdictDeadLetter {
-		return len(s.Unit.Messages)
-	}
-	for _, e := range OwnEndings(s) {
-		if e.Kind != EffectDefer {
-			failed++
-		}
-	}
-	return failed
+	maps.DeleteFunc(failures, func(_ int, e *Effect) bool { return e.Kind == EffectDefer })
+	return failures
 }
 
 // SpareBatch turns the dead letter of a whole batch into a rollback, since its messages are unrelated. Each then comes alone,

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"parley/broker"
+	"parley/internal/testkit/redistest"
 )
 
 func TestObservedAttempts(t *testing.T) {
@@ -63,7 +64,7 @@ func TestSingleDeadLettersAreLogged(t *testing.T) {
 			return broker.Settlement{Effects: []broker.Effect{{Kind: broker.EffectDeadLetter, Reason: "NoRepository", Text: "it is gone"}}}
 		}}}))
 		e.send("q", "", 1)
-		e.committed(1, "q", r)
+		redistest.Eventually(t, "the dead letter", func() bool { return r.info("q").Settled[broker.DeadLettered] == 1 })
 		r.halt()
 		if n := r.log.count("reason=NoRepository description=\"it is gone\""); n != 1 {
 			t.Errorf("%d lines say so:\n%s", n, r.log.buf.String())

@@ -22,13 +22,12 @@ type counters struct {
 // addSettled counts each message of a unit by what became of it. retried is as in broker.SettleResult.
 func (c *counters) addSettled(s *broker.Settlement, consequence, retried broker.Consequence) {
 	rest := int64(len(s.Unit.Messages))
-	for _, e := range broker.OwnEndings(s) {
-		if consequence != broker.Committed || e.Kind == broker.EffectDefer {
-			continue
-		}
-		own := broker.DeadLettered
-		if e.Kind == broker.EffectRetry {
+	for _, e := range broker.OwnFailures(s) {
+		own := consequence
+		if own == broker.Committed && e.Kind == broker.EffectRetry {
 			own = cmp.Or(retried, broker.RolledBack)
+		} else if own == broker.Committed {
+			own = broker.DeadLettered
 		}
 		c.settled[own].Add(1)
 		rest--

@@ -69,7 +69,7 @@ func (p *plugin) digestFor(inv *Invocation) string {
 // commitRejected corrects a trial that has counted s as a success. It treats both versions alike, or a fault that hits both would abort the canary.
 func (p *plugin) commitRejected(s *broker.Settlement) {
 	m := &s.Unit.Messages[0]
-	counted := broker.TallyOf(s.Unit, broker.FailedMessages(s))
+	counted := broker.TallyOf(s.Unit, len(broker.OwnFailures(s)))
 	correction := broker.TallyOf(s.Unit, len(s.Unit.Messages)).Less(counted)
 	countsAsUnit := attemptNumber(s.Unit) == 1 && !m.IsJob() && m.Dead == nil
 	switch {

@@ -115,7 +115,7 @@ func (c *Canary) Run(ctx context.Context, inv *host.Invocation) host.Result {
 	}
 	res := c.versions[0].Run(ctx, inv)
 	if res.Settlement.Verdict != broker.VerdictRelease && !inv.Workflow.IsPinned() && mayTry(inv.Queue, inv.Attempt) {
-		c.current.addUnit(inv.Unit, tallyOf(inv.Unit, res.Settlement))
+		c.current.addUnit(inv.Unit, tallyOf(inv.Unit, &res.Settlement))
 		if isEarlyRequest(inv.Unit) && !failed(&res.Settlement) {
 			c.currentRequests.addRequest(!hasReply(inv.Unit, res.Settlement.Effects))
 		}
@@ -133,12 +133,11 @@ func failed(s *broker.Settlement) bool {
 }
 
 // tallyOf counts the messages of an attempt, alike for both versions.
-func tallyOf(u *broker.Unit, s broker.Settlement) broker.Tally {
-	if s.Verdict == broker.VerdictPostpone || broker.DialogError(&s) != nil {
+func tallyOf(u *broker.Unit, s *broker.Settlement) broker.Tally {
+	if s.Verdict != broker.VerdictCommit || broker.DialogError(s) != nil {
 		return broker.TallyOf(u, len(u.Messages))
 	}
-	s.Unit = u // a Runner need not set it
-	return broker.TallyOf(u, broker.FailedMessages(&s))
+	return broker.TallyOf(u, len(broker.OwnFailures(s)))
 }
 
 // onTrial counts an attempt of the canary and limits its result: the current version gets each message that it does not commit.
@@ -148,7 +147,7 @@ func (c *Canary) onTrial(res host.Result, u *broker.Unit) host.Result {
 		s.Trial = isJob(u) // the engine makes it a failure if the workflow has broken a rule
 		return res
 	}
-	counts := tallyOf(u, *s)
+	counts := tallyOf(u, s)
 	if !failed(s) {
 		c.noteReply(u, s.Effects)
 		if isEarlyRequest(u) {

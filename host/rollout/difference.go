@@ -38,27 +38,20 @@ func Differences(a, b *broker.Settlement) []string {
 	return d.fields
 }
 
-// differingMessages estimates for how many messages of a unit two commits differ, if they do, and returns the index of an example. Only a dead
-// letter, a retry or a deferral names its message, so each other effect that differs stands for one.
+// differingMessages estimates for how many messages of a unit two different commits differ, and returns the index of an example. Only a dead
+// letter or a retry names its message, so each other effect that differs stands for one.
 func differingMessages(messages int, a, b *broker.Settlement) (count, example int) {
-	differ := func(a, b *broker.Effect) bool {
-		var d differences
-		if a != nil && b != nil {
-			d.effect("", a, b)
-		}
-		return (a == nil) != (b == nil) || len(d.fields) > 0
-	}
-	endingsA, endingsB := broker.OwnEndings(a), broker.OwnEndings(b)
+	failuresA, failuresB := broker.OwnFailures(a), broker.OwnFailures(b)
 	for i := messages - 1; i >= 0; i-- {
-		if differ(endingsA[i], endingsB[i]) {
+		if !reflect.DeepEqual(failuresA[i], failuresB[i]) {
 			count, example = count+1, i
 		}
 	}
 	effects := max(len(a.Effects)-len(b.Effects), len(b.Effects)-len(a.Effects))
 	for i := 0; len(a.Effects) == len(b.Effects) && i < len(a.Effects); i++ {
-		if differ(&a.Effects[i], &b.Effects[i]) {
-			effects++
-		}
+		var d differences
+		d.effect("", &a.Effects[i], &b.Effects[i])
+		effects += min(len(d.fields), 1)
 	}
 	return min(max(count, effects, 1), messages), example
 }

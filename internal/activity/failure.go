@@ -48,10 +48,10 @@ func (b *failureBudget) admits(now time.Time, isFirstOrLast bool) bool {
 }
 
 // keepOwnFailures keeps a failure for each message that a commit dead-letters or retries, because the others have not failed.
-func (p *plugin) keepOwnFailures(inv *host.Invocation, res *host.Result, endings map[int]*broker.Effect) {
+func (p *plugin) keepOwnFailures(inv *host.Invocation, res *host.Result, own map[int]*broker.Effect) {
 	for i := range inv.Unit.Messages {
-		if isFailure(endings[i]) {
-			reason, text := ownFailure(endings[i])
+		if own[i] != nil {
+			reason, text := ownFailure(own[i])
 			p.failedOn(inv.Unit.Messages[i:i+1], inv, res, reason, text)
 		}
 	}

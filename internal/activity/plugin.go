@@ -123,8 +123,6 @@ func (p *plugin) countMessages(inv *host.Invocation, all []*tally, count func(t 
 	return all
 }
 
-func isFailure(ending *broker.Effect) bool { return ending != nil && ending.Kind != broker.EffectDefer }
-
 // Ended implements host.Recorder.
 func (p *plugin) Ended(inv *host.Invocation, res *host.Result) {
 	s := &res.Settlement
@@ -143,12 +141,12 @@ func (p *plugin) Ended(inv *host.Invocation, res *host.Result) {
 		limitTmpBytes: u.TmpBytes, limitTmpFiles: int64(u.TmpFiles),
 	}
 	p.lock()
-	endings := broker.OwnEndings(s)
+	own := broker.OwnFailures(s)
 	for _, t := range p.countMessages(inv, make([]*tally, 0, 2), func(t *tally, index int) {
 		t.Messages++
 		if s.Verdict == broker.VerdictPostpone {
 			t.Postponed++
-		} else if failed && (s.Verdict != broker.VerdictCommit || isFailure(endings[index])) {
+		} else if failed && (s.Verdict != broker.VerdictCommit || own[index] != nil) {
 			t.Failed++
 		}
 	}) {
@@ -169,7 +167,7 @@ func (p *plugin) Ended(inv *host.Invocation, res *host.Result) {
 	switch isRepeat := inv.Attempt > 1 || res.CircuitOpen; {
 	case s.Verdict == broker.VerdictPostpone && isRepeat: // an outage postpones each message many times, which would evict the other failures
 	case s.Verdict == broker.VerdictCommit && failed:
-		p.keepOwnFailures(inv, res, endings)
+		p.keepOwnFailures(inv, res, own)
 	case s.Verdict != broker.VerdictCommit || reason != "":
 		p.failed(inv, res, reason, text)
 	}
@@ -189,8 +187,8 @@ func failureOf(inv *host.Invocation, res *host.Result) (reason, text string) {
 		return cmp.Or(s.Reason, broker.OutcomeDeadLettered), s.Description
 	case s.Verdict != broker.VerdictCommit:
 		return s.FailReason, s.FailText
-	case len(inv.Unit.Messages) == 1 && isFailure(broker.OwnEndings(s)[0]):
-		return ownFailure(broker.OwnEndings(s)[0])
+	case len(inv.Unit.Messages) == 1 && broker.OwnFailures(s)[0] != nil:
+		return ownFailure(broker.OwnFailures(s)[0])
 	case res.Workflow != nil && res.Workflow.Outcome == broker.JobFailed:
 		return broker.ReasonWorkflowFailed, res.Workflow.Error
 	case res.Workflow != nil && res.Workflow.BlockedRequest != "":
@@ -228,10 +226,10 @@ func (s *Stats) called(c *host.HTTPCall) {
 
 // Refused implements host.Recorder.
 func (p *plugin) Refused(inv *host.Invocation, res *host.Result, why error) {
-	endings := broker.OwnEndings(&res.Settlement)
+	own := broker.OwnFailures(&res.Settlement)
 	p.lock()
 	p.countMessages(inv, nil, func(t *tally, index int) {
-		if !isFailure(endings[index]) { // else Ended has counted it
+		if own[index] == nil { // else Ended has counted it
 			t.Failed++
 		}
 	})

@@ -104,7 +104,7 @@ func TestFailedJobsAreShownByVersion(t *testing.T) {
 		bad := s.release(bug)
 		s.deploy(bad, workflows)
 		s.send(traffic{"jobs", messageType, "1", "3"})
-		row := regexp.MustCompile(s.digest(bad)[:12] + ` +\d+ +\d+ % +3 `)
+		row := regexp.MustCompile(s.digest(bad)[:12] + ` +\d+ +\d+ +\d+ % +3 `)
 		s.await("the row of "+bug, func() bool { return row.MatchString(s.must("plugin", "show", "shop")) })
 		s.wantText(s.consolePage(), s.digest(bad)[:12]+`</td>.*text-bad">3</td>`)
 	}

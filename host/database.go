@@ -54,32 +54,28 @@ func (a *attempts) runInTransaction(ctx context.Context, p *plugin, own *attempt
 	inv.Unit, inv.SQL = tx.Unit(), tx
 	*res = a.runHandler(ctx, p, own)
 	inv.Unit, inv.SQL = unit, nil
-	committing := res.Settlement.Verdict == broker.VerdictCommit
+	asked := res.Settlement // as a trial has counted it
+	asked.Unit = unit
 	tx.Handled(res)
-	if committing {
-		p.commitFailed(&res.Settlement)
+	if asked.Verdict == broker.VerdictCommit && res.Settlement.Verdict == broker.VerdictRollback {
+		p.commitRejected(&asked)
 	}
 	return tx
 }
 
 // endTransaction runs after the span has added trace context to the effects, because the transaction stores them.
 func (a *attempts) endTransaction(ctx context.Context, p *plugin, tx Transaction, res *Result, span AttemptSpan) {
-	committing := res.Settlement.Verdict == broker.VerdictCommit
+	asked := res.Settlement
 	tx.End(ctx, res)
-	if !committing || res.Settlement.Verdict == broker.VerdictCommit {
+	if asked.Verdict != broker.VerdictCommit || res.Settlement.Verdict == broker.VerdictCommit {
 		return
 	}
 	res.Settlement.MaxPostponement, res.Settlement.Ran = a.outages.maxPostponement, nil // the Ran of a commit lacks the step
-	p.commitFailed(&res.Settlement)
+	if res.Settlement.Verdict == broker.VerdictRollback {
+		p.commitRejected(&asked)
+	}
 	if revised, ok := span.(Revised); ok {
 		revised.Revise(res)
-	}
-}
-
-// commitFailed corrects a trial's count if the database turned a commit into a rollback.
-func (p *plugin) commitFailed(s *broker.Settlement) {
-	if s.Verdict == broker.VerdictRollback {
-		p.commitRejected(s)
 	}
 }
 

@@ -20,8 +20,7 @@ func TestARejectedCommitCountsAgainstEitherVersion(t *testing.T) {
 		{Unit: unit(1)},
 		{Unit: unit(0), Trial: true, Effects: []broker.Effect{{Kind: broker.EffectEnd, Code: 500}}}, // a failure already
 	} {
-		s.Verdict = broker.VerdictRollback
-		p.commitFailed(&s)
+		p.commitRejected(&s)
 	}
 	if stable != (broker.Tally{Failed: 1}) || canary.rejected != 1 {
 		t.Errorf("the stable version has %+v, and the canary %d failures", stable, canary.rejected)

@@ -99,7 +99,7 @@ var dependencies = []dependency{
 	{"golang.org/x/net/idna", []string{"host/push", "host/guest/internal/compute"}, nil, "customers have international domain names"},
 	{"golang.org/x/net/http/httpguts", []string{"host/outbound"}, nil, "it knows which headers net/http accepts"},
 	{"golang.org/x/sync/semaphore", []string{"broker/redisbroker", "server/httpapi"}, nil, "it bounds the memory for decoding JSON"},
-	{"golang.org/x/", []string{"broker/redisbroker", "client", "cmd/internal/cli", "host/config", "host/guest", "internal/pemfile", "tracing"}, []string{""}, "vocabulary and pure rules use the standard library"},
+	{"golang.org/x/", []string{"broker/filter", "broker/redisbroker", "client", "cmd/internal/cli", "host/config", "host/guest", "internal/pemfile", "tracing"}, []string{""}, "vocabulary and pure rules use the standard library"},
 }
 
 // pure are folders below an owner that have no share in what it owns.

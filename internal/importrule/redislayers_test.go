@@ -24,7 +24,7 @@ var redisOrder = []struct{ name, imports, reason string }{
 	{"access", "broker conn record server", "tokens are checked by front ends: no queue depends on them"},
 	{"bulkstate", "broker conn record", "the progress of bulk actions is for people: no queue depends on it"},
 	{"activitylog", "broker conn record", "the logs and statistics of plugins are for people: no queue depends on them"},
-	{"catalog", "broker broker/near broker/validate record server conn", "what is defined is known before any queue is touched"},
+	{"catalog", "broker broker/near broker/validate layout record server conn", "what is defined is known before any queue is touched"},
 	{"trail", "broker record conn catalog", "what happened to messages is for people, and no queue needs it to work"},
 	{"timeseries", "broker record server conn hosts catalog", "traffic is sampled from counters that exist anyway, and no queue depends on it"},
 	{"publish", "broker broker/filter record server conn catalog", "messages are shared out by rules that are known, whoever sent them"},

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"parley/api"
@@ -15,7 +16,22 @@ import (
 // An empty result is not an error. The messages are in the wire format; most programs want [Client.Messages].
 func (c *Client) Receive(ctx context.Context, req api.ReceiveRequest) ([]api.Message, error) {
 	deliveries, err := c.receive(ctx, req)
-	return c.lockedMessages(ctx, req.Path, deliveries), err
+	return c.lockedMessages(ctx, req.Path, c.withoutWaitingUncertain(ctx, req, deliveries)), err
+}
+
+// withoutWaitingUncertain releases the prefetched deliveries if one of them was prefetched by a receiver that died. Its next expiry counts, so it
+// must go only to a free handler.
+func (c *Client) withoutWaitingUncertain(ctx context.Context, req api.ReceiveRequest, deliveries []broker.Delivery) []broker.Delivery {
+	starting := min(max(1, req.Max)-req.Prefetch, len(deliveries))
+	if starting < 0 || !slices.ContainsFunc(deliveries[starting:], func(d broker.Delivery) bool { return d.Unit.IsUncertain }) {
+		return deliveries
+	}
+	var releases []broker.TokenSettlement
+	for _, d := range deliveries[starting:] {
+		releases = append(releases, broker.TokenSettlement{Token: d.Token, Settlement: broker.Settlement{Unit: d.Unit, Verdict: broker.VerdictRelease}})
+	}
+	_, _ = c.broker.SettleMany(context.WithoutCancel(ctx), req.Path, releases) // or their locks expire
+	return deliveries[:starting]
 }
 
 func (c *Client) receive(ctx context.Context, req api.ReceiveRequest) ([]broker.Delivery, error) {
@@ -23,9 +39,12 @@ func (c *Client) receive(ctx context.Context, req api.ReceiveRequest) ([]broker.
 		return nil, broker.ErrInvalid.With("max must be at least 1, got %d", req.Max)
 	}
 	n := max(1, req.Max)
+	if req.Prefetch < 0 || req.Prefetch > n {
+		return nil, broker.ErrInvalid.With("prefetch is a part of max, so it must be 0 to %d, got %d", n, req.Prefetch)
+	}
 	opt := broker.ReceiveOptions{
 		Max: n, Top: n, Wait: req.Wait, Lock: req.Lock, Conversation: req.Conversation, Group: req.Group,
-		Session: req.Session, NextSession: req.NextSession, Numbers: req.SequenceNumbers,
+		Session: req.Session, NextSession: req.NextSession, Numbers: req.SequenceNumbers, IsPrefetch: req.Prefetch > 0,
 	}
 	switch {
 	case req.OnePerGroup && (req.OneGroup || req.NextSession || req.Session+req.Conversation+req.Group != "" || len(req.SequenceNumbers) > 0):

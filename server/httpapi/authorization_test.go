@@ -30,7 +30,7 @@ var access = []struct {
 	scope      int
 	operations string
 }{
-	{"send manage", rejectsForeign, "sendToQueue sendToTopic sendBatchToQueue sendBatchToTopic sendCloudEventsToQueue sendCloudEventsToTopic " +
+	{"send manage", rejectsForeign, "sendToQueue sendToTopic sendBatchToQueue sendBatchToTopic sendCloudEventsToQueue sendCloudEventsToTopic sendJoined " +
 		"call beginDialog sendOnDialog endDialog setTimer cancelTimer"},
 	{"listen manage", rejectsForeign, "receive complete abandon deadLetter defer release renew postpone settleBatch removeWorker receiveTasks replyToTask"},
 	{"send manage", rejectsForeign, "startJob startAndSignalJob cancelMessage"},

@@ -17,12 +17,13 @@ import (
 
 // Handler serves the API. It is safe for concurrent use.
 type Handler struct {
-	options  Options
-	admin    *authorized.Layer
-	client   *client.Client // only for what follows an authorized call, and for workflow tasks, which the guard checks
-	mux      *http.ServeMux
-	api      huma.API
-	webhooks atomic.Pointer[map[string]*endpoint]
+	options   Options
+	admin     *authorized.Layer
+	routeByID map[string]*route
+	client    *client.Client // only for what follows an authorized call, and for workflow tasks, which the guard checks
+	mux       *http.ServeMux
+	api       huma.API
+	webhooks  atomic.Pointer[map[string]*endpoint]
 
 	rejections rejectionLog
 	sessions   atomic.Pointer[sessionList] // the latest that has further pages
@@ -42,6 +43,7 @@ func New(opt Options) (*Handler, error) {
 	opt = opt.withDefaults()
 	h := &Handler{options: opt, admin: authorized.New(opt.Admin), client: opt.Admin.Client(), mux: http.NewServeMux()}
 	h.requests.limit, h.streams.limit, h.deliveries.limit = int64(opt.Limits.MaxRequests), int64(opt.Limits.MaxStreams), int64(opt.Limits.MaxRequests)
+	h.routeByID = map[string]*route{}
 	h.bodies.limit, h.deliveryBodies.limit = maxBodyMemory-maxDecodingMemory, maxBodyMemory-maxDecodingMemory
 	h.decoding, h.documents = semaphore.NewWeighted(maxDecodingMemory), semaphore.NewWeighted(1)
 	h.rejections.windows = map[rejectionKey]*rejectionWindow{}

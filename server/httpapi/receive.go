@@ -15,6 +15,7 @@ import (
 type receiveInput struct {
 	Max             int            `query:"max" blank:"ok" default:"1" minimum:"1" maximum:"100" doc:"Largest number of messages"`
 	Wait            param.Duration `query:"wait" blank:"ok" doc:"How long to wait for the first message, such as 20s; default 0s, at most 5m"`
+	Prefetch        int            `query:"prefetch" minimum:"0" maximum:"100" doc:"How many of max would wait for a handler. The first expiry of such a lock counts no attempt"`
 	OnePerGroup     bool           `query:"one_per_group" doc:"At most one message of each session or conversation group, so that all can be handled concurrently. A queue with requires_session accepts it"`
 	Session         string         `query:"session" doc:"Only this session"`
 	NextSession     bool           `query:"next_session" doc:"Only the next session that has messages"`
@@ -120,7 +121,7 @@ func (h *Handler) receive(ctx context.Context, c *call, in *receiveInput) (listM
 	worker.waits(ctx, wait)
 	messages, err := h.admin.Receive(worker.polling(poll), api.ReceiveRequest{
 		Path: c.entity(), Max: in.Max, Wait: wait, Session: in.Session, NextSession: in.NextSession, Conversation: strings.ToLower(in.Conversation), Group: strings.ToLower(in.Group),
-		SequenceNumbers: in.SequenceNumbers, OnePerGroup: in.OnePerGroup,
+		SequenceNumbers: in.SequenceNumbers, OnePerGroup: in.OnePerGroup, Prefetch: in.Prefetch,
 	})
 	worker.polled(ctx, len(messages), err)
 	switch {

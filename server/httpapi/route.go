@@ -98,6 +98,7 @@ func add[I, O any](g group, pattern string, rt route, handle func(ctx context.Co
 		return &output[O]{c.successStatus(), result}, nil
 	})
 	g.document(&rt)
+	g.routeByID[rt.id] = &rt
 }
 
 func (g group) operation(pattern string, rt *route) huma.Operation {

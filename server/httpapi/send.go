@@ -66,6 +66,7 @@ func (h *Handler) sendRoutes() {
 			headers:     append(messageParameters(), keyHeader, windowHeader),
 		}, h.sendCloudEvents)
 	}
+	h.joinedRoute(g)
 }
 
 func (h *Handler) send(ctx context.Context, c *call, _ *none) (api.Receipt, error) {

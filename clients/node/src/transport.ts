@@ -1,5 +1,6 @@
 import { type Answer, dispatch, dispatcherOfFetch, type RequestOptions } from "./dispatch.js";
 import { errorText, isTransient, ParleyError, problemError } from "./errors.js";
+import { Joining } from "./joining.js";
 import { parse } from "./json.js";
 import { after, backoff, onAbort, sleep } from "./time.js";
 import { untraced } from "./trace.js";
@@ -60,6 +61,7 @@ async function failureOf(response: Answer): Promise<ParleyError> {
 /** Requests to one host, or to the load balancer of several. */
 export class Transport {
   readonly #token: string;
+  readonly #joining = new Joining((call) => this.once(call));
 
   constructor(
     readonly url: string,
@@ -129,7 +131,8 @@ export class Transport {
     const deadline = Date.now() + this.timeout;
     for (let failures = 1; ; failures++) {
       try {
-        return await this.once<T>({ ...call, timeout: Math.min(this.attemptTimeout, deadline - Date.now()) });
+        const attempt = { ...call, timeout: Math.min(this.attemptTimeout, deadline - Date.now()) };
+        return await (call.method === "POST" && call.headers?.["idempotency-key"] ? this.#joining.once<T>(attempt) : this.once<T>(attempt));
       } catch (error) {
         if (!(error instanceof ParleyError && isTransient(error))) throw error;
         if (isInDoubt(error)) onDoubt?.();

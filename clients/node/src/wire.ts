@@ -132,6 +132,32 @@ export interface JobStep {
   status: "queued" | "running" | "retrying" | "waiting" | "unread" | "completed" | "failed" | "timed_out" | "cancelled" | (string & {});
 }
 
+export interface JoinedAnswer {
+  error?: Problem;
+  /** The answer of jobs */
+  job?: Job;
+  /** The answer of batch */
+  sent?: Sent;
+}
+
+export interface JoinedAnswers {
+  items: Array<JoinedAnswer>;
+}
+
+export interface JoinedCall {
+  body?: string;
+  /** In place of body */
+  body_base64?: string;
+  /** Its own headers, such as Idempotency-Key and Traceparent */
+  headers?: Record<string, string>;
+  /** The last segment of the path that it would be posted to */
+  route: "batch" | "jobs" | (string & {});
+}
+
+export interface JoinedRequest {
+  items: Array<JoinedCall>;
+}
+
 export interface ListMessage {
   /** The items are jobs, so they take a result and progress, and can be cancelled */
   are_jobs?: boolean;

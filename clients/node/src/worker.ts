@@ -6,6 +6,7 @@ import { Lock, Locks, lockDuration, maxBatch } from "./locks.js";
 import { Message } from "./message.js";
 import { rejectUnknown } from "./outgoing.js";
 import { OutputWriter } from "./output.js";
+import { Prefetched } from "./prefetch.js";
 import { inOwnScope } from "./scope.js";
 import { causeOf } from "./shared/causes.js";
 import { drainOnSignals } from "./shutdown.js";
@@ -56,6 +57,7 @@ export class Worker {
   readonly #concurrency: number;
   readonly #onError: WorkOptions["onError"];
   readonly #locks: Locks;
+  readonly #prefetched: Prefetched<[wire.Message, Lock]>;
   readonly #stopping = new AbortController();
   readonly #impatient = new AbortController();
   readonly #poll = new AbortController();
@@ -84,6 +86,7 @@ export class Worker {
     this.#code = code;
     this.#concurrency = concurrency;
     this.#onError = onError;
+    this.#prefetched = new Prefetched(concurrency, ([, lock]) => this.#release(lock));
     this.#locks = new Locks(
       transport,
       `${queuePath(queue)}/settle`,
@@ -110,7 +113,15 @@ export class Worker {
 
   #stop(): void {
     this.#stopping.abort();
+    this.#prefetched.releaseAll();
     this.#locks.changes.notify();
+  }
+
+  #release(lock: Lock): void {
+    const release = () => this.#locks.settle(lock, { action: "release" });
+    // A poll of a worker that stops would receive the message again.
+    if (this.#stopping.signal.aborted) void this.#receiving?.then(release);
+    else release();
   }
 
   /** Without a valid token or a queue no lock can be kept, so nothing is left to drain. */
@@ -166,18 +177,24 @@ export class Worker {
     return Promise.all(this.#releases);
   }
 
-  /** Receiving overlaps settling, but stops when settlements fall behind. */
+  /** How many of the next messages would start at once. */
+  #freeHandlers(): number {
+    return this.#concurrency - this.#running - this.#prefetched.size - this.#requested;
+  }
+
+  /** Receiving overlaps settling, but stops when settlements fall behind. It waits until half of the prefetched messages have started. */
   #room(): number {
-    const free = Math.min(this.#concurrency - this.#running, 2 * this.#concurrency - this.#locks.size) - this.#requested;
-    return Math.min(free, maxBatch);
+    const ahead = this.#hasBacklog ? this.#prefetched.wanted : 0;
+    const room = Math.min(this.#freeHandlers() + ahead, 2 * (this.#concurrency + ahead) - this.#locks.size - this.#requested);
+    return this.#freeHandlers() <= 0 && room < ahead / 2 ? 0 : Math.min(room, maxBatch);
   }
 
   /**
    * During a backlog a second loop serves the handlers that become free while a receive is in flight.
-   * Only the first makes long polls.
+   * Only the first makes long polls. A single handler has only the first, so that it gets the messages in their order.
    */
   async #receive(isSecond: boolean): Promise<void> {
-    const mayReceive = () => this.#room() > 0 && (this.#hasBacklog || !isSecond);
+    const mayReceive = () => this.#room() > 0 && (!isSecond || (this.#hasBacklog && this.#concurrency > 1));
     const { signal: stopping } = this.#stopping;
     const poll = typeof this.#code === "function" ? "receive?one_per_group=true" : `tasks?parallel=${this.#code.parallelSteps}`;
     for (let failures = 0; ;) {
@@ -186,14 +203,15 @@ export class Worker {
       if (stopping.aborted) return;
       if (!mayReceive()) continue;
       // The first poll returns at once, to tell a wrong queue name from one that is deleted later.
-      const wait: number = this.#hasConnected && !isSecond ? longPoll : 0;
       const [most, polledAt] = [this.#room(), now()];
+      const ahead = most - Math.min(most, Math.max(this.#freeHandlers(), 0));
+      const wait: number = this.#hasConnected && !isSecond && ahead === 0 ? longPoll : 0;
       this.#polledAt = polledAt;
       this.#requested += most;
       try {
         const received = await this.#transport.untraced<wire.ListMessage | wire.TaskList>({
           method: "POST",
-          path: `${queuePath(this.#queue)}/${poll}&max=${most}&wait=${wait}ms`,
+          path: `${queuePath(this.#queue)}/${poll}&max=${most}&wait=${wait}ms${ahead > 0 ? `&prefetch=${ahead}` : ""}`,
           headers: workerHeaders(this.#running),
           signal: this.#poll.signal,
           timeout: wait + this.#transport.attemptTimeout,
@@ -233,12 +251,19 @@ export class Worker {
     this.#locks.hold(locks);
     if (!isFresh) await this.#locks.confirm(locks);
     for (const [i, lock] of locks.entries()) {
-      const release = () => this.#locks.settle(lock, { action: "release" });
-      // The other loop's poll would receive the message again.
-      if (this.#stopping.signal.aborted) void this.#receiving?.then(release);
-      else if (lock.interruption) release();
-      else if (typeof code === "function") void this.#handle(code, items[i] as wire.Message, lock);
-      else void this.#runWorkflow(code, items[i] as wire.Task, lock);
+      if (this.#stopping.signal.aborted || lock.interruption) this.#release(lock);
+      else if (typeof code !== "function") void this.#runWorkflow(code, items[i] as wire.Task, lock);
+      else if (this.#running < this.#concurrency) void this.#handle(code, items[i] as wire.Message, lock);
+      else this.#prefetched.add([items[i] as wire.Message, lock]);
+    }
+  }
+
+  #startPrefetched(handler: Handler): void {
+    while (this.#running < this.#concurrency) {
+      const next = this.#prefetched.take();
+      if (!next) return;
+      if (next[1].interruption) this.#release(next[1]);
+      else void this.#handle(handler, ...next);
     }
   }
 
@@ -261,6 +286,7 @@ export class Worker {
 
   async #handle(handler: Handler, raw: wire.Message, lock: Lock): Promise<void> {
     this.#running++;
+    const began = now();
     let message: Message | undefined;
     let settlement: Settlement;
     let output: OutputWriter | undefined;
@@ -291,6 +317,8 @@ export class Worker {
     if (this.#stopping.signal.aborted) await this.#receiving;
     this.#running--;
     this.#locks.settle(lock, settlement);
+    this.#prefetched.noteHandler(now() - began);
+    this.#startPrefetched(handler);
     this.#locks.changes.notify();
   }
 

@@ -97,6 +97,14 @@ async function perform(order: Order): Promise<unknown> {
   switch (op) {
     case "send":
       return client.send(queue, body, options);
+    case "at_once": {
+      const store = (each: Order) =>
+        each.op === "send"
+          ? client.send(queue, each.body, camelCase(each.options))
+          : client.startJob(queue, each.body, camelCase(each.options));
+      const settled = await Promise.allSettled(body.map(store));
+      return settled.map((one) => (one.status === "fulfilled" ? "stored" : one.reason.code));
+    }
     case "send_batch":
       return client.sendBatch(queue, body.map(camelCase), options);
     case "start_job":

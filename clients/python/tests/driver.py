@@ -3,12 +3,14 @@
 import asyncio
 import base64
 import contextlib
+import contextvars
 import json
 import logging
 import os
 import sys
 import threading
 import time
+from concurrent.futures import ThreadPoolExecutor
 from datetime import datetime
 from typing import Any
 
@@ -145,6 +147,10 @@ def perform(client: Client, order: dict[str, Any]) -> Any:
             client.work(queue, handle, stop=stops.setdefault(queue, threading.Event()), **options)
         case "stop":
             stops.pop(queue).set()
+        case "at_once":
+            with ThreadPoolExecutor(len(order["body"])) as threads:
+                calls = [threads.submit(contextvars.copy_context().run, start, client, each | {"queue": queue}) for each in order["body"]]
+            return [getattr(call.exception(), "code", "stored") for call in calls]
         case "output":
             return list(client.job(queue, order["name"]).output(**options))
         case "watch":
@@ -175,6 +181,9 @@ async def perform_async(client: AsyncClient, order: dict[str, Any]) -> Any:
                 await client.work(queue, handle, **options)
         case "stop":
             stops.pop(queue).cancel()
+        case "at_once":
+            ended = await asyncio.gather(*(start(client, each | {"queue": queue}) for each in order["body"]), return_exceptions=True)
+            return [getattr(outcome, "code", "stored") for outcome in ended]
         case "output":
             return [event async for event in client.job(queue, order["name"]).output(**options)]
         case "watch":

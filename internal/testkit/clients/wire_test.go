@@ -26,7 +26,7 @@ const (
 )
 
 // wireTypes are the schemas that the clients use. Those that they refer to are generated too.
-var wireTypes = []string{"BatchRequest", "Job", "JobOutputPage", "ListMessage", "Problem", "Schedule", "ScheduleRequest", "Sent", "SettleBatchRequest", "SettledBatch", "TaskList", "TaskReply"}
+var wireTypes = []string{"BatchRequest", "Job", "JobOutputPage", "JoinedAnswers", "JoinedRequest", "ListMessage", "Problem", "Schedule", "ScheduleRequest", "Sent", "SettleBatchRequest", "SettledBatch", "TaskList", "TaskReply"}
 
 // clientCodes are the errors that the clients raise themselves.
 var clientCodes = map[string]string{

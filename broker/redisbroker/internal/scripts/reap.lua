@@ -69,10 +69,10 @@ end
 orphans(c, now, name, known, list)
 
 -- A worker on the HTTP API cannot renew while its host is stopped. It may also have crashed and taken the host down with it, so only
--- the first such attempt of a message is uncertain.
+-- the first such attempt of a message is uncertain. The same holds for a message that a worker has prefetched.
 local is_api_lock = ARGV[4] == '1' and sub(client or '', 1, #'token:') == 'token:'
 local is_stranded = false
-if is_api_lock and held[1] and tonumber(lease) <= (tonumber(ARGV[6]) or 0) then
+if held[1] and (is_api_lock and tonumber(lease) <= (tonumber(ARGV[6]) or 0) or find(record, '\nprefetched\n', 1, true)) then
   local _, _, uncertain_attempts = att_parse(call('HGET', c.P .. 'att', held[1]), c.epoch)
   is_stranded = uncertain_attempts == 0
 end

@@ -210,7 +210,7 @@ func (rc *Receiver) receiveOnce(ctx context.Context, prefix, path, group string,
 	q := &Request{
 		Now: rc.conn.Now(), Direct: !rc.conn.Clustered(), Lease: opt.Lock.Milliseconds(), Most: groups, Top: opt.Top, Group: group, Conversation: opt.Conversation,
 		Client: record.Escape(rc.conn.Actor(ctx)), Workflows: opt.workflows, PromotedUntil: opt.promotedUntil,
-		ScreensSuspects: workernote.Process(ctx) != "",
+		ScreensSuspects: workernote.Process(ctx) != "", IsPrefetch: opt.IsPrefetch,
 	}
 	tokens := q.tokens(n)
 	v, err := rc.conn.Run(ctx, "receive", prefix+"meta", q.Args(&ReceiveLayout)...)

@@ -33,6 +33,7 @@ type Request struct {
 	gaps             []gap // before those messages
 
 	Group, Conversation string // to receive from; "" is any
+	IsPrefetch          bool   // see broker.ReceiveOptions
 	ScreensSuspects     bool   // see suspects.go
 	Workflows           bool   // the receiver runs workflows
 	PromotedUntil       int64  // see ReceiveLayout

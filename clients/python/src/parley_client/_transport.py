@@ -8,6 +8,7 @@ import httpx
 
 from ._calls import STREAM_SILENCE, Call, Retries, Settings, answer_of, is_event_stream
 from ._exceptions import ParleyError
+from ._joining import TaskJoining, ThreadJoining
 from ._trace import untraced
 
 
@@ -17,6 +18,7 @@ class Transport:
     def __init__(self, settings: Settings) -> None:
         self.settings = settings
         self._pools: dict[int, httpx.Client] = {}
+        self._joining = ThreadJoining(self.once)
 
     def _pool(self) -> httpx.Client:
         return self._pools.get(os.getpid()) or self._pools.setdefault(os.getpid(), httpx.Client(**self.settings.httpx_options))
@@ -32,11 +34,13 @@ class Transport:
             raise self.settings.unreachable(cause) from cause
 
     def retrying(self, call: Call) -> Any:
+        if self._joining.pid != os.getpid():  # a fork has only the calling thread
+            self._joining = ThreadJoining(self.once)
         retries = Retries(self.settings, call)
         while True:
             timeout = retries.attempt_timeout()
             try:
-                return self.once(call, timeout)
+                return self._joining.once(call, timeout)
             except ParleyError as error:
                 pause = retries.pause_after(error)
             time.sleep(pause)
@@ -58,6 +62,7 @@ class AsyncTransport:
     def __init__(self, settings: Settings) -> None:
         self.settings = settings
         self._pools: dict[tuple[int, asyncio.AbstractEventLoop], httpx.AsyncClient] = {}
+        self._joining = TaskJoining(self.once)
 
     def _pool(self) -> httpx.AsyncClient:
         key = os.getpid(), asyncio.get_running_loop()
@@ -83,7 +88,7 @@ class AsyncTransport:
         while True:
             timeout = retries.attempt_timeout()
             try:
-                return await self.once(call, timeout)
+                return await self._joining.once(call, timeout)
             except ParleyError as error:
                 pause = retries.pause_after(error)
             await asyncio.sleep(pause)

@@ -135,6 +135,27 @@ JobStep = TypedDict("JobStep", {
     "status": 'str',
 })
 
+JoinedAnswer = TypedDict("JoinedAnswer", {
+    "error": NotRequired['Problem'],
+    "job": NotRequired['Job'],
+    "sent": NotRequired['Sent'],
+})
+
+JoinedAnswers = TypedDict("JoinedAnswers", {
+    "items": 'list[JoinedAnswer]',
+})
+
+JoinedCall = TypedDict("JoinedCall", {
+    "body": NotRequired['str'],
+    "body_base64": NotRequired['str'],
+    "headers": NotRequired['dict[str, str]'],
+    "route": 'str',
+})
+
+JoinedRequest = TypedDict("JoinedRequest", {
+    "items": 'list[JoinedCall]',
+})
+
 ListMessage = TypedDict("ListMessage", {
     "are_jobs": NotRequired['bool'],
     "items": 'list[Message]',

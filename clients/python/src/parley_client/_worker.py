@@ -19,6 +19,7 @@ from ._json import to_json
 from ._locks import MAX_BATCH, Lock, Locks, clip, lock_duration, log
 from ._message import Message
 from ._output import OutputWriter
+from ._prefetch import Prefetched
 from ._time import Duration, backoff, seconds
 from ._transport import WorkerTransport
 from ._workflow import inputs
@@ -90,6 +91,8 @@ class Worker(abc.ABC):
         self._requested = 0  # how many messages the receives in flight may bring
         self._has_backlog = False  # the last receive got all that it asked for
         self._running = 0
+        self._prefetched = Prefetched(concurrency, self._release)
+        self._began: dict[Lock, float] = {}  # of the handlers whose speed decides about prefetching
         self._has_connected = False
         self._last_failure = ""
         self._polled_at = 0.0
@@ -135,8 +138,26 @@ class Worker(abc.ABC):
                 log.error("%s, message %s: its output was not stored: %s", self.queue, lock.message_id, lock.output.failure)
                 outcome = lock.abandon(f"the job's output was not stored: {lock.output.failure}")
             self.locks.settle(lock, outcome)
+            if began := self._began.pop(lock, None):
+                self._prefetched.note_handler(time.monotonic() - began)
+            self._start_prefetched()
 
         self._soon(settle)
+
+    def _release(self, lock: Lock) -> None:
+        self._running += 1  # finish counts it as ended
+        self.finish(lock, lock.release())
+
+    def _start_prefetched(self) -> None:
+        while self._prefetched and self._running < self._concurrency:
+            self._start_one(*self._prefetched.take())
+
+    def _start_one(self, item: Any, lock: Lock) -> None:
+        if self.is_stopping or lock.interrupted.is_set():
+            self._release(lock)
+        else:
+            self._running += 1
+            self._begin(item, lock)
 
     def headers(self) -> dict[str, str]:
         return worker_headers(self._running)
@@ -179,6 +200,7 @@ class Worker(abc.ABC):
         try:
             await self._changes.until(lambda: self.is_stopping or failure())
             self.is_stopping = True
+            self._prefetched.release_all()
             self._changes.notify()
             await at_most(self._polled_at + _IDLE_POLL_AGE - time.monotonic(), self._changes.until(has_stopped_receiving))
             while polling := [task for task in self._polling if task.cancel()]:  # httpx can swallow a cancellation
@@ -201,19 +223,24 @@ class Worker(abc.ABC):
                 await asyncio.wait(pending, timeout=0.1)
             await self.transport.close()
 
+    def _free_handlers(self) -> int:
+        """How many of the next messages would start at once."""
+        return self._concurrency - self._running - len(self._prefetched) - self._requested
+
     def _room(self) -> int:
-        """Receiving overlaps settling, but stops when settlements fall behind."""
-        free = min(self._concurrency - self._running, 2 * self._concurrency - len(self.locks.held)) - self._requested
-        return min(free, MAX_BATCH)
+        """Receiving overlaps settling, but stops when settlements fall behind. It waits for room for half a prefetch."""
+        ahead = self._prefetched.wanted() if self._has_backlog else 0
+        room = min(self._free_handlers() + ahead, 2 * (self._concurrency + ahead) - len(self.locks.held) - self._requested)
+        return 0 if self._free_handlers() <= 0 and room < ahead / 2 else min(room, MAX_BATCH)
 
     async def _receive(self, is_second: bool) -> None:
         """During a backlog a second loop serves the handlers that become free while a receive is in flight.
 
-        Only the first makes long polls.
+        Only the first makes long polls. A single handler has only the first, so that it gets the messages in their order.
         """
 
         def may_receive() -> bool:
-            return self._room() > 0 and (self._has_backlog or not is_second)
+            return self._room() > 0 and (not is_second or (self._has_backlog and self._concurrency > 1))
 
         failures = 0
         while True:
@@ -221,12 +248,13 @@ class Worker(abc.ABC):
             if self.is_stopping:
                 return
             # The first poll returns at once, to tell a wrong queue name from one that is deleted later.
-            wait = LONG_POLL if self._has_connected and not is_second else 0
             most, polled_at = self._room(), time.monotonic()
+            ahead = most - min(most, max(self._free_handlers(), 0))
+            wait = LONG_POLL if self._has_connected and not is_second and not ahead else 0
             self._polled_at = polled_at
             self._requested += most
             try:
-                received = await self._poll(most, wait)
+                received = await self._poll(most, ahead, wait)
             except ParleyError as error:
                 self._has_backlog = False
                 if is_denied(error) or not (self._has_connected or is_transient(error) or isinstance(error, errors.QueueDisabled)):
@@ -245,12 +273,13 @@ class Worker(abc.ABC):
             if failures:
                 await at_most(backoff(failures), self._changes.until(lambda: self.is_stopping))
 
-    async def _poll(self, most: int, wait: int) -> _wire.ListMessage:
+    async def _poll(self, most: int, ahead: int, wait: int) -> _wire.ListMessage:
         task = asyncio.current_task()
         assert task
         self._polling.add(task)
         try:
-            call = Call("POST", f"{self.path}/{self._route()}&max={most}&wait={wait}s", headers=self.headers())
+            prefetch = f"&prefetch={ahead}" if ahead else ""
+            call = Call("POST", f"{self.path}/{self._route()}&max={most}&wait={wait}s{prefetch}", headers=self.headers())
             received: _wire.ListMessage = await self.transport.once(call, wait + self.transport.settings.attempt_timeout)
             return received
         finally:
@@ -268,11 +297,10 @@ class Worker(abc.ABC):
         if renewed_at > polled_at:
             await self.locks.confirm(locks)
         for raw, lock in zip(received["items"], locks, strict=True):
-            self._running += 1
-            if self.is_stopping or lock.interrupted.is_set():
-                self.finish(lock, lock.release())
+            if self.is_stopping or (self._running < self._concurrency and not self._prefetched):
+                self._start_one(raw, lock)
             else:
-                self._begin(raw, lock)
+                self._prefetched.add(raw, lock)
 
 
 class MessageWorker(Worker):
@@ -294,6 +322,7 @@ class MessageWorker(Worker):
             self.finish(lock, lock.dead_letter(malformed.reason, malformed.description))
         else:
             lock.output = self.open_output(lock) if lock.is_job else None
+            self._began[lock] = time.monotonic()
             self._run(Attempt(self, message, lock))
 
 

@@ -1,6 +1,6 @@
 -- receive_request: the arguments of receive. The items of a list are ARGV[first] to ARGV[last].
 -- Generated from package turn by: go test ./broker/redisbroker/internal/turn -run GeneratedLua -update
-local last_argument = 12
+local last_argument = 13
 local function next_list(length)
   length = tonumber(length)
   last_argument = last_argument + length
@@ -18,6 +18,7 @@ local request = {
   client = ARGV[8], -- who receives, for people
   runs_workflows = ARGV[9] == '1', -- the receiver is a worker of workflows
   screens_suspects = ARGV[10] == '1', -- the receiver starts a suspect of a crash only once that is admitted
-  promoted_until = tonumber(ARGV[11]), -- in ms: when the caller's last call of due is too old; 0 if it has just made one
-  tokens = next_list(ARGV[12]), -- an unused one for each message to deliver
+  is_prefetch = ARGV[11] == '1', -- the messages may wait for a handler
+  promoted_until = tonumber(ARGV[12]), -- in ms: when the caller's last call of due is too old; 0 if it has just made one
+  tokens = next_list(ARGV[13]), -- an unused one for each message to deliver
 }

@@ -123,6 +123,10 @@ type Trial struct {
 	Discarded   int64 `json:"canary_discarded,omitempty"` // messages that the canary handled, and that were rolled back with a failed one of their group
 	FailedPairs int64 `json:"failed_pairs,omitempty"`     // of both versions: the ordered pairs of messages whose unit failed as a whole, which are weaker evidence
 
+	// The failed messages of units that failed as a whole, but for one of each unit.
+	FailedAlong     int64 `json:"canary_failed_along,omitempty"`
+	KeptFailedAlong int64 `json:"kept_failed_along,omitempty"`
+
 	Deadline Time `json:"deadline,omitzero"` // when hosts end it
 
 	Objection string `json:"objection,omitempty"` // what speaks against a canary besides its failures
@@ -149,6 +153,7 @@ func NewTrial(d *broker.Deployment, counts *broker.Trial) *Trial {
 		KeptRequests: counts.CurrentRequests.Units, KeptUnanswered: counts.CurrentRequests.Failed,
 		Compared: counts.Compared, Different: counts.Different, LeftOut: counts.LeftOut, Differences: []FieldDifference{},
 		Discarded: counts.Canary.Discarded, FailedPairs: counts.Canary.FailedPairs + counts.Current.FailedPairs, Deadline: Time(d.TrialDeadline),
+		FailedAlong: counts.Canary.FailedAlong, KeptFailedAlong: counts.Current.FailedAlong,
 	}
 	switch {
 	case j.SHA256 == "":

@@ -14,17 +14,29 @@ type Tally struct {
 
 	// FailedPairs counts the ordered pairs of messages whose unit failed as a whole. One bad message can cause that, so they are weaker evidence.
 	FailedPairs int64 `json:"failed_pairs,omitempty"`
+	// FailedAlong counts those messages but one of each unit: they may all have been good.
+	FailedAlong int64 `json:"failed_along,omitempty"`
 	// Discarded counts the messages that did not fail, but were rolled back with one of their group that did. They are no successes.
 	Discarded int64 `json:"discarded,omitempty"`
 }
 
-// TallyOf counts the messages of u, of which so many have failed.
-func TallyOf(u *Unit, failed int) Tally {
-	t := Tally{Units: int64(len(u.Messages)), Failed: int64(failed)}
-	if t.Failed == t.Units {
-		t.FailedPairs = t.Failed * (t.Failed - 1)
+// TallyOf counts the messages of an attempt at u, alike for both versions of a trial.
+func TallyOf(u *Unit, s *Settlement) Tally {
+	if s.Verdict != VerdictCommit || DialogError(s) != nil {
+		return FailedTally(u)
 	}
-	return t
+	failures := OwnFailures(s)
+	hasDeadLetter := slices.ContainsFunc(s.Effects, func(e Effect) bool { return e.Kind == EffectDeadLetter })
+	if len(failures) == len(u.Messages) && !hasDeadLetter { // as after one failed call for the whole batch
+		return FailedTally(u)
+	}
+	return Tally{Units: int64(len(u.Messages)), Failed: int64(len(failures))}
+}
+
+// FailedTally counts the messages of a unit that has failed as a whole.
+func FailedTally(u *Unit) Tally {
+	n := int64(len(u.Messages))
+	return Tally{Units: n, Failed: n, FailedPairs: n * (n - 1), FailedAlong: n - 1}
 }
 
 // Succeeded counts those that were committed without a failure.
@@ -40,12 +52,12 @@ func (t Tally) FailureShare() float64 {
 
 // Plus returns the counts of t and o together.
 func (t Tally) Plus(o Tally) Tally {
-	return Tally{Units: t.Units + o.Units, Failed: t.Failed + o.Failed, FailedPairs: t.FailedPairs + o.FailedPairs, Discarded: t.Discarded + o.Discarded}
+	return Tally{t.Units + o.Units, t.Failed + o.Failed, t.FailedPairs + o.FailedPairs, t.FailedAlong + o.FailedAlong, t.Discarded + o.Discarded}
 }
 
 // Less returns t minus the earlier tally o.
 func (t Tally) Less(o Tally) Tally {
-	return Tally{Units: t.Units - o.Units, Failed: t.Failed - o.Failed, FailedPairs: t.FailedPairs - o.FailedPairs, Discarded: t.Discarded - o.Discarded}
+	return Tally{t.Units - o.Units, t.Failed - o.Failed, t.FailedPairs - o.FailedPairs, t.FailedAlong - o.FailedAlong, t.Discarded - o.Discarded}
 }
 
 // Trial holds the counts since a plugin version started as a canary or shadow.

@@ -28,7 +28,7 @@ func TestAVersionIsTried(t *testing.T) {
 		"a rollback":        func() (Deployment, error) { return d.RollBack("") },
 		"a promotion":       d.Promote,
 		"another version":   func() (Deployment, error) { return d.Deploy(DeployedVersion{Digest: "c"}), nil },
-		"a failure":         func() (Deployment, error) { return d.GiveUp(&Trial{Canary: Tally{9, 8}}), nil },
+		"a failure":         func() (Deployment, error) { return d.GiveUp(&Trial{Canary: Tally{Units: 9, Failed: 8}}), nil },
 		"one that is named": func() (Deployment, error) { return d.RollBack("b") },
 	} {
 		got, err := end()

@@ -69,8 +69,11 @@ func (p *plugin) digestFor(inv *Invocation) string {
 // commitRejected corrects a trial that has counted s as a success. It treats both versions alike, or a fault that hits both would abort the canary.
 func (p *plugin) commitRejected(s *broker.Settlement) {
 	m := &s.Unit.Messages[0]
-	counted := broker.TallyOf(s.Unit, len(broker.OwnFailures(s)))
-	correction := broker.TallyOf(s.Unit, len(s.Unit.Messages)).Less(counted)
+	counted := broker.Tally{Units: int64(len(s.Unit.Messages))}
+	if s.Verdict == broker.VerdictCommit {
+		counted = broker.TallyOf(s.Unit, s)
+	}
+	correction := broker.FailedTally(s.Unit).Less(counted)
 	countsAsUnit := attemptNumber(s.Unit) == 1 && !m.IsJob() && m.Dead == nil
 	switch {
 	case correction.Failed == 0 || broker.DialogError(s) != nil:

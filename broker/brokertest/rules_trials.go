@@ -9,7 +9,7 @@ import (
 // countTrials has two hosts report counts for one trial of a plugin version, and then one host report for the next trial.
 func countTrials(e *env) {
 	own := broker.TrialReport{Trial: broker.Trial{
-		Canary: broker.Tally{Units: 3, Failed: 1, FailedPairs: 2, Discarded: 1}, Current: broker.Tally{Units: 9, FailedPairs: 6},
+		Canary: broker.Tally{Units: 3, Failed: 1, FailedPairs: 2, FailedAlong: 1, Discarded: 1}, Current: broker.Tally{Units: 9, FailedPairs: 6, FailedAlong: 2},
 		Compared: 2, Different: 1, LeftOut: 4,
 		Differences: map[string]broker.FieldDifference{"effects[0].queue": {Count: 1, Queue: "a b", SequenceNumber: 7}},
 	}, WentBack: []uint16{5, 65535}}
@@ -17,7 +17,7 @@ func countTrials(e *env) {
 	e.equal("first", err, nil)
 	sum, parts, err := e.h.Peer.CountTrial(e.ctx, "shop", 2, broker.TrialReport{Trial: own.Trial, WentBack: []uint16{5, 6}, Known: 1})
 	e.equal("both", fmt.Sprint(sum), fmt.Sprint(broker.Trial{
-		Canary: broker.Tally{Units: 6, Failed: 2, FailedPairs: 4, Discarded: 2}, Current: broker.Tally{Units: 18, FailedPairs: 12},
+		Canary: broker.Tally{Units: 6, Failed: 2, FailedPairs: 4, FailedAlong: 2, Discarded: 2}, Current: broker.Tally{Units: 18, FailedPairs: 12, FailedAlong: 4},
 		Compared: 4, Different: 2, LeftOut: 8,
 		Differences: map[string]broker.FieldDifference{"effects[0].queue": {Count: 2, Queue: "a b", SequenceNumber: 7}},
 	}))
@@ -26,9 +26,9 @@ func countTrials(e *env) {
 	e.equal("stored", []any{fmt.Sprint(stored) == fmt.Sprint(sum), err}, "[true <nil>]")
 
 	stored, err = e.h.Broker.Trial(e.ctx, "shop", 3)
-	e.equal("before anybody has counted the next", []any{stored.Canary, len(stored.Differences), err}, "[{0 0} 0 <nil>]")
+	e.equal("before anybody has counted the next", []any{stored.Canary, len(stored.Differences), err}, "[{0 0 0 0 0} 0 <nil>]")
 	next, parts, err := e.h.Broker.CountTrial(e.ctx, "shop", 3, broker.TrialReport{Trial: broker.Trial{Canary: broker.Tally{Units: 1}}})
-	e.equal("the next trial", []any{next.Canary, next.Current, len(next.Differences), len(parts), err}, "[{1 0} {0 0} 0 0 <nil>]")
+	e.equal("the next trial", []any{next.Canary, next.Current, len(next.Differences), len(parts), err}, "[{1 0 0 0 0} {0 0 0 0 0} 0 0 <nil>]")
 	_, _, err = e.h.Peer.CountTrial(e.ctx, "shop", 2, own)
 	e.wantErr("a late count for the one before", err, broker.ErrDeployedMeanwhile)
 }

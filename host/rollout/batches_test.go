@@ -105,18 +105,62 @@ func TestACanaryThatSparesOnlyTheFirstMessageOfEachUnitIsAborted(t *testing.T) {
 }
 
 func TestOneBadRowDoesNotCostACanaryItsBatch(t *testing.T) {
-	c := NewCanary(rows("old", noRow, noRow), rows("new", everyNth(100), noRow), 1)
+	onlyCalls := &fake{digest: "new", handle: func(*host.Invocation) broker.Settlement {
+		return broker.Settlement{Effects: []broker.Effect{{Kind: broker.EffectDeadLetter, Index: 99, Reason: "Bad", Text: "no such part"}}}
+	}}
+	c := NewCanary(rows("old", noRow, noRow), onlyCalls, 1)
 	inv := nthUnit(0, 100, false)
 	inv.Digest = c.Version(inv)
 	s := c.Run(t.Context(), inv).Settlement
-	if s.Verdict != broker.VerdictCommit || !s.Trial || len(s.Effects) != 100 {
+	if s.Verdict != broker.VerdictCommit || !s.Trial || len(s.Effects) != 1 {
 		t.Fatalf("got the verdict %d with %d effects", s.Verdict, len(s.Effects))
 	}
-	if e := s.Effects[99]; e.Kind != broker.EffectRetry || e.Index != 99 || e.After != 0 || !strings.HasPrefix(e.Text, "Bad: no such part; a canary makes no dead letters") {
+	if e := s.Effects[0]; e.Kind != broker.EffectRetry || e.Index != 99 || e.After != 0 || !strings.HasPrefix(e.Text, "Bad: no such part; a canary makes no dead letters") {
 		t.Errorf("the bad row got %+v", e)
 	}
 	if counts := c.Trial().Canary; counts.Units != 100 || counts.Failed != 1 {
 		t.Errorf("the canary has %+v", counts)
+	}
+}
+
+// The stable version would repeat what was sent for the dead letter.
+func TestACanaryCommitsNoSendsBesideADeadLetter(t *testing.T) {
+	c := NewCanary(rows("old", noRow, noRow), rows("new", everyNth(100), noRow), 1)
+	inv := nthUnit(0, 100, false)
+	inv.Digest = c.Version(inv)
+	s := c.Run(t.Context(), inv).Settlement
+	if counts := c.Trial().Canary; s.Verdict != broker.VerdictRollback || !s.Trial || counts != (broker.Tally{Units: 100, Failed: 1, Discarded: 99}) {
+		t.Errorf("got the verdict %d, and the counts %+v", s.Verdict, counts)
+	}
+}
+
+func TestAStableVersionThatFailsWholeBatchesExcusesNoWorseCanary(t *testing.T) {
+	for share, want := range map[float64]Verdict{0.01: Promote, 0.5: Failing} {
+		c := NewCanary(rows("old", noRow, everyNth(100)), retrier{digest: "new", share: share}, 0.1)
+		if counts := runUnits(t, c, 300, 100, false); Judge(&counts, 100) != want {
+			t.Errorf("failing %v: verdict %d of %+v, want %d", share, Judge(&counts, 100), counts, want)
+		}
+	}
+}
+
+func TestEachDeadLetterOfABatchIsEvidence(t *testing.T) {
+	c := NewCanary(rows("old", noRow, noRow), rows("new", everyNth(1), noRow), 0.5)
+	if counts := runUnits(t, c, 10, 100, false); Judge(&counts, 100) != Abort {
+		t.Errorf("verdict %d of %+v", Judge(&counts, 100), counts)
+	}
+}
+
+func TestDifferingEffectsAreCountedBesideOmittedOnes(t *testing.T) {
+	sends := func(bodies string) (effects []broker.Effect) {
+		for _, body := range bodies {
+			effects = append(effects, broker.Effect{Kind: broker.EffectSendTo, Message: broker.Outgoing{Body: []byte{byte(body)}}})
+		}
+		return effects
+	}
+	for other, want := range map[string]int{"abcde": 0, "bd": 3, "ABDE": 5, "aXde": 2, "": 5, "abXcde": 1} {
+		if got := differingEffects(sends("abcde"), sends(other)); got != want {
+			t.Errorf("against %q: got %d, want %d", other, got, want)
+		}
 	}
 }
 

@@ -108,14 +108,14 @@ func (c *Canary) Run(ctx context.Context, inv *host.Invocation) host.Result {
 		if res := c.versions[1].Run(ctx, inv); !errors.Is(res.Fault, host.ErrNotStarted) {
 			return c.onTrial(res, inv.Unit)
 		}
-		c.canary.add(broker.TallyOf(inv.Unit, len(inv.Unit.Messages)))
+		c.canary.add(broker.FailedTally(inv.Unit))
 		c.fallBack(inv.Unit) // its handler never ran, so the current version can take the unit at once
 		inv.Digest = c.versions[0].Digest()
 		return c.versions[0].Run(ctx, inv)
 	}
 	res := c.versions[0].Run(ctx, inv)
 	if res.Settlement.Verdict != broker.VerdictRelease && !inv.Workflow.IsPinned() && mayTry(inv.Queue, inv.Attempt) {
-		c.current.addUnit(inv.Unit, tallyOf(inv.Unit, &res.Settlement))
+		c.current.addUnit(inv.Unit, broker.TallyOf(inv.Unit, &res.Settlement))
 		if isEarlyRequest(inv.Unit) && !failed(&res.Settlement) {
 			c.currentRequests.addRequest(!hasReply(inv.Unit, res.Settlement.Effects))
 		}
@@ -132,12 +132,12 @@ func failed(s *broker.Settlement) bool {
 	return s.Verdict == broker.VerdictRollback || s.Verdict == broker.VerdictPostpone || broker.FailsMessage(s)
 }
 
-// tallyOf counts the messages of an attempt, alike for both versions.
-func tallyOf(u *broker.Unit, s *broker.Settlement) broker.Tally {
-	if s.Verdict != broker.VerdictCommit || broker.DialogError(s) != nil {
-		return broker.TallyOf(u, len(u.Messages))
-	}
-	return broker.TallyOf(u, len(broker.OwnFailures(s)))
+// mayRepeatWrites reports whether a commit dead-letters a message and also sends or writes. Nothing says which message a write was for, so the
+// current version would repeat those for the dead letter. A handler that calls Retry expects that.
+func mayRepeatWrites(res *host.Result) bool {
+	effects := res.Settlement.Effects
+	hasWrites := len(res.Statements)+res.OmittedStatements > 0 || slices.ContainsFunc(effects, func(e broker.Effect) bool { return !e.SettlesMessage() })
+	return hasWrites && slices.ContainsFunc(effects, func(e broker.Effect) bool { return e.Kind == broker.EffectDeadLetter })
 }
 
 // onTrial counts an attempt of the canary and limits its result: the current version gets each message that it does not commit.
@@ -147,7 +147,7 @@ func (c *Canary) onTrial(res host.Result, u *broker.Unit) host.Result {
 		s.Trial = isJob(u) // the engine makes it a failure if the workflow has broken a rule
 		return res
 	}
-	counts := tallyOf(u, s)
+	counts := broker.TallyOf(u, s)
 	if !failed(s) {
 		c.noteReply(u, s.Effects)
 		if isEarlyRequest(u) {
@@ -166,7 +166,7 @@ func (c *Canary) onTrial(res host.Result, u *broker.Unit) host.Result {
 		s.Trial = true
 		return res
 	}
-	if u.IsBatch() && counts.Succeeded() > 0 {
+	if u.IsBatch() && counts.Succeeded() > 0 && !mayRepeatWrites(&res) {
 		c.canary.add(counts)
 		c.judge(u)
 		retryFailedMessages(s)
@@ -212,10 +212,10 @@ func deadLetterText(s *broker.Settlement) string {
 
 // Refused implements host.Versioned.
 func (c *Canary) Refused(u *broker.Unit) {
-	if all := broker.TallyOf(u, len(u.Messages)); workflow.HasOnlyErrors(u) {
+	if all := broker.FailedTally(u); workflow.HasOnlyErrors(u) {
 		c.canary.add(all)
 	} else if !isJob(u) {
-		c.canary.add(all.Less(broker.TallyOf(u, 0))) // it was counted as a commit
+		c.canary.add(all.Less(broker.Tally{Units: all.Units})) // it was counted as a commit
 	}
 	c.fallBack(u)
 }

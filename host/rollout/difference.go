@@ -47,13 +47,23 @@ func differingMessages(messages int, a, b *broker.Settlement) (count, example in
 			count, example = count+1, i
 		}
 	}
-	effects := max(len(a.Effects)-len(b.Effects), len(b.Effects)-len(a.Effects))
-	for i := 0; len(a.Effects) == len(b.Effects) && i < len(a.Effects); i++ {
-		var d differences
-		d.effect("", &a.Effects[i], &b.Effects[i])
-		effects += min(len(d.fields), 1)
+	return min(max(count, differingEffects(a.Effects, b.Effects), 1), messages), example
+}
+
+// differingEffects counts the effects of the longer list that the other lacks or has in another form.
+func differingEffects(longer, shorter []broker.Effect) int {
+	if len(longer) < len(shorter) {
+		longer, shorter = shorter, longer
 	}
-	return min(max(count, effects, 1), messages), example
+	count := len(longer) - len(shorter)
+	for i := range shorter {
+		candidates := longer[:len(longer)-len(shorter[i:])+1]
+		omitted := max(0, slices.IndexFunc(candidates, func(e broker.Effect) bool { return reflect.DeepEqual(e, shorter[i]) }))
+		var d differences
+		d.effect("", &longer[omitted], &shorter[i])
+		count, longer = count+min(len(d.fields), 1), longer[omitted+1:]
+	}
+	return count
 }
 
 type differences struct{ fields []string }

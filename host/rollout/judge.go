@@ -48,7 +48,7 @@ func Judge(counts *broker.Trial, successes int64) Verdict {
 		return Abort
 	case failsMore(canary, baseline, doubt), Objection(counts) != "":
 		return Reject
-	case canary.FailureShare() > baseline.FailureShare()+Margin:
+	case canary.FailureShare() > baseline.FailureShare()+Margin, certainShare(canary) > certainShare(baseline)+Margin:
 		return Failing
 	case succeeded < successes:
 		return TooFew
@@ -82,6 +82,11 @@ func failsMore(canary, current broker.Tally, threshold float64) bool {
 		return false
 	}
 	return likelihood(canary)+likelihood(current)-likelihood(canary.Plus(current)) > threshold*float64(size)
+}
+
+// certainShare counts one failure for a unit that failed as a whole. Otherwise a current version that fails each batch for one bad row would excuse any canary.
+func certainShare(t broker.Tally) float64 {
+	return broker.Tally{Units: t.Units, Failed: t.Failed - t.FailedAlong}.FailureShare()
 }
 
 // failureSize is how many messages fail together, on average over the failed ones. Evidence is divided by it (the design effect of a

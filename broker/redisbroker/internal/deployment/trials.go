@@ -22,6 +22,7 @@ const (
 	differs, seen               = "differs:", "seen:"
 
 	canaryPairs, currentPairs          = "canary_failed_pairs", "current_failed_pairs"
+	canaryAlong, currentAlong          = "canary_failed_along", "current_failed_along"
 	canaryDiscarded                    = "canary_discarded"
 	canaryRequests, canaryUnanswered   = "canary_requests", "canary_unanswered"
 	currentRequests, currentUnanswered = "current_requests", "current_unanswered"
@@ -86,6 +87,8 @@ func countsOf(t *broker.Trial) (counts []any) {
 	add(currentFailed, t.Current.Failed)
 	add(canaryPairs, t.Canary.FailedPairs)
 	add(currentPairs, t.Current.FailedPairs)
+	add(canaryAlong, t.Canary.FailedAlong)
+	add(currentAlong, t.Current.FailedAlong)
 	add(canaryDiscarded, t.Canary.Discarded)
 	add(canaryWaiting, t.Waiting)
 	add(canaryRequests, t.CanaryRequests.Units)
@@ -112,8 +115,8 @@ func trialOf(stored map[string]string) broker.Trial {
 		return max(n, 0) // a host may take back a job's count before another has reported it
 	}
 	t := broker.Trial{
-		Canary:   broker.Tally{Units: number(canaryUnits), Failed: number(canaryFailed), FailedPairs: number(canaryPairs), Discarded: number(canaryDiscarded)},
-		Current:  broker.Tally{Units: number(currentUnits), Failed: number(currentFailed), FailedPairs: number(currentPairs)},
+		Canary:   broker.Tally{Units: number(canaryUnits), Failed: number(canaryFailed), FailedPairs: number(canaryPairs), FailedAlong: number(canaryAlong), Discarded: number(canaryDiscarded)},
+		Current:  broker.Tally{Units: number(currentUnits), Failed: number(currentFailed), FailedPairs: number(currentPairs), FailedAlong: number(currentAlong)},
 		Waiting:  number(canaryWaiting),
 		Compared: number(compared), Different: number(different), LeftOut: number(leftOut),
 		Differences: map[string]broker.FieldDifference{},

@@ -72,8 +72,8 @@ func (f *promotionFlags) verdict(t *api.Trial) rollout.Verdict {
 
 func countsOf(t *api.Trial) *broker.Trial {
 	return &broker.Trial{
-		Canary:          broker.Tally{Units: t.Units, Failed: t.Failed, FailedPairs: t.FailedPairs, Discarded: t.Discarded},
-		Current:         broker.Tally{Units: t.KeptUnits, Failed: t.KeptFailed},
+		Canary:          broker.Tally{Units: t.Units, Failed: t.Failed, FailedPairs: t.FailedPairs, FailedAlong: t.FailedAlong, Discarded: t.Discarded},
+		Current:         broker.Tally{Units: t.KeptUnits, Failed: t.KeptFailed, FailedAlong: t.KeptFailedAlong},
 		Waiting:         t.Waiting,
 		CanaryRequests:  broker.Tally{Units: t.Requests, Failed: t.Unanswered},
 		CurrentRequests: broker.Tally{Units: t.KeptRequests, Failed: t.KeptUnanswered},
@@ -95,7 +95,11 @@ func (f *promotionFlags) shortfall(t *api.Trial) string {
 }
 
 func failuresText(t *api.Trial) string {
-	return fmt.Sprintf("%s, versus %s on the stable version", api.Failures(t.Units, t.Failed), api.Failures(t.KeptUnits, t.KeptFailed))
+	text := fmt.Sprintf("%s, versus %s on the stable version", api.Failures(t.Units, t.Failed), api.Failures(t.KeptUnits, t.KeptFailed))
+	if t.KeptFailedAlong > 0 {
+		text += fmt.Sprintf(", of which %d may only have shared a batch with a bad message", t.KeptFailedAlong)
+	}
+	return text
 }
 
 // canaryRun takes a canary from its start to its promotion or its end. Only this process promotes, so nothing is promoted if it dies: hosts then end the trial.

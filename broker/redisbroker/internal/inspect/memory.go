@@ -29,7 +29,7 @@ func evictionsByCause(counts []string) map[string]int64 {
 }
 
 func (qs *Queues) finishedJobs(ctx context.Context, queue string) (broker.FinishedJobs, error) {
-	prefix, fields := qs.conn.Keys().Prefix(queue), []string{layout.MetaFinishedBytes, layout.MetaInputBytes, layout.MetaEvicted + inputOnly}
+	prefix, fields := qs.conn.Keys().Prefix(queue), []string{layout.MetaFinishedBytes, layout.MetaInputBytes, layout.MetaEvicted + inputOnly, layout.MetaPlaceholders}
 	for _, cause := range evictionCauses {
 		fields = append(fields, layout.MetaEvicted+cause)
 	}
@@ -45,7 +45,9 @@ func (qs *Queues) finishedJobs(ctx context.Context, queue string) (broker.Finish
 		return broker.FinishedJobs{}, qs.conn.Fault("look at queue "+queue, err)
 	}
 	values := conn.ToStrings(meta.Val())
-	finished := broker.FinishedJobs{Count: count.Val(), Bytes: record.Int(values[0]) + record.Int(values[1]), EvictedEarly: evictionsByCause(values[3:])}
+	finished := broker.FinishedJobs{
+		Count: max(0, count.Val()-record.Int(values[3])), Bytes: record.Int(values[0]) + record.Int(values[1]), EvictedEarly: evictionsByCause(values[4:]),
+	}
 	if dropped := record.Int(values[2]); dropped > 0 {
 		finished.EvictedEarly[inputOnly] = dropped
 	}

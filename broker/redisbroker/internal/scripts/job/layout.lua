@@ -147,6 +147,7 @@ local JOB_META = {
   settings = 'jobs',
   since = 'jobsince',
   finished_bytes = 'jobbytes',
+  placeholders = 'jobgone',
   evicted = 'evicted:',
   input_bytes = 'inputbytes',
   copied = 'jobcopied',

@@ -11,6 +11,7 @@ import (
 	"cmp"
 	"context"
 	"log/slog"
+	"sync"
 
 	"parley/broker"
 	"parley/broker/redisbroker"
@@ -67,6 +68,8 @@ type Client struct {
 	tracer  Tracer // nil: sends are not traced
 
 	telemetry Telemetry // nil: deliveries are not observed
+
+	uncertainPaths sync.Map // those whose last receive had a message that a dead receiver had prefetched
 
 	closed     context.Context // ends with Close
 	markClosed context.CancelFunc

@@ -15,15 +15,28 @@ import (
 // Receive locks up to req.Max messages and returns them. Settle each before its lock expires, or it is redelivered.
 // An empty result is not an error. The messages are in the wire format; most programs want [Client.Messages].
 func (c *Client) Receive(ctx context.Context, req api.ReceiveRequest) ([]api.Message, error) {
+	_, followsUncertain := c.uncertainPaths.Load(req.Path)
+	if followsUncertain && req.Prefetch > 0 && req.Prefetch <= req.Max { // such messages come in runs, and each call would release the rest again
+		starting := req.Max - req.Prefetch
+		req.Max = max(1, starting)
+		req.Prefetch = req.Max - starting
+	}
 	deliveries, err := c.receive(ctx, req)
+	if slices.ContainsFunc(deliveries, isUncertain) {
+		c.uncertainPaths.Store(req.Path, true)
+	} else if followsUncertain {
+		c.uncertainPaths.Delete(req.Path)
+	}
 	return c.lockedMessages(ctx, req.Path, c.withoutWaitingUncertain(ctx, req, deliveries)), err
 }
+
+func isUncertain(d broker.Delivery) bool { return d.Unit.IsUncertain }
 
 // withoutWaitingUncertain releases the prefetched deliveries if one of them was prefetched by a receiver that died. Its next expiry counts, so it
 // must go only to a free handler.
 func (c *Client) withoutWaitingUncertain(ctx context.Context, req api.ReceiveRequest, deliveries []broker.Delivery) []broker.Delivery {
 	starting := min(max(1, req.Max)-req.Prefetch, len(deliveries))
-	if starting < 0 || !slices.ContainsFunc(deliveries[starting:], func(d broker.Delivery) bool { return d.Unit.IsUncertain }) {
+	if starting < 0 || !slices.ContainsFunc(deliveries[starting:], isUncertain) {
 		return deliveries
 	}
 	var releases []broker.TokenSettlement

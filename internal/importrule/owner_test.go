@@ -97,7 +97,7 @@ var dependencies = []dependency{
 	{"pgregory.net/rapid", []string{"broker/brokertest", "internal"}, []string{""}, "random tests are tests"},
 	{"golang.org/x/text/unicode/norm", []string{"broker", "host/guest/internal/compute"}, nil, "what is one name is a rule of the broker, and the standard library normalises nothing"},
 	{"golang.org/x/net/idna", []string{"host/push", "host/guest/internal/compute"}, nil, "customers have international domain names"},
-	{"golang.org/x/net/http/httpguts", []string{"host/outbound"}, nil, "it knows which headers net/http accepts"},
+	{"golang.org/x/net/http/httpguts", []string{"host/outbound", "server/httpapi"}, nil, "it knows which headers net/http accepts"},
 	{"golang.org/x/sync/semaphore", []string{"broker/redisbroker", "server/httpapi"}, nil, "it bounds the memory for decoding JSON"},
 	{"golang.org/x/", []string{"broker/filter", "broker/redisbroker", "client", "cmd/internal/cli", "host/config", "host/guest", "internal/pemfile", "tracing"}, []string{""}, "vocabulary and pure rules use the standard library"},
 }

@@ -4,9 +4,11 @@ import (
 	"context"
 	"encoding/json/v2"
 	"net/http"
+	"net/textproto"
 	"sync"
 
 	"github.com/danielgtaylor/huma/v2"
+	"golang.org/x/net/http/httpguts"
 
 	"parley/api"
 	"parley/broker"
@@ -46,6 +48,9 @@ func (h *Handler) joinedRoute(g group) {
 
 // sendJoined serves the items concurrently, so that the client library joins them into few calls of Redis.
 func (h *Handler) sendJoined(ctx context.Context, c *call, _ *none) (joinedAnswers, error) {
+	if c.r.Header.Get("Idempotency-Key") != "" {
+		return joinedAnswers{}, invalid("an Idempotency-Key belongs in the headers of each item, not in those of the whole request")
+	}
 	text := withoutBOM(c.body)
 	if err := checkJSON("the body", text, http.StatusUnprocessableEntity); err != nil {
 		return joinedAnswers{}, err
@@ -84,7 +89,10 @@ func (h *Handler) serveJoined(ctx context.Context, whole *call, item joinedCall,
 	c := &call{ResponseWriter: unsentHeaders{}, h: h, r: new(*whole.r), route: h.routeByID[id], ctx: ctx, principal: whole.principal}
 	c.r.Header, c.body = http.Header{}, append(item.BodyBase64, item.Body...)
 	for name, value := range item.Headers {
-		c.r.Header.Add(name, value)
+		if !httpguts.ValidHeaderFieldName(name) || !httpguts.ValidHeaderFieldValue(value) {
+			return invalid("the header %.100q has a control character, or is no valid name", name)
+		}
+		c.r.Header.Add(name, textproto.TrimString(value))
 	}
 	if err := c.checkParameters(); err != nil {
 		return err

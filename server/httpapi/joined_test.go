@@ -28,6 +28,9 @@ func TestJoinedCallsAreServedAsIfAlone(t *testing.T) {
 		trace := map[string]string{"a": "1", "b": "2"}[stored.get("items", i, "body")]
 		x.equal("its trace", stored.get("items", i, "properties", "traceparent")[3:35], strings.Repeat(trace, 32))
 	}
+	x.rejects(422, "InvalidValue", "of each item", joined, `{"items":[`+item("c", "3")+`]}`, "Idempotency-Key: whole")
+	broken := x.want(200, joined, `{"items":[{"route":"jobs","headers":{"baggage":"a\r\nb"}}]}`)
+	x.equal("a header that HTTP cannot carry", broken.get("items", 0, "error", "code"), "InvalidValue")
 	x.rejects(413, "MessageSizeExceeded", "split it", joined, `{"items":[`+strings.Repeat(`{},`, 100)+`{}]}`)
 	x.rejects(422, "InvalidValue", "one JSON object", joined, `{"items":[]}`)
 }

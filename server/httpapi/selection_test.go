@@ -17,7 +17,7 @@ var (
 		uid message_id to from plugin sha256 contract session next_session one_per_group conversation sequence_number sequence
 		all prune force dry_run allow canary shadow trial_timeout replace_input rate type_from_event
 		startJob.Parley-Message-Id Parley-Delay Parley-Debounce Parley-Scheduled-Time Parley-Ttl Idempotency-Key`)
-	otherParameters = strings.Fields(`wait max parallel source commit note step access_token lock_token
+	otherParameters = strings.Fields(`wait max prefetch parallel source commit note step access_token lock_token
 		Parley-Message-Id Parley-Session-Id Parley-Message-Type Parley-Priority Parley-Properties Parley-Correlation-Id Parley-Subject Parley-To Parley-Reply-To
 		Parley-Reply-To-Session-Id Parley-Partition-Key Parley-Idempotency-Window Parley-Signature traceparent tracestate baggage Prefer`)
 )

@@ -207,6 +207,7 @@ func workloads(o options, node *contenders.Node, guests *contenders.Guests) (wor
 			contenders.Failures(o.messages, guests, node),
 			contenders.TypeScript(o.messages, guests, node), contenders.Jobs(o.messages, node), contenders.Steady(o.messages, guests, nats),
 			contenders.Sweep(o.messages, node, nats), contenders.Workflows(o.messages, guests, node, o.redisServer), contenders.NodeClient(o.messages, node),
+			contenders.NodeSends(o.messages, node),
 			contenders.ScaleOut(o.messages, guests, o.redisServer, measure.AOF(o.aof)...), contenders.EndToEnd(o.messages, guests, node, nats),
 			contenders.Calls(o.messages, guests), contenders.SandboxCost(o.messages, guests), contenders.Production(o.messages, guests, o.redisServer, measure.AOF(o.aof)...),
 		) {

@@ -40,7 +40,7 @@ func pageRows() []row {
 // pageCount gives Node workers enough messages for their JIT compiler to warm up, and halves the workloads that take longest.
 func pageCount(work measure.Workload, messages int) int {
 	switch work.Name {
-	case contenders.ParleyNode, contenders.BullMQDrain:
+	case contenders.ParleyNode, contenders.BullMQDrain, contenders.ParleyNodeSends, contenders.ParleyNodeStarts, contenders.BullMQAdds:
 		return max(work.Count, messages*2/5)
 	case contenders.ParleyClusterSend, contenders.ParleyHotSession, contenders.Asynq, contenders.AsynqAPI,
 		contenders.ParleyTriage, contenders.AsynqTriage, contenders.ParleyFair100, contenders.ParleyRateLimited,

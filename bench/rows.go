@@ -68,6 +68,8 @@ var allRows = append([]row{
 	{flag: "fair", work: "batched sends to a fair queue", ours: contenders.ParleyFairSends, theirs: contenders.ParleyTenantSends},
 	{flag: "jobs", work: "jobs that keep a result", ours: contenders.ParleyJobs, theirs: contenders.BullMQJobs},
 	{flag: "node", work: "plain queue, Node worker on the HTTP API", ours: contenders.ParleyNode, theirs: contenders.BullMQDrain},
+	{flag: "node", work: "concurrent sends from Node", ours: contenders.ParleyNodeSends, theirs: contenders.BullMQAdds},
+	{flag: "node", work: "concurrent job starts from Node", ours: contenders.ParleyNodeStarts, theirs: contenders.BullMQAdds},
 	{flag: "triage", work: "sort webhooks of 12 KB", ours: contenders.ParleyTriage, theirs: contenders.AsynqTriage},
 	{flag: "triage-ts", work: "sort webhooks of 12 KB, plugin in TypeScript", ours: contenders.ParleyTriageTS, theirs: contenders.BullMQTriage},
 	{flag: "http-ts", work: "1,000 concurrent calls of 100 ms, plugin in TypeScript", ours: contenders.ParleyHTTPTS, theirs: contenders.BullMQHTTP},

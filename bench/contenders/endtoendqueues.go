@@ -13,6 +13,7 @@ import (
 	"parley/bench/measure"
 	"parley/broker"
 	"parley/broker/redisbroker"
+	"parley/host"
 )
 
 //go:embed bullmqendtoend.mjs
@@ -31,7 +32,7 @@ func parleyContender(guests *Guests) endToEndContender {
 		if err != nil {
 			return nil, err
 		}
-		p.activate(parleySource, runner, parleySlots)
+		p.activate(parleySource, runner, host.DefaultMaxReaders)
 		producer, err := connectParley(ctx, addr)
 		if err != nil {
 			return nil, errors.Join(err, p.Close())

@@ -14,6 +14,7 @@ import (
 
 	"parley/bench/measure"
 	"parley/broker"
+	"parley/host"
 	"parley/host/guest"
 )
 
@@ -29,9 +30,8 @@ const (
 var FailurePercents = []int{0, 1, 100}
 
 const (
-	failingType    = "fail"
-	failingWorkers = 4 // the default of max_queue_readers
-	failingWarmUp  = 2000
+	failingType   = "fail"
+	failingWarmUp = 2000
 )
 
 // Failing names the workload of a contender in which so many percent of the first attempts fail.
@@ -63,7 +63,7 @@ func Failures(messages int, guests *Guests, node *Node) (all []measure.Workload)
 		}
 	}
 	plugin := func(contender, does, name string, instances guest.Instances, shares [3]float64) {
-		does = fmt.Sprintf("%s, instances: %s, %d workers", does, instances, failingWorkers)
+		does = fmt.Sprintf("%s, instances: %s", does, instances)
 		add(contender, does, shares, func(ctx context.Context, addr string, percent int) (measure.Side, error) {
 			runner, err := guests.loadWith(ctx, name, guest.Options{Instances: instances})
 			if err != nil {
@@ -74,7 +74,7 @@ func Failures(messages int, guests *Guests, node *Node) (all []measure.Workload)
 				return nil, errors.Join(err, runner.Close(ctx))
 			}
 			p.level = slog.LevelError
-			p.activate(parleySource, runner, failingWorkers)
+			p.activate(parleySource, runner, host.DefaultMaxReaders)
 			return &parleyFailing{parley: p, percent: percent}, nil
 		})
 	}

@@ -23,9 +23,6 @@ const (
 )
 
 const (
-	// parleySlots slots, two readers of half of them each, hold up to 32 units:
-	// 512 in flight.
-	parleySlots     = 16
 	parleySessions  = 1000
 	parleyFill      = 500
 	hotSessionShare = 0.2
@@ -34,8 +31,7 @@ const (
 // ParleyConditions say how Parley runs in all its workloads.
 var ParleyConditions = []string{
 	"Parley: a whole host in this process, with its housekeeping and real lease; Go plugins built with the SDK, metered, " +
-		"with every limit at its default; exporters off; queues with default settings; every message has its id and is settled exactly once",
-	fmt.Sprintf("Parley: max_queue_readers %d, so 2 readers of %d slots; handlers as fast as these get up to 32 units a slot: 512 in flight, 256 with bodies over 1 KiB", parleySlots, parleySlots/2),
+		"with every limit at its default; exporters off; queues and plugins with default settings; every message has its id and is settled exactly once",
 }
 
 // Parley returns the workloads of Parley for so many messages at full speed.

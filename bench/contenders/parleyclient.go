@@ -28,11 +28,11 @@ var nodeClientScript []byte
 // NodeClient returns the workload in which the Node client drains a queue through the HTTP API.
 func NodeClient(messages int, node *Node) []measure.Workload {
 	open := func(ctx context.Context, addr string) (measure.Side, error) {
-		return openParleyNode(ctx, addr, node, bullmqConcurrency)
+		return openParleyNode(ctx, addr, node, 0)
 	}
 	return []measure.Workload{{
 		Name: ParleyNode, Kind: measure.Rate, Count: share(messages, bullmqShare), Open: open,
-		Does: fmt.Sprintf("parley-client on node, 1 worker, concurrency %d, empty handler, JSON bodies; its CPU time includes the HTTP API in this process", bullmqConcurrency),
+		Does: "parley-client on node, 1 worker with default options, empty handler, JSON bodies; its CPU time includes the HTTP API in this process",
 	}}
 }
 

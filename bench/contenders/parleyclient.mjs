@@ -2,7 +2,7 @@
 import { createInterface } from 'node:readline';
 import { Client } from 'parley-client';
 
-const [host, port, count, concurrency, , token, queue] = process.argv.slice(2);
+const [host, port, count, , , token, queue] = process.argv.slice(2);
 const lines = createInterface({ input: process.stdin })[Symbol.asyncIterator]();
 const parley = new Client({ url: `http://${host}:${port}`, token });
 console.log('ready');
@@ -13,7 +13,7 @@ const onError = (error) => {
   console.error(String(error));
   process.exit(1);
 };
-const worker = parley.work(queue, async () => { if (++handled === Number(count)) void worker.close(); }, { concurrency: Number(concurrency), onError });
+const worker = parley.work(queue, async () => { if (++handled === Number(count)) void worker.close(); }, { onError });
 await worker.done; // which waits for the last settlement
 console.log('done');
 await lines.next();

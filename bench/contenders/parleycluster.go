@@ -11,6 +11,7 @@ import (
 	"parley/bench/measure"
 	"parley/broker"
 	"parley/broker/redisbroker"
+	"parley/host"
 )
 
 // Names of the workloads on a Cluster.
@@ -52,7 +53,7 @@ func ScaleOut(messages int, guests *Guests, binary string, settings ...string) [
 	}
 	return []measure.Workload{
 		work(ParleyCluster4, clusterHosts, fmt.Sprintf("%d hosts, one process each, with a Go plugin on every queue; "+
-			"max_queue_readers is %d, shared by the hosts", clusterHosts, parleySlots)),
+			"max_queue_readers is %d, shared by the hosts", clusterHosts, host.DefaultMaxReaders)),
 		work(ParleyClusterSend, 0, fmt.Sprintf("1 goroutine, Send of %d messages per call, to the queues in turn", clusterBatch)),
 	}
 }
@@ -109,7 +110,7 @@ func openClusterHost(ctx context.Context, guests *Guests, url, name string) (*pa
 		return nil, errors.Join(err, p.Close())
 	}
 	for _, queue := range clusterQueueNames() {
-		p.activate(queue, runner, parleySlots)
+		p.activate(queue, runner, host.DefaultMaxReaders)
 	}
 	return p, nil
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"parley/bench/measure"
+	"parley/host"
 )
 
 // drainPoll is how often the end of a drain is checked for. Each check takes CPU time from the host.
@@ -24,7 +25,7 @@ func openParleyDrain(ctx context.Context, addr string, guests *Guests, fill fill
 	if err != nil {
 		return nil, err
 	}
-	p.activate(parleySource, runner, parleySlots)
+	p.activate(parleySource, runner, host.DefaultMaxReaders)
 	return &parleyDrain{parley: p, fill: fill}, nil
 }
 

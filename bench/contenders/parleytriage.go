@@ -8,6 +8,7 @@ import (
 
 	"parley/bench/measure"
 	"parley/broker"
+	"parley/host"
 )
 
 // parleyTriage is a host whose plugin sorts webhooks.
@@ -29,7 +30,7 @@ func openParleyTriage(guests *Guests, plugin string) func(context.Context, strin
 			return nil, err
 		}
 		p.level = slog.LevelError // one message in seven is a dead letter, on purpose
-		p.activate(parleySource, runner, parleySlots)
+		p.activate(parleySource, runner, host.DefaultMaxReaders)
 		return &parleyTriage{parley: p, hooks: hooks}, nil
 	}
 }

@@ -19,6 +19,7 @@ import (
 	"parley/bench/measure"
 	"parley/broker"
 	"parley/broker/redisbroker"
+	"parley/host"
 )
 
 // The workloads of the rows tls and dialogs.
@@ -54,8 +55,8 @@ func Production(messages int, guests *Guests, binary string, settings ...string)
 				if err != nil {
 					return nil, err
 				}
-				p.activate(parleyFrom, runner, parleySlots)
-				p.activate(parleySource, runner, parleySlots)
+				p.activate(parleyFrom, runner, host.DefaultMaxReaders)
+				p.activate(parleySource, runner, host.DefaultMaxReaders)
 				return wholeDialogs{&parleyDrain{parley: p}}, nil
 			},
 		},
@@ -114,7 +115,7 @@ func (d *securedDrain) connect(ctx context.Context, guests *Guests, addr, ca str
 	if err != nil {
 		return err
 	}
-	d.activate(parleySource, runner, parleySlots)
+	d.activate(parleySource, runner, host.DefaultMaxReaders)
 	return nil
 }
 

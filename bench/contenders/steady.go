@@ -55,7 +55,7 @@ func Steady(messages int, guests *Guests, nats NATS) []measure.Workload {
 		if err != nil {
 			return nil, err
 		}
-		p.activate(parleySource, runner, parleySlots)
+		p.activate(parleySource, runner, host.DefaultMaxReaders)
 		s.steadyQueue = parleySteady{p}
 		return s, nil
 	}

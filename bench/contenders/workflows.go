@@ -58,7 +58,7 @@ func Workflows(messages int, guests *Guests, node *Node, redisServer string) []m
 	}
 	busy, idle := workflowLoad{}, workflowLoad{oneAtATime: true}
 	const alwaysSynced = "native Go, on a Redis with appendfsync always"
-	onRedis := fmt.Sprintf(", %d readers, as durable as this run's Redis", workflowClients)
+	const onRedis = ", as durable as this run's Redis"
 	return []measure.Workload{
 		work(ParleyWorkflowNative, "native Go"+onRedis, openParleyWorkflows(guests, "", busy)),
 		work(ParleyWorkflowGo, "a Go plugin"+onRedis, openParleyWorkflows(guests, "workflow", busy)),
@@ -143,7 +143,7 @@ func openParleyWorkflows(guests *Guests, plugin string, load workflowLoad) opene
 		if err != nil {
 			return nil, err
 		}
-		p.activate(parleySource, runner, workflowClients)
+		p.activate(parleySource, runner, host.DefaultMaxReaders)
 		return &parleyWorkflows{p, load}, nil
 	}
 }

@@ -186,7 +186,10 @@ func TestHostileHandlersMakeNoLargePage(t *testing.T) {
 	if n := strings.Count(got, "\nparley_queue_wait_duration_seconds_count{"); n != queues {
 		t.Errorf("%d histograms of waits, want one for each of %d queues", n, queues)
 	}
-	if rest := regexp.MustCompile(`(?m)^parley_queue_wait_duration_seconds.*\n`).ReplaceAllString(got, ""); len(rest) > 2e6 {
+	if deliveries, attempts := strings.Count(got, "\nparley_deliveries_total{"), strings.Count(got, "\nparley_attempts_total{"); deliveries != attempts {
+		t.Errorf("%d series of deliveries, want the same bounded labels as the %d of attempts", deliveries, attempts)
+	}
+	if rest := regexp.MustCompile(`(?m)^parley_(queue_wait_duration_seconds|deliveries_total).*\n`).ReplaceAllString(got, ""); len(rest) > 2e6 {
 		t.Errorf("the rest of the page has %d bytes, want at most 2 MB", len(rest))
 	}
 	if complaints := promtool(t, got, "check", "metrics"); complaints != "" {

@@ -44,6 +44,7 @@ queues:
   - {name: outage}
   - {name: paused, status: receive_disabled, default_message_time_to_live: 1h}
   - {name: flows, jobs: {}, max_delivery_count: 1}
+topics: [{name: unwanted}]
 services: [{name: //shop/Orders, queue: shop}]
 schedules: [{name: sync, cron: "@every 24h", queue: paused, overlap: skip}]
 plugins:
@@ -223,7 +224,7 @@ func load(t *testing.T, url string) {
 				_, _ = b.Send(t.Context(), "shop", broker.Outgoing{Body: []byte(work[i%len(work)])}) // the queries find out
 				if i%10 == 0 {
 					_, _ = b.Send(t.Context(), "flows", broker.Outgoing{Body: []byte(`"order"`)})
-					for _, queue := range []string{"reports", "inventory", "outage"} {
+					for _, queue := range []string{"reports", "inventory", "outage", "unwanted"} {
 						_, _ = b.Send(t.Context(), queue, broker.Outgoing{Body: []byte(`{"part": "bolt", "quantity": 1}`)})
 					}
 				}

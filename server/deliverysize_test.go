@@ -73,3 +73,22 @@ func TestTheSizeForDeliveriesFollowsItsFiles(t *testing.T) {
 		n.wantSizes(fmt.Sprint("after step ", i), step[1])
 	}
 }
+
+func TestARemovedSubscriptionNoLongerCapsDeliveries(t *testing.T) {
+	const owner, other = "name: shop\ntopics: [{name: in, subscriptions: [{name: a}]}]" + webhookToIn, "name: other\nqueues: [{name: x}]\n"
+	for way, remove := range map[string]func(*sharedNamespace){
+		"prune": func(n *sharedNamespace) { n.apply(other) },
+		"delete": func(n *sharedNamespace) {
+			noError(t, n.client.Broker().DeleteQueue(t.Context(), "in/Subscriptions/small"))
+		},
+	} {
+		t.Run(way, func(t *testing.T) {
+			n := newSharedNamespace(t)
+			n.apply(owner)
+			n.apply(other + "topics: [{name: in, subscriptions: [{name: small, max_size: 1MiB}]}]")
+			n.wantSizes("at first", "[1024 1024 1024 256]")
+			remove(n)
+			n.wantSizes("afterwards", "[4160 4160 256]")
+		})
+	}
+}

@@ -42,6 +42,23 @@ var bodyRules = []test{
 		e.wantErr("resubmit what is not JSON", err, broker.ErrNoSubscription)
 		e.equal("resubmitted", e.drainIDs(path("s")), "[typed]")
 	}},
+	{"a resubmit of all dead letters reads their bodies, and its event counts those that moved", func(e *env) {
+		e.topic(broker.Topic{}, sub("s", broker.Rule{Name: "r", SQL: "body.data.quantity = '5'"}))
+		e.sendTo(newsTopic, broker.Outgoing{MessageID: "form", Body: []byte("quantity=5")})
+		e.sendTo(newsTopic, order("typed", 5, 0))
+		resubmitAll := func() {
+			job, err := e.h.Broker.PlanResubmit(e.ctx, path("s"))
+			e.must(err)
+			e.must(e.h.Broker.ResubmitMany(e.ctx, &job, broker.ResubmitOptions{}, func(int64, broker.Receipt, error) {}))
+		}
+		resubmitAll()
+		e.equal("events while none can go", len(e.events(path("s"), "resubmitted")), 0)
+		e.apply(broker.Definitions{Queues: []broker.QueueSettings{sub("s", broker.Rule{Name: "r", SQL: "body.data.quantity = 5"})}})
+		resubmitAll()
+		e.equal("resubmitted", e.drainIDs(path("s")), "[typed]")
+		event := e.events(path("s"), "resubmitted")[0]
+		e.equal("the event", []any{event.Fields["messages"], event.Fields["sequence_number"]}, "[1 2]")
+	}},
 	{"a dead letter that would be forwarded to a topic is judged by its body", func(e *env) {
 		e.topic(broker.Topic{}, sub("s", broker.Rule{Name: "r", SQL: "body.data.quantity > 1000"}))
 		via := broker.DefaultQueue("via", false)

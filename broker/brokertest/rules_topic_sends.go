@@ -98,6 +98,27 @@ var topicSendRules = []test{
 		e.equal("copies, and what is used", []any{len(e.drainAll(path("a"))), e.queue(newsTopic).QuotaBytes}, "[2 0]")
 		e.audit()
 	}},
+	{"a send through a forward fans out at once, so the topic is full after a mebibyte without maintenance (FC-13)", func(e *env) {
+		e.stalledTopic()
+		via := broker.DefaultQueue("via", false)
+		via.ForwardTo, via.MaxMessageSize = newsTopic, topicRow
+		e.apply(broker.Definitions{Queues: []broker.QueueSettings{via}})
+		for range 10 {
+			_, _ = e.h.Broker.Send(e.ctx, via.Name, broker.Outgoing{Body: make([]byte, topicRow)}) // the later ones may be rejected
+		}
+		e.equal("at most three wait", e.queue(newsTopic).Counts.Ready <= 3, true)
+	}},
+	{"an empty subscription takes an accepted message whose copies exceed its max_size (FC-13)", func(e *env) {
+		topic, small := broker.DefaultTopic(newsTopic), sub("small", broker.Rule{Name: "a", SQL: "1 = 1"}, broker.Rule{Name: "b", SQL: "1 = 1", Action: "SET x = 1"})
+		topic.MaxMessageSize, small.MaxMessageSize, small.MaxSize = topicRow, topicRow, topicRow
+		e.apply(broker.Definitions{Queues: []broker.QueueSettings{topic, small, sub("other")}})
+		e.must(e.deliver("large", topicRow*3/4))
+		e.must(e.deliver("next", 1))
+		e.advance(time.Second)
+		e.equal("first", e.drainIDs(path("small")), "[large large]")
+		e.advance(time.Second)
+		e.equal("then", []any{e.drainIDs(path("small")), e.drainIDs(path("other"))}, "[[next next] [large next]]")
+	}},
 	{"a delivery can be repeated after its dead letter was purged", func(e *env) {
 		e.topic(broker.Topic{}, sub("a"))
 		e.must(e.deliver("m", 1))
@@ -110,6 +131,21 @@ var topicSendRules = []test{
 		e.must(err)
 		e.must(e.deliver("m", 1))
 		e.equal("after", ids(e.snapshot(path("a"))), "[m]")
+	}},
+	{"an unrouted delivery can be repeated once a rule selects it, also if it has waited at the topic", func(e *env) {
+		topic := broker.DefaultTopic(newsTopic)
+		topic.DetectDuplicates = true
+		e.apply(broker.Definitions{Queues: []broker.QueueSettings{topic, sub("a", broker.Rule{Name: "r", SQL: "1 = 0"})}})
+		e.must(e.deliver("at once", 1))
+		late := broker.SendOptions{IdempotencyKey: "waited", AnyContent: true, ForgetOnPurge: true}
+		_, err := e.h.Broker.(broker.OptionSender).SendWith(e.ctx, newsTopic, late, broker.Outgoing{MessageID: "waited", Delay: time.Second})
+		e.must(err)
+		e.advance(time.Second)
+		e.apply(broker.Definitions{Queues: []broker.QueueSettings{sub("a")}})
+		for _, id := range []string{"at once", "waited", "at once", "waited"} {
+			e.must(e.deliver(id, 1))
+		}
+		e.equal("stored", ids(e.snapshot(path("a"))), "[at once waited]")
 	}},
 	{"a dropped message is unrouted in its receipt, also in a repeat's, and the first in ten minutes emits an event (BT-9)", func(e *env) {
 		red := sub("red", broker.Rule{Name: "red", SQL: "color = 'red'"})

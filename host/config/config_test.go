@@ -26,8 +26,6 @@ func TestSampleIsAccepted(t *testing.T) {
 	want[0].OnDeadLetter = "park" // the default has exceptions, and so no value of its own
 	want[3].Jobs, want[3].OnDeadLetter = broker.DefaultJobs(), "park"
 	want[3].Jobs.History = broker.JobHistory{Database: "shop", Keep: broker.DefaultJobHistoryKeep} // its database has no default
-	const largestDelivery = 4<<20 + 64<<10                                                         // webhooks feed these two
-	want[1].MaxMessageSize, want[3].MaxMessageSize = largestDelivery, largestDelivery
 	if diff := cmp.Diff(want, d.Queues[:len(want)]); diff != "" {
 		t.Errorf("the sample's queues are not the defaults (-want +got):\n%s", diff)
 	}

@@ -87,8 +87,9 @@ func TestDroppedFilterErrorsAreCounted(t *testing.T) {
 func TestShowNamesBlockedMaintenance(t *testing.T) {
 	t.Parallel()
 	s := newCLI(t)
-	s.apply(`topics: [{name: t, max_message_size: 10, requires_duplicate_detection: on, subscriptions: [{name: s, max_size: 10}]}]`)
-	s.must(words("send t --body 1234567 --count 2")...)
+	s.apply(`topics: [{name: t, max_message_size: 10, subscriptions: [{name: s, max_size: 10}]}]
+queues: [{name: via, forward_to: t}]`)
+	s.must(words("send via --body 1234567 --count 2")...)
 	s.wantText("topic show t", "blocked", "fan-out", "t/Subscriptions/s is full")
 	s.wantText("queue show t", "blocked", "raise its max_size")
 	s.wantText("events", "fan-out is blocked")

@@ -160,8 +160,8 @@ func describedFields(text string) map[string]string {
 	return table
 }
 
-// twoTypes are the exceptions that json.md names. Both words were in use for something else before jobs needed them.
-var twoTypes = []field{{"Job", "result", "any"}, {"JobStep", "result", "any"}, {"JobSettings", "retention", "string"}}
+// twoTypes are the exceptions that json.md names. Each word was in use for something else already.
+var twoTypes = []field{{"Receipt", "unrouted", "boolean"}, {"Job", "result", "any"}, {"JobStep", "result", "any"}, {"JobSettings", "retention", "string"}}
 
 // notPrinted are the types of package api that only Go programs and the HTTP API see.
 var notPrinted = regexp.MustCompile(`(Request|Plan|Page|Filter)$|^(Sent|Skipped|DeadLetterGroups|DeadLetterSearch|ResubmitJob|Diagnosis|Rollout|Condition)$`)

@@ -19,6 +19,17 @@ type Topics struct {
 // Is reports whether a queue is a topic.
 func (t Topics) Is(name string) bool { return t.queues.of(name).Settings.Topic != nil }
 
+// Reached returns the topic at which a message to queue arrives, perhaps through forwards, or "" if there is none.
+func (t Topics) Reached(queue string) string {
+	for hops := 0; queue != "" && hops <= broker.MaxHops; hops++ {
+		if t.Is(queue) {
+			return queue
+		}
+		queue = t.queues.of(queue).Settings.ForwardTo
+	}
+	return ""
+}
+
 // Subscriptions are the subscriptions of a topic, in the order of their names.
 func (t Topics) Subscriptions(topic string) []broker.QueueSettings {
 	start := broker.FormatSubscriptionPath(topic, "")

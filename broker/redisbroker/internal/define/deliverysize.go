@@ -22,7 +22,7 @@ type deliveryWalk struct {
 	sizes         map[string]int      // the max_message_size of those that state none
 }
 
-// planDeliverySizes precedes every add, so that a queue which has its size already is not seen as altered.
+// planDeliverySizes precedes every add, so that a queue which has its size already is not seen as altered. It runs again after removals.
 func (p *plan) planDeliverySizes(defs *broker.Definitions) {
 	largest := map[string]int{}
 	for _, r := range p.was.Marked() {
@@ -38,7 +38,9 @@ func (p *plan) planDeliverySizes(defs *broker.Definitions) {
 	}
 	w := deliveryWalk{map[string]broker.QueueSettings{}, map[string]bool{}, map[string][]string{}, map[string]int{}, map[string]int{}}
 	for _, name := range p.was.DeclaredQueues() {
-		w.addStored(p.was, broker.Ref{Kind: broker.KindQueue, Name: name})
+		if r := (broker.Ref{Kind: broker.KindQueue, Name: name}); !slices.Contains(p.gone, r) {
+			w.addStored(p.was, r)
+		}
 	}
 	for _, t := range p.was.Templates() {
 		w.addStored(p.was, t.Ref())

@@ -70,6 +70,10 @@ func (df *Definer) remove(ctx context.Context, r broker.Ref, how func(*plan)) er
 		if p.was.Get(r) != nil {
 			p.remove(r)
 		}
+		if _, _, isSubscription := broker.SplitSubscription(r.Name); isSubscription { // its max_size may have capped its topic's deliveries
+			p.planDeliverySizes(&broker.Definitions{})
+			p.resizeOthers()
+		}
 		return nil
 	})
 	if err != nil {

@@ -33,9 +33,9 @@ if not job then
   for i = 1, #all, 2 do -- nobody goes on with these any more
     if tonumber(fields(all[i + 1])[7]) < now - 604800000 then call('HDEL', jobs, all[i]) end
   end
-  event(c, now, 'resubmitted', 'messages', ARGV[7], 'sequence_number', string.match(ARGV[11] or ARGV[6], '^[^|]*'), 'client', ARGV[10])
 end
-local out, moved, leaving = {'OK'}, 0, {new = {}, reasons = {}}
+local out, moved, leaving, first_moved = {'OK'}, 0, {new = {}, reasons = {}}, nil
+local is_last_part = find(ARGV[2], 'e', 1, true)
 
 -- back_again brings the dead letter with that number back.
 local function back_again(number, action)
@@ -45,13 +45,16 @@ local function back_again(number, action)
 end
 for i = 11, #ARGV do
   local a = back_again(string.match(ARGV[i], '^([^|]*)|?(.*)$'))
-  if a[1] == 'OK' then moved = moved + 1 end
+  if a[1] == 'OK' then moved, first_moved = moved + 1, first_moved or string.match(ARGV[i], '^[^|]*') end
   out[#out + 1] = a[1] == 'OK' and a[2] or string.gsub(table.concat(a, ':'), '|', '%%7C')
 end
 if not transfer then leave_together(c, leaving) end
+if first_moved and job[4] == '0' then
+  event(c, now, 'resubmitted', 'messages', is_last_part and int(moved) or ARGV[7], 'sequence_number', first_moved, 'client', job[8])
+end
 job[1], job[7] = ARGV[6], int(now)
 job[4], job[5] = int(job[4] + moved), int(job[5] + #out - 1 - moved)
-if find(ARGV[2], 'e', 1, true) then call('HDEL', jobs, name) else call('HSET', jobs, name, table.concat(job, '|')) end
+if is_last_part then call('HDEL', jobs, name) else call('HSET', jobs, name, table.concat(job, '|')) end
 call('SET', done, table.concat(out, '|'), 'EX', '60')
 flush()
 return out

@@ -1,6 +1,6 @@
 -- publish: store copies of messages in subscriptions of a topic, as the client has shared them out by the topic's rules, all or none. Messages that waited
 -- at the topic leave it with their last copy.
--- lib: names base entry lock producers idempotency stored scheduled foreign waits notify park giveback dialog transmit reach gate fairindex
+-- lib: names base entry lock producers idempotency stored scheduled foreign waits notify park giveback dialog transmit reach gate fairindex delivery
 -- KEYS 1: meta of the topic; its subscriptions are in the same slot.
 -- ARGV 1: now in ms, '' for the server's  2: producer name, '' when the messages waited at the topic  3: counter of the call  4: number of messages
 --   5: version of the rules  6: number up to which the caller has fanned out what waited at the topic, 0 none; if these
@@ -43,7 +43,10 @@ end
 
 -- accept ends a send from outside, after its copies are stored. unrouted has the places of the dropped messages.
 local function accept(unrouted)
-  if ids then remember(c, now, ids, known_ids) end
+  if ids then
+    for place in pairs(unrouted) do ids[place] = '' end
+    remember(c, now, ids, known_ids)
+  end
   local answer, numbers = int(c.seq + 1), {}
   if new > 0 then leave_out(c, nil) end -- the numbers are the topic's, and no entries of its own have them
   c.seq, c.dirty = c.seq + new, true
@@ -101,6 +104,8 @@ local function full()
     end
   end
   for k, s in ipairs(subs) do
+    -- An empty subscription takes an accepted message of any size, which would otherwise block the topic for good.
+    if sizes[k] and producer == '' and n == 1 and s.maxsize > 0 then sizes[k] = math.min(sizes[k], s.maxsize) end
     local why = sizes[k] and no_room(s, now, sizes[k])
     local is_relayed = may_wait and sizes[k] and s.gate and s.fwd
     if is_relayed and is_relay_full(s, sizes[k]) then why = s.name .. ' is full' end
@@ -112,9 +117,7 @@ if bounded then refused, full_subscription = full() end
 if producer == '' then
   call('HDEL', P .. 'meta', '_') -- accepted messages reach their subscribers on a full Redis too
   if refused and n == 1 then
-    local limit = full_subscription.maxsize
-    local is_backpressure = may_wait and (limit == 0 or tonumber(refused[3]) <= limit)
-    if not is_backpressure then block(c, 'fan-out', refused[2] .. '; receive from it or raise its max_size') end
+    if not may_wait then block(c, 'fan-out', refused[2] .. '; receive from it or raise its max_size') end
     if c.last_waiting > 0 or c.room then hold_topic(c, full_subscription) end
     if c.ready > 0 then call('HSET', KEYS[1], 'stopped', full_subscription.name) end -- see topic_overflow
   end
@@ -136,7 +139,7 @@ local function dead_letters()
   end
 end
 
--- leaves takes a message out of where it waited, once all have their copies, and tells whether it was there: another client may have been quicker.
+-- leaves takes a message out of where it waited, once all have their copies. It returns its header, or false: another client may have been quicker.
 -- After the server has lost its last writes, another message can have the same reference.
 local function leaves(entry, done, next)
   local ref, header_digest = string.match(entry, '^(.*):(%x+)$')
@@ -145,13 +148,13 @@ local function leaves(entry, done, next)
   if (call('HGET', P .. 'pp', ref) or '') ~= done then return false end
   if next ~= '' then
     call('HSET', P .. 'pp', ref, next)
-    return true
+    return h
   end
   if done ~= '' then call('HDEL', P .. 'pp', ref) end
   consume(c, {ref}, 1, 1)
   c.ready = c.ready - 1
   c.bytes = c.bytes - size_of(h, b)
-  return true
+  return h
 end
 
 -- named returns the subscriptions whose places to names. Most messages of a call go to the same ones.
@@ -200,6 +203,7 @@ for place = 1, n do
     if here and ARGV[at + 3] ~= '0' then
       unrouted, dropped[place] = unrouted + 1, ARGV[at + 3] ~= '1' or nil
       if dropped[place] then report_unrouted(c, now, ARGV[at + 3]) end
+      if dropped[place] and entry ~= '' then forget_delivery(c, here) end
     end
     at = at + 6
     for _ = 1, forms do

@@ -114,7 +114,12 @@ func (ss *Senders) send(ctx context.Context, queue string, job *sendJob, msgs []
 	if e.Settings.Topic != nil {
 		return ss.sendToTopic(ctx, e.Settings.Name, job, msgs, out)
 	}
-	return ss.store(ctx, queue, job, out)
+	out, err = ss.store(ctx, queue, job, out)
+	if topic := ss.dir.Now().Topics.Reached(e.Settings.ForwardTo); err == nil && topic != "" {
+		// Only a fan-out finds a subscription full, so the topic's bound must not wait for maintenance. That finishes it after an error.
+		_, _ = ss.topics.Waiting(ctx, topic)
+	}
+	return out, err
 }
 
 // store submits a job to its queue's sender and waits for the outcome.

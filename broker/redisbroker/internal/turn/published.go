@@ -18,11 +18,13 @@ func (rs *Readers) published(settle []broker.Settlement, results []broker.Settle
 		}
 		for k := range settle[i].Effects {
 			e := &settle[i].Effects[k]
-			if e.Kind != broker.EffectSendTo || e.Message.Delay > 0 || slices.Contains(told, e.Queue) || !rs.dir.Now().Topics.Is(e.Queue) {
+			if e.Kind != broker.EffectSendTo || e.Message.Delay > 0 {
 				continue
 			}
-			told = append(told, e.Queue)
-			rs.onPublished(e.Queue)
+			if topic := rs.dir.Now().Topics.Reached(e.Queue); topic != "" && !slices.Contains(told, topic) {
+				told = append(told, topic)
+				rs.onPublished(topic)
+			}
 		}
 	}
 }

@@ -31,8 +31,6 @@ func PurgeCommand(d cmdutil.Deps, short string, deadLetters *cmdutil.DeadLetterF
 Counts the messages and asks for confirmation, unless --yes is given. Locked messages, and messages that arrive after
 the count, are kept. So are deferred messages and the state of sessions. An event records who ran the command.
 
-Tokens lose its exact name, and one that names nothing else is revoked.
-
 Readers go on receiving meanwhile, so a handler may get a session's later messages after earlier ones were purged.
 To prevent that, first run parley queue disable QUEUE --what receive.`,
 		Args: cmdutil.AtLeastOne("PATH"),

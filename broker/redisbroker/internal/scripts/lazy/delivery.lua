@@ -2,7 +2,8 @@
 -- delivery: a webhook's message has the digest of its idempotency key (lib/idempotency.lua) in the property parley.delivery.
 -- A dot and the name of the queue or topic that has the key follow.
 
--- forget_delivery lets the sender deliver a message again that an operator deletes from c. The key is the queue's, or that of a subscription's topic.
+-- forget_delivery lets the sender deliver a message again that an operator deletes from c, or that c drops as unrouted.
+-- The key is the queue's, or that of a subscription's topic.
 -- For a message that was forwarded to c, it adds a line to the table forwarded, so that the caller forgets the key in its own hash slot.
 function forget_delivery(c, header, forwarded)
   if not find(header, 'parley.delivery=', 1, true) then return end

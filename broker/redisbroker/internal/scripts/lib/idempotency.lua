@@ -21,19 +21,21 @@ end
 
 -- record_keys stores the keys of the first sends; numbers has the sequence number of each stored message. It returns what the repeats add to
 -- the call's answer: &<place>=<record> for each. unrouted, if given, has the places of the messages that a topic has dropped.
+-- A send that was dropped whole leaves no key, so it can be repeated once a rule selects it.
 local function record_keys(sends, now, numbers, unrouted)
-  local repeats = ''
+  local repeats, records = '', {}
   for _, s in ipairs(sends) do
     if s.repeated then
-      repeats = repeats .. string.format('&%d=', s.from - 1) .. redis.call('GET', s.key)
+      repeats = repeats .. string.format('&%d=', s.from - 1) .. (records[s.key] or redis.call('GET', s.key))
     else
-      local first, places = nil, ''
+      local first, places, is_dropped = nil, '', unrouted
       for place = s.from, s.to do
         first = first or numbers[place]
         if not numbers[place] then places = places .. string.format(',%d', place - s.from) end
-        if unrouted and unrouted[place] then places = places .. string.format(',u%d', place - s.from) end
+        if unrouted and unrouted[place] then places = places .. string.format(',u%d', place - s.from) else is_dropped = false end
       end
-      redis.call('SET', s.key, string.format('%d ', now + s.window) .. s.note .. ' ' .. (first or '0') .. places, 'PX', s.window)
+      records[s.key] = string.format('%d ', now + s.window) .. s.note .. ' ' .. (first or '0') .. places
+      if not is_dropped then redis.call('SET', s.key, records[s.key], 'PX', s.window) end
     end
   end
   return repeats

@@ -7,7 +7,6 @@ import (
 	"strings"
 	"time"
 
-
 	"parley/broker"
 	"parley/broker/redisbroker/internal/catalog"
 	"parley/broker/redisbroker/internal/conn"

@@ -69,7 +69,7 @@ type Client struct {
 
 	telemetry Telemetry // nil: deliveries are not observed
 
-	uncertainPaths sync.Map // those whose last receive had a message that a dead receiver had prefetched
+	uncertainPaths *sync.Map // those whose last receive had a message that a dead receiver had prefetched
 
 	closed     context.Context // ends with Close
 	markClosed context.CancelFunc
@@ -97,7 +97,7 @@ func OpenEmbedded(ctx context.Context, opt Options) (*Client, error) {
 // New wraps a broker that was opened with opt. Closing the client closes the broker.
 func New(b *redisbroker.Broker, opt Options) *Client {
 	closed, cancel := context.WithCancel(context.Background())
-	return &Client{broker: b, options: opt, sender: b, dialogs: b, closed: closed, markClosed: cancel}
+	return &Client{broker: b, options: opt, sender: b, dialogs: b, uncertainPaths: new(sync.Map), closed: closed, markClosed: cancel}
 }
 
 // Tracer adds spans and trace context to sends. *tracing.Telemetry implements it.

@@ -72,18 +72,18 @@ func BodyPathsOf(rules ...Rule) *BodyPaths {
 	return root
 }
 
-func (root *BodyPaths) add(n *node) {
+func (at *BodyPaths) add(n *node) {
 	if n == nil {
 		return
 	}
-	at := root
+	step := at
 	for _, key := range n.path {
-		if at.below[key] == nil {
-			at.below[key] = &BodyPaths{key: at.key + "." + quotedKey(key), below: map[string]*BodyPaths{}}
+		if step.below[key] == nil {
+			step.below[key] = &BodyPaths{key: step.key + "." + quotedKey(key), below: map[string]*BodyPaths{}}
 		}
-		at = at.below[key]
+		step = step.below[key]
 	}
 	for _, part := range n.parts {
-		root.add(part)
+		at.add(part)
 	}
 }

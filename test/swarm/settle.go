@@ -29,6 +29,15 @@ func (b *backlog) note(count int64, format string, args ...any) {
 }
 
 func (w *world) readBacklog(faultsEnded time.Time) (b backlog, err error) {
+	if w.sql != nil && len(w.faults) > 0 { // before the queues, which a receipt may still add to
+		reports, err := w.broker.Databases(w.ctx)
+		if err != nil {
+			return b, err
+		}
+		if len(reports) == 0 || reports[0].Time.Before(faultsEnded) || reports[0].PendingReceipts > 0 {
+			b.note(1, "the database has not reported that all receipts are applied: %+v", reports)
+		}
+	}
 	for _, e := range w.entities {
 		info, err := w.broker.Queue(w.ctx, e.name)
 		if err != nil {
@@ -59,14 +68,7 @@ func (w *world) readBacklog(faultsEnded time.Time) (b backlog, err error) {
 	}
 	b.effects += rows
 	b.note(outbox, "the outbox has %d rows", outbox)
-	if len(w.faults) == 0 {
-		return b, nil
-	}
-	reports, err := w.broker.Databases(w.ctx)
-	if len(reports) == 0 || reports[0].Time.Before(faultsEnded) || reports[0].PendingReceipts > 0 {
-		b.note(1, "the database has not reported that all receipts are applied: %+v", reports)
-	}
-	return b, err
+	return b, nil
 }
 
 // settle waits while there is progress, until all work has ended and the checker agrees. Its only help is what the manual asks of an operator: it

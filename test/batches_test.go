@@ -129,14 +129,16 @@ func TestTheStableVersionGetsOnlyTheMessagesThatACanaryFails(t *testing.T) {
 	t.Parallel()
 	bury := broker.Effect{Kind: broker.EffectDeadLetter, Index: 1, Reason: "Bad"}
 	impossible := broker.Effect{Kind: broker.EffectCancelTimer, Conversation: "00000002-0000-8000-8000-00000000beef"}
+	allFailed := broker.Tally{Units: 3, Failed: 3, FailedPairs: 6, FailedAlong: 2}
 	for name, c := range map[string]struct {
 		effects []broker.Effect
 		stable  string
 		counts  broker.Tally
 	}{
-		"a dead letter":     {[]broker.Effect{bury}, "b", broker.Tally{Units: 3, Failed: 1}},
-		"a rejected commit": {[]broker.Effect{impossible}, "abc", broker.Tally{Units: 3, Failed: 3, FailedPairs: 6}},
-		"both":              {[]broker.Effect{bury, impossible}, "abc", broker.Tally{Units: 3, Failed: 3, FailedPairs: 6}},
+		"a dead letter":                  {[]broker.Effect{bury}, "b", broker.Tally{Units: 3, Failed: 1}},
+		"a rejected commit":              {[]broker.Effect{impossible}, "abc", allFailed},
+		"a retry, and a rejected commit": {[]broker.Effect{{Kind: broker.EffectRetry, Index: 1}, impossible}, "abc", allFailed},
+		"a dead letter, and a write":     {[]broker.Effect{bury, impossible}, "abc", broker.Tally{Units: 3, Failed: 1, Discarded: 2}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

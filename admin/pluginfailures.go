@@ -23,7 +23,20 @@ func (a *Admin) MessageFailures(ctx context.Context, path string, m *broker.Mess
 	if err := mayRead(ctx, path); err != nil {
 		return nil, err
 	}
-	return a.findFailures(ctx, path, m.UID(path))
+	return a.failuresAt(ctx, path, m)
+}
+
+// clockSkew is allowed between a host and Redis, to tell a message's failures from those of an earlier queue with the same name.
+const clockSkew = time.Minute
+
+// failuresAt also looks for a job's failures by its number, since a step that keeps its message is delivered with a uid that is not stored.
+func (a *Admin) failuresAt(ctx context.Context, path string, m *broker.Message) ([]api.PluginFailure, error) {
+	failures, err := a.findFailures(ctx, path, m.UID(path))
+	if err != nil || len(failures) > 0 || !m.IsJob() {
+		return failures, err
+	}
+	failures, err = a.findFailures(ctx, path, activity.StepKey(m.MessageID, m.SequenceNumber))
+	return slices.DeleteFunc(failures, func(f api.PluginFailure) bool { return f.Time.Time().Before(m.EnqueuedAt.Add(-clockSkew)) }), err
 }
 
 // JobFailures returns the failed attempts that explain a job's error, oldest first, if their output or stack trace is still kept. job must have
@@ -61,13 +74,12 @@ func (a *Admin) failuresOfMessage(ctx context.Context, job *api.Job) ([]api.Plug
 	if job.Stored.DeadLettered || !job.Status.Done() {
 		m, err := a.Client().Message(ctx, path, job.SequenceNumber)
 		if err == nil {
-			return a.findFailures(ctx, path, m.Stored.UID(path))
+			return a.failuresAt(ctx, path, m.Stored)
 		} else if !errors.Is(err, broker.ErrUnknownMessage) {
 			return nil, err
 		}
 	}
 	failures, err := a.findFailures(ctx, path, activity.StepKey(job.ID, job.SequenceNumber))
-	const clockSkew = time.Minute
 	isOfEarlierQueue := func(f api.PluginFailure) bool { return f.Time.Time().Before(job.Stored.CreatedAt.Add(-clockSkew)) }
 	return slices.DeleteFunc(failures, isOfEarlierQueue), err
 }

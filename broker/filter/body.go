@@ -56,11 +56,11 @@ func (n *node) presence(m *Message) (Value, error) {
 }
 
 // find checks all of body, and returns its values by path.
-func (root *BodyPaths) find(body []byte) (map[string]bodyValue, error) {
+func (at *BodyPaths) find(body []byte) (map[string]bodyValue, error) {
 	text, _, err := transform.Bytes(unicode.BOMOverride(transform.Nop), body)
 	values, in := map[string]bodyValue{}, jsontext.NewDecoder(bytes.NewBuffer(text), jsontext.AllowDuplicateNames(true), jsontext.AllowInvalidUTF8(true))
 	if err == nil {
-		err = root.read(in, values)
+		err = at.read(in, values)
 	}
 	if err != nil || len(bytes.Trim(in.UnreadBuffer(), " \t\r\n")) > 0 {
 		const remedy = "send JSON, or begin the rule with a condition that leaves such messages out"

@@ -59,7 +59,11 @@ func (in *instance) nanotime() int64 {
 	}
 	if !in.plugin.opts.Deterministic && !in.plugin.opts.timeless {
 		in.noteReading()
-		return mono() + in.tickOffset
+		ticks := mono() + in.tickOffset
+		if in.restoreNumber > 0 { // all restores go on from the same reading, so the last digits keep theirs apart
+			ticks += in.restoreNumber%1000 - ticks%1000
+		}
+		return ticks
 	}
 	in.ticks += int64(time.Microsecond)
 	return in.ticks

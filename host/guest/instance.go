@@ -44,6 +44,7 @@ type instance struct {
 
 	startMemory      int64 // bytes of linear memory after its start
 	tickOffset       int64 // lets the monotonic clock of a restored instance go on from its snapshot's
+	restoreNumber    int64 // 0 unless it was restored
 	blocks           blocks
 	held             heldBytes
 	computed         computeOutcome

@@ -3,7 +3,6 @@ package guest
 import (
 	"context"
 	"encoding/binary"
-	"math/rand/v2"
 	"time"
 
 	"parley/host"
@@ -30,13 +29,11 @@ func (p *Plugin) restored(ctx context.Context, inv *host.Invocation) *instance {
 		// An id that is made of the time and a counter is unique only in a millisecond that no earlier instance has used.
 		time.Sleep(time.Duration(p.lostAt.Load()-began) + time.Millisecond)
 	}
-	// Real starts differ in length. Without that spread, instances would often read the same nanosecond from their monotonic clocks.
-	const spread = 20 * time.Millisecond
-	in.ticks, in.tickOffset = s.ticks, s.ticks-mono()+int64(rand.N(spread))
+	in.ticks, in.tickOffset = s.ticks, s.ticks-mono()
 	if !in.restore(ctx, inv, s) {
 		return nil
 	}
-	p.snapshots.restores.Add(1)
+	in.restoreNumber = int64(p.snapshots.restores.Add(1))
 	return in
 }
 

@@ -32,7 +32,7 @@ const clockSkew = time.Minute
 // failuresAt also looks for a job's failures by its number, since a step that keeps its message is delivered with a uid that is not stored.
 func (a *Admin) failuresAt(ctx context.Context, path string, m *broker.Message) ([]api.PluginFailure, error) {
 	failures, err := a.findFailures(ctx, path, m.UID(path))
-	if err != nil || len(failures) > 0 || !m.IsJob() {
+	if err != nil || len(failures) > 0 || m.JobUID == "" {
 		return failures, err
 	}
 	failures, err = a.findFailures(ctx, path, activity.StepKey(m.MessageID, m.SequenceNumber))

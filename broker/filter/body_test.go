@@ -112,7 +112,8 @@ func FuzzBody(f *testing.F) {
 		for _, key := range []string{"a", "1", "b"} {
 			object, _ := decoded.(map[string]any)
 			array, _ := decoded.([]any)
-			if decoded = object[key]; key == "1" && len(array) > 1 {
+			decoded = object[key]
+			if key == "1" && len(array) > 1 {
 				decoded = array[1]
 			}
 		}

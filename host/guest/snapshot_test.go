@@ -109,7 +109,8 @@ func TestRestoredInstancesRepeatNoID(t *testing.T) {
 			if got := p.TakeSnapshot(); got != "" {
 				t.Fatalf("the try says %q", got)
 			}
-			if wantNoRepeat(t, p, failures); p.Restores() == 0 {
+			wantNoRepeat(t, p, failures)
+			if p.Restores() == 0 {
 				t.Error("no instance was restored")
 			}
 		})

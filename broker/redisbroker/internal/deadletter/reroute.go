@@ -26,7 +26,8 @@ func (d *DeadLetters) prepare(ctx context.Context, path string, letters []*broke
 	for i, m := range letters {
 		var header string
 		if stay[i] == nil && needsRule(m) {
-			if header, stay[i] = d.reroute(ctx, path, queue, m); broker.Unanswered(stay[i]) {
+			header, stay[i] = d.reroute(ctx, path, queue, m)
+			if broker.Unanswered(stay[i]) {
 				return nil, nil, stay[i]
 			}
 		}

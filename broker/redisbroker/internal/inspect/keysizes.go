@@ -84,7 +84,8 @@ func (q *scannedQueue) add(name string) {
 		f = &keyFamily{column: columnOf(&q.memory.QueueMemory, family), bySender: map[string]int64{}}
 		q.families[shape] = f
 	}
-	if f.count++; len(f.sample) < q.sample || q.isShared && family == "st" && len(f.sample) < sharedStateSample {
+	f.count++
+	if len(f.sample) < q.sample || q.isShared && family == "st" && len(f.sample) < sharedStateSample {
 		f.sample = append(f.sample, name)
 	}
 }

@@ -1,6 +1,7 @@
 package host
 
 import (
+	"context"
 	"testing"
 
 	"parley/broker"
@@ -24,5 +25,25 @@ func TestARejectedCommitCountsAgainstEitherVersion(t *testing.T) {
 	}
 	if stable != (broker.Tally{Failed: 1}) || canary.rejected != 1 {
 		t.Errorf("the stable version has %+v, and the canary %d failures", stable, canary.rejected)
+	}
+}
+
+// failingCommit is a transaction whose commit fails, which drops the effects.
+type failingCommit struct{ Transaction }
+
+func (failingCommit) End(_ context.Context, res *Result) {
+	res.Settlement = broker.Settlement{Unit: res.Settlement.Unit, Verdict: broker.VerdictRollback}
+}
+
+func TestAFailedDatabaseCommitCountsEachMessageOfABatchOnce(t *testing.T) {
+	t.Parallel()
+	unit := &broker.Unit{Messages: make([]broker.Message, 3)}
+	res := Result{Settlement: broker.Settlement{Unit: unit, Effects: []broker.Effect{{Kind: broker.EffectRetry, Index: 1}}}}
+	counts := broker.TallyOf(unit, &res.Settlement)
+	p := &plugin{trial: &JobTrial{Count: func(_ string, change broker.Tally, _ int64) { counts = counts.Plus(change) }}}
+	a := &attempts{}
+	a.endTransaction(t.Context(), p, failingCommit{}, &res, nil)
+	if want := (broker.Tally{Units: 3, Failed: 3, FailedPairs: 6, FailedAlong: 2}); counts != want {
+		t.Errorf("got %+v, want %+v", counts, want)
 	}
 }

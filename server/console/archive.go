@@ -1,6 +1,7 @@
 package console
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 
@@ -12,11 +13,11 @@ import (
 const transcriptPageSize = 20
 
 type archivePage struct {
-	Queues  []string // that have an archive
-	Queue   string
-	Dialogs []api.ArchivedDialog
-	Next    string
-	Problem *problem
+	Queues    []string // that have an archive
+	Queue     string
+	Dialogs   []api.ArchivedDialog
+	Next      string
+	HasFailed bool
 }
 
 func showArchive(v *visit) error {
@@ -43,7 +44,8 @@ func showArchive(v *visit) error {
 	if broker.KindOf(err) == broker.ErrorForbidden {
 		return err
 	} else if err != nil { // the form stays, to correct a time or choose another queue
-		p.Problem = v.problem(err)
+		v.reject(err)
+		p.HasFailed = true
 	}
 	return v.render("archive", "conversations", "Archive", p)
 }
@@ -64,11 +66,28 @@ func showTranscript(v *visit) error {
 	if err != nil {
 		return err
 	}
-	p := transcriptPage{Transcript: transcript}
-	for _, m := range p.Messages {
-		p.Bodies = append(p.Bodies, view.NewBody(m.Stored.Body, v.Param("view")))
+	return v.render("transcript", "conversations", "Archived conversation", transcriptPage{transcript, v.bodiesOf(transcript.Messages)})
+}
+
+func (v *visit) bodiesOf(messages []api.RetainedMessage) (bodies []view.Body) {
+	for _, m := range messages {
+		bodies = append(bodies, view.NewBody(m.Stored.Body, v.Param("view")))
 	}
-	return v.render("transcript", "conversations", "Archived conversation", p)
+	return bodies
+}
+
+// archiveURL returns the page of the conversation with that handle or id, or "" if no archive in the user's scope has it.
+func (v *visit) archiveURL(handle string) string {
+	s, err := v.snapshot()
+	if err != nil {
+		return ""
+	}
+	for _, q := range slices.DeleteFunc(v.visibleQueues(s), func(q *queueRow) bool { return !q.Archive }) {
+		if _, err := v.admin.Transcript(v.ctx, api.TranscriptRequest{Queue: q.Name, Handle: handle, Max: 1}); err == nil {
+			return v.url("archive/conversation", "queue", q.Name, "handle", handle)
+		}
+	}
+	return ""
 }
 
 func downloadArchivedBody(v *visit) error {

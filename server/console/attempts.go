@@ -9,7 +9,6 @@ import (
 type attemptsPage struct {
 	Rows       []attemptRow
 	Incomplete bool
-	Problem    *problem
 }
 
 type attemptRow struct {
@@ -26,8 +25,7 @@ func listAttempts(v *visit) error {
 	found, err := v.admin.RecentAttempts(v.ctx, req)
 	p := attemptsPage{Incomplete: found.Incomplete}
 	if err != nil {
-		p.Problem = v.problem(err)
-		return v.renderStatus(p.Problem.Status, "attempts", "traces", "Traces", p)
+		v.reject(err)
 	}
 	for _, attempt := range found.Attempts {
 		p.Rows = append(p.Rows, attemptRow{attempt, longestSpan(attempt.Spans)})

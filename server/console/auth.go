@@ -36,6 +36,7 @@ func (v *visit) admit(need api.Permission) error {
 		return v.parseForm(maxLoginBytes)
 	}
 	if err := v.authenticate(); err != nil {
+		_ = v.parseForm(smallFormBytes) // only to show its text
 		return err
 	}
 	if err := v.user.CheckRole(need); err != nil {
@@ -101,6 +102,12 @@ func (v *visit) parseForm(limit int64) error {
 	}
 	if err != nil {
 		return broker.ErrInvalid.With("the request is malformed: %v", err)
+	}
+	if v.Posted() && v.r.Form.Has("back") {
+		v.form.back = v.returnURL()
+	}
+	if v.Posted() {
+		v.form.path, v.form.values = v.r.URL.Path, v.r.Form
 	}
 	return nil
 }

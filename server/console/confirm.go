@@ -2,7 +2,6 @@ package console
 
 import (
 	"cmp"
-	"net/http"
 	"net/url"
 	"slices"
 	"strconv"
@@ -54,27 +53,26 @@ func (v *visit) selectsItems() bool { return v.r.Form.Has("item") || v.r.Form.Ha
 
 type confirmPage struct {
 	api.DeadLetterSearch
-	State   searchState
-	Purge   bool
-	Count   int64
-	Queues  []pathCount // the largest
-	More    int         // further ones
-	Groups  []*view.Group
-	Items   []string
-	Chips   []chip
-	Phrase  string // what the user must type to purge
-	Since   string // the time range as timestamps, which mean the same when the form is posted
-	Until   string
-	Problem *problem
+	State  searchState
+	Purge  bool
+	Count  int64
+	Queues []pathCount // the largest
+	More   int         // further ones
+	Groups []*view.Group
+	Items  []string
+	Chips  []chip
+	Phrase string // what the user must type to purge
+	Since  string // the time range as timestamps, which mean the same when the form is posted
+	Until  string
 }
 
 // maxSummarized is how many queues and causes a confirmation lists.
 const maxSummarized = 6
 
-func confirmResubmit(v *visit) error { return v.renderConfirmation(false, nil) }
-func confirmPurge(v *visit) error    { return v.renderConfirmation(true, nil) }
+func confirmResubmit(v *visit) error { return v.renderConfirmation(false) }
+func confirmPurge(v *visit) error    { return v.renderConfirmation(true) }
 
-func (v *visit) renderConfirmation(purge bool, rejected error) error {
+func (v *visit) renderConfirmation(purge bool) error {
 	p := confirmPage{Purge: purge, Chips: v.chips(), Items: v.r.Form["item"]}
 	if v.selectsItems() {
 		selected, err := v.items()
@@ -91,6 +89,9 @@ func (v *visit) renderConfirmation(purge bool, rejected error) error {
 			return err
 		}
 		found, state := v.scan(q.forAction())
+		for v.Posted() && state.Running && v.ctx.Err() == nil { // the answer to a form gets no live updates
+			found, state = v.scan(q.forAction())
+		}
 		if state.err != nil {
 			return state.err
 		}
@@ -111,12 +112,7 @@ func (v *visit) renderConfirmation(purge bool, rejected error) error {
 		title, p.Count = "Resubmit dead letters", p.Count-p.Edited
 	}
 	p.Phrase = purgePhrase(p.Count)
-	status := http.StatusOK
-	if rejected != nil {
-		p.Problem = v.problem(rejected)
-		status = p.Problem.Status
-	}
-	return v.renderStatus(status, "confirm", "deadletters", title, p)
+	return v.render("confirm", "deadletters", title, p)
 }
 
 func purgePhrase(count int64) string { return "purge " + strconv.FormatInt(count, 10) }
@@ -147,7 +143,7 @@ func startResubmit(v *visit) error {
 		return err
 	}
 	if req.Rate, err = v.rate(); err != nil {
-		return v.renderConfirmation(false, err)
+		return err
 	}
 	return v.startBulk(req)
 }
@@ -158,8 +154,8 @@ func startPurge(v *visit) error {
 	if err = cmp.Or(err, badCount); err != nil {
 		return err
 	}
-	if phrase := purgePhrase(count); strings.TrimSpace(v.Param("confirm")) != phrase {
-		return v.renderConfirmation(true, broker.ErrInvalid.With("nothing was deleted: type %q to confirm", phrase))
+	if strings.TrimSpace(v.Param("confirm")) != purgePhrase(count) {
+		return broker.ErrInvalid.With("nothing was deleted: type the phrase below to confirm")
 	}
 	req.Purge = true
 	return v.startBulk(req)

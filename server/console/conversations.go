@@ -8,13 +8,13 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/internal/jobview"
+	"parley/server/console/internal/view"
 )
 
 // Limits of the conversation pages.
 const (
 	maxConversationPages = 40 // a list is read from its start for every page
 	maxSideMessages      = 20
-	maxRetainedShown     = 100 // the newest
 )
 
 type conversationsPage struct {
@@ -108,7 +108,8 @@ type conversationPage struct {
 	api.Dialog
 	Shown    []*api.DialogSide // those in the user's scope, the initiator first
 	Retained []api.RetainedMessage
-	Earlier  int // retained messages that are not shown
+	Bodies   []view.Body // of Retained
+	Pager    pager
 
 	IsArchived bool
 }
@@ -119,6 +120,9 @@ func showConversation(v *visit) error {
 		dialog, err = v.admin.Dialog(v.ctx, dialog.FarHandle, maxSideMessages)
 	}
 	if err != nil {
+		if archived := v.archiveURL(strings.TrimSpace(v.Param("handle"))); archived != "" {
+			return v.redirect(archived)
+		}
 		return err
 	}
 	p := conversationPage{Dialog: dialog, Shown: []*api.DialogSide{&dialog.DialogSide}}
@@ -136,11 +140,25 @@ func showConversation(v *visit) error {
 		if kind := broker.KindOf(err); err != nil && kind != broker.ErrorNotFound && kind != broker.ErrorForbidden { // this side has ended
 			return err
 		}
-		p.Earlier = max(len(retained)-maxRetainedShown, 0)
-		p.Retained = retained[p.Earlier:]
-		p.IsArchived = q.Archive && !dialog.ClosedTime.Time().IsZero()
+		p.Retained, p.Pager = paginate(v, retained)
+		p.Bodies, p.IsArchived = v.bodiesOf(p.Retained), q.Archive && dialog.NextSend == nil
 	}
 	return v.render("conversation", "conversations", "Conversation", p)
+}
+
+// downloadRetainedBody names the message by its number and direction, because the rows of an open conversation move.
+func downloadRetainedBody(v *visit) error {
+	retained, err := v.admin.RetainedMessages(v.ctx, v.Param("handle"))
+	for _, m := range retained {
+		if retainedKey(m) == v.Param("message") {
+			return v.attach("message.bin", m.Stored.Body)
+		}
+	}
+	return cmp.Or[error](err, broker.ErrUnknownMessage.With("the conversation does not retain that message"))
+}
+
+func retainedKey(m api.RetainedMessage) string {
+	return fmt.Sprint(m.Status, "-", m.Stored.MessageSeq, "-", m.SequenceNumber)
 }
 
 func endConversation(v *visit) error {
@@ -162,9 +180,19 @@ func endConversation(v *visit) error {
 		return err
 	}
 	v.record("endDialog", endpoint.Queue, v.url("conversation", "handle", v.Param("handle")))
-	notice := fmt.Sprintf("The conversation has ended. %s receives error %d.", endpoint.FarServiceName, code)
+	notice := fmt.Sprintf("This side has ended. %s gets no error, because the conversation had already ended.", endpoint.FarServiceName)
+	switch broker.State(endpoint.State) {
+	case broker.StateConversing:
+		notice = fmt.Sprintf("The conversation has ended. %s receives error %d.", endpoint.FarServiceName, code)
+	case broker.StateStartedOutbound:
+		notice = fmt.Sprintf("The conversation has ended. %s gets no error, because nothing was ever sent to it.", endpoint.FarServiceName)
+	}
 	if ended.Warning != "" {
 		notice += " But " + ended.Warning + "."
 	}
-	return v.done(v.returnURL(), notice)
+	back := v.returnURL()
+	if _, err := v.admin.Endpoint(v.ctx, endpoint.ConversationHandle); err != nil && strings.HasPrefix(back, v.url("conversation")+"?") {
+		back = cmp.Or(v.archiveURL(endpoint.ConversationHandle), v.url("conversations", "queue", endpoint.Queue))
+	}
+	return v.done(back, notice)
 }

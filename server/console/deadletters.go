@@ -2,7 +2,9 @@ package console
 
 import (
 	"cmp"
+	"context"
 	"encoding/json"
+	"maps"
 	"net/http"
 	"slices"
 	"time"
@@ -15,10 +17,10 @@ import (
 
 type deadLettersPage struct {
 	api.DeadLetterSearch
-	State    searchState
-	Chips    []chip
-	Filtered bool
-	Problem  *problem // with the filter
+	State     searchState
+	Chips     []chip
+	Filtered  bool
+	IsInvalid bool // the filter
 
 	Mode    string // a key of view.Groupings, or "none" for single messages
 	Groups  []*view.Group
@@ -35,8 +37,9 @@ func showDeadLetters(v *visit) error {
 	}
 	q, err := v.deadLetterQuery()
 	if broker.KindOf(err) == broker.ErrorInvalid {
-		p.Problem = v.problem(err)
-		return v.renderStatus(p.Problem.Status, "deadletters", "deadletters", "Dead letters", p)
+		v.reject(err)
+		p.IsInvalid = true
+		return v.render("deadletters", "deadletters", "Dead letters", p)
 	}
 	if err != nil {
 		return err
@@ -78,9 +81,14 @@ func controlScan(v *visit) error {
 // exportWriteTimeout is how long an export waits for the browser to accept more.
 const exportWriteTimeout = time.Minute
 
-// exportDeadLetters streams the selection in the format of parley deadletter export, which parley send --from-ndjson reads.
+// exportDeadLetters streams the ticked dead letters, or else all matches, in the format of parley deadletter export.
 func exportDeadLetters(v *visit) error {
-	q, err := v.deadLetterQuery()
+	each := v.eachMatch
+	_, err := v.deadLetterQuery()
+	if v.r.Form.Has("item") {
+		each = v.eachTicked
+		err = each(v.ctx, func(api.Message) error { return nil }) // once the download has begun, no page can say that one is gone
+	}
 	if err != nil {
 		return err
 	}
@@ -89,16 +97,41 @@ func exportDeadLetters(v *visit) error {
 	out, control := json.NewEncoder(v.w), http.NewResponseController(v.w)
 	out.SetEscapeHTML(false)
 	ctx := admin.WithPrincipal(v.r.Context(), *v.user) // without the timeout of a page
-	for _, path := range q.paths {
-		var writeErr error
-		_, err := v.admin.EachDeadLetter(ctx, api.DeadLettersRequest{Path: path.Path, Filter: q.filter}, func(m api.Message) bool {
-			_ = control.SetWriteDeadline(time.Now().Add(exportWriteTimeout)) // not every ResponseWriter has deadlines
-			writeErr = out.Encode(m)
-			return writeErr == nil
-		})
-		if cmp.Or(err, writeErr) != nil {
-			panic(http.ErrAbortHandler) // the browser marks the download as failed, instead of keeping a truncated file
-		}
+	err = each(ctx, func(m api.Message) error {
+		_ = control.SetWriteDeadline(time.Now().Add(exportWriteTimeout)) // not every ResponseWriter has deadlines
+		return out.Encode(m)
+	})
+	if err != nil {
+		panic(http.ErrAbortHandler) // the browser marks the download as failed, instead of keeping a truncated file
 	}
 	return nil
+}
+
+func (v *visit) eachMatch(ctx context.Context, write func(api.Message) error) error {
+	q, err := v.deadLetterQuery()
+	for i := 0; i < len(q.paths) && err == nil; i++ {
+		var writeErr error
+		_, err = v.admin.EachDeadLetter(ctx, api.DeadLettersRequest{Path: q.paths[i].Path, Filter: q.filter}, func(m api.Message) bool {
+			writeErr = write(m)
+			return writeErr == nil
+		})
+		err = cmp.Or(err, writeErr)
+	}
+	return err
+}
+
+func (v *visit) eachTicked(ctx context.Context, write func(api.Message) error) error {
+	ticked, err := v.items()
+	for _, path := range slices.Sorted(maps.Keys(ticked.SequenceNumbers)) {
+		for _, seq := range ticked.SequenceNumbers[path] {
+			m, err := v.admin.Message(broker.WithMessageIDs(ctx, ticked.MessageIDs[path]), path, seq)
+			if err == nil {
+				err = write(m)
+			}
+			if err != nil {
+				return err
+			}
+		}
+	}
+	return err
 }

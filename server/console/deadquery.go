@@ -19,14 +19,12 @@ type deadLetterQuery struct {
 	paths  []pathCount // the dead-letter queues in scope that are not empty
 	key    string      // identifies the selection and the user
 
-	wholeWords bool // the search counts what an action would take
+	isForAction bool
 }
 
-// forAction returns the query whose search leaves out partial matches. Without a text there are none, so both share one search.
+// forAction returns the query that counts what an action would take, which leaves out partial matches.
 func (q deadLetterQuery) forAction() deadLetterQuery {
-	if q.filter.Text != "" {
-		q.key, q.wholeWords = q.key+" whole words", true
-	}
+	q.key, q.isForAction = q.key+" for an action", true
 	return q
 }
 
@@ -90,9 +88,12 @@ func largestFirst(a, b pathCount) int {
 
 // scan returns the search of the page's selection, which may still be running.
 func (v *visit) scan(q deadLetterQuery) (api.DeadLetterSearch, searchState) {
-	a, user := v.admin, *v.user
-	return v.scans.get(v.background, q.key, fmt.Sprint(q.paths), func(ctx context.Context, publish func(api.DeadLetterSearch)) error {
-		found, err := a.SearchDeadLetters(admin.WithPrincipal(ctx, user), api.DeadLetterSearchRequest{Queue: q.queue, Filter: q.filter, WholeWords: q.wholeWords, Progress: publish})
+	a, user, get := v.admin, *v.user, v.scans.get
+	if q.isForAction {
+		get = v.scans.take
+	}
+	return get(v.background, q.key, fmt.Sprint(q.paths), func(ctx context.Context, publish func(api.DeadLetterSearch)) error {
+		found, err := a.SearchDeadLetters(admin.WithPrincipal(ctx, user), api.DeadLetterSearchRequest{Queue: q.queue, Filter: q.filter, WholeWords: q.isForAction, Progress: publish})
 		publish(found)
 		return err
 	})

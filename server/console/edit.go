@@ -5,7 +5,7 @@ import (
 	"crypto/sha256"
 	"encoding/base64"
 	"fmt"
-	"net/http"
+	"net/url"
 	"strings"
 	"unicode/utf8"
 
@@ -20,7 +20,6 @@ type editorPage struct {
 	Text, Properties string // the content of the form
 	Base64           bool   // Text is encoded, because a textarea would alter the body
 	IsJSON           bool
-	Problem          *problem
 
 	Reviewed                 string // identifies the content that the diffs show; "" before the review
 	BodyDiff, PropertiesDiff []view.DiffLine
@@ -42,6 +41,8 @@ func (v *visit) openEditor() (*editorPage, error) {
 	if p.Text, p.Base64 = editableText(m.Bytes()); !p.Base64 {
 		_, p.IsJSON = view.IndentJSON(p.Text)
 	}
+	own := []string{"message_id", url.QueryEscape(m.MessageID)}
+	p.Text, p.Properties = v.Typed("message/edit", "body", p.Text, own...), v.Typed("message/edit", "properties", p.Properties, own...)
 	return p, nil
 }
 
@@ -74,13 +75,8 @@ func hasMixedLineEndings(text string) bool {
 	return returns > 0 && (returns != strings.Count(text, "\r\n") || returns != strings.Count(text, "\n"))
 }
 
-func (v *visit) renderEditor(p *editorPage, err error) error {
-	status := http.StatusOK
-	if err != nil {
-		p.Problem = v.problem(err)
-		status = p.Problem.Status
-	}
-	return v.renderStatus(status, "edit", "deadletters", fmt.Sprintf("Edit message %d", p.SequenceNumber), p)
+func (v *visit) renderEditor(p *editorPage) error {
+	return v.render("edit", "deadletters", fmt.Sprintf("Edit message %d", p.SequenceNumber), p)
 }
 
 func showEditor(v *visit) error {
@@ -88,7 +84,7 @@ func showEditor(v *visit) error {
 	if err != nil {
 		return err
 	}
-	return v.renderEditor(p, nil)
+	return v.renderEditor(p)
 }
 
 // editMessage shows the diff of the form's content, and applies it once the user has confirmed exactly that content.
@@ -97,30 +93,29 @@ func editMessage(v *visit) error {
 	if err != nil {
 		return err
 	}
-	p.Text, p.Properties = unixLines(v.Param("body")), unixLines(v.Param("properties"))
 	if v.Param("action") == "indent" {
 		indented, ok := view.IndentJSON(p.Text)
 		if !ok {
-			return v.renderEditor(p, broker.ErrInvalid.With("the body is not valid JSON, so it was left as it is"))
+			return broker.ErrInvalid.With("the body is not valid JSON, so it was left as it is")
 		}
 		p.Text = indented
-		return v.renderEditor(p, nil)
+		return v.renderEditor(p)
 	}
 	req, err := p.request()
 	if err != nil {
-		return v.renderEditor(p, err)
+		return err
 	}
 	p.review(&req)
 	if len(p.BodyDiff)+len(p.PropertiesDiff) == 0 {
-		return v.renderEditor(p, broker.ErrInvalid.With("nothing has changed: edit the body or a property"))
+		return broker.ErrInvalid.With("nothing has changed: edit the body or a property")
 	}
 	p.Reviewed = fmt.Sprintf("%x", sha256.Sum256([]byte(p.Text+"\x00"+p.Properties)))
 	if v.Param("action") != "apply" || v.Param("reviewed") != p.Reviewed {
-		return v.renderEditor(p, nil)
+		return v.renderEditor(p)
 	}
 	edited, err := v.admin.EditMessage(v.ctx, req)
 	if err != nil {
-		return v.renderEditor(p, err)
+		return err
 	}
 	return v.done(v.messageURL(broker.ParsePath(p.Path).Entity, edited.NewSequenceNumber),
 		fmt.Sprintf("Resubmitted as message %d. The original stays in the dead-letter queue, marked as edited.", edited.NewSequenceNumber))

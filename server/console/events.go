@@ -15,6 +15,7 @@ type eventsPage struct {
 	Types  []string
 	Events []api.Event
 	Pager  pager
+	Capped bool
 }
 
 func showEvents(v *visit) error {
@@ -30,12 +31,14 @@ func showEvents(v *visit) error {
 		p.Events = append(p.Events, e)
 		return true
 	})
-	if err != nil {
+	if err != nil && newProblem(err).Outage {
 		return err
+	} else if err != nil {
+		v.reject(err)
 	}
 	slices.Reverse(p.Events)
 	if p.Events, p.Pager = paginate(v, p.Events); p.Pager.Total == query.Last {
-		p.Pager.Total = 0 // unknown
+		p.Pager.Total, p.Capped = 0, p.Pager.Next == "" // the total is unknown
 	}
 	return v.render("events", "events", "Events", p)
 }

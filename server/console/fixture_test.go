@@ -212,7 +212,7 @@ func (r response) want(status int, texts ...string) response {
 func (r response) form(action string) url.Values {
 	r.t.Helper()
 	for _, form := range formPattern.FindAllStringSubmatch(r.body, -1) {
-		if form[1] == action {
+		if path, _, _ := strings.Cut(form[1], "?"); form[1] == action || path == action && action == "message/edit" {
 			values := url.Values{}
 			for _, input := range hiddenPattern.FindAllStringSubmatch(form[0], -1) {
 				values.Add(input[1], html.UnescapeString(input[2]))

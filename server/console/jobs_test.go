@@ -61,7 +61,7 @@ func jobByID(id string) string { return "queue/job?name=reports&id=" + url.Query
 // target returns where the link or the form with that label leads.
 func (r response) target(label string) string {
 	r.t.Helper()
-	found := regexp.MustCompile(`(?:href|action)="([^"]*)"[^>]*>(?:<input[^>]*><button[^>]*>)?` + regexp.QuoteMeta(label) + `<`).FindStringSubmatch(r.body)
+	found := regexp.MustCompile(`(?:href|action)="([^"]*)"[^>]*>(?:(?:<input[^>]*>)+<button[^>]*>)?` + regexp.QuoteMeta(label) + `<`).FindStringSubmatch(r.body)
 	if found == nil {
 		r.t.Fatalf("%s has no link or button %q: %s", r.Request.URL, label, r.text())
 	}

@@ -49,8 +49,8 @@ func (v *visit) jobFilter() (f api.JobFilter, err error) {
 
 type jobSearchPage struct {
 	jobList
-	Statuses []broker.JobStatus
-	Problem  *problem
+	Statuses  []broker.JobStatus
+	HasFailed bool
 
 	Words, Where string
 	NoFilter     string // why words that resemble a filter are none
@@ -70,8 +70,9 @@ func searchJobs(v *visit) error {
 		p.jobList, err = v.listJobs(api.JobSearchRequest{Queue: v.Param("queue"), Filter: filter, Words: p.Words})
 	}
 	if err != nil { // the form stays, to be corrected
-		p.Problem = v.problem(err)
-		return v.renderStatus(p.Problem.Status, "jobsearch", "jobs", "Jobs", p)
+		v.reject(err)
+		p.HasFailed = true
+		return v.render("jobsearch", "jobs", "Jobs", p)
 	}
 	isNarrowed := p.Words+filter.Where+filter.Type+filter.IDPrefix+filter.Version != "" || !filter.Since.IsZero() || !filter.Until.IsZero()
 	if !isNarrowed { // the counts are of whole queues

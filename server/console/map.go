@@ -25,12 +25,15 @@ func showMap(v *visit) error {
 	}
 	t := &view.Map{}
 	for _, q := range s.queues {
-		if v.Sees(q.Name) {
+		isIdleCustomer := q.Template != "" && q.Backlog+q.Dead == 0 && len(q.Incidents)+len(q.Monitors) == 0
+		if isIdleCustomer && v.Sees(q.Name) && v.Param("q") == "" {
+			t.Add("template", &view.Node{Name: q.Template, Detail: "its idle plugins", Class: "plugin", URL: v.url("plugins", "q", strings.TrimSuffix(q.Template, "*"))})
+		} else if v.Sees(q.Name) {
 			t.Add("queue", v.queueNode(q))
 		}
 	}
 	for _, q := range s.queues {
-		if v.Sees(q.Name) {
+		if t.Find("queue", q.Name) != nil {
 			v.connectQueue(t, s, q)
 		}
 	}

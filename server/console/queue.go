@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"net/http"
 	"slices"
 	"strings"
 
@@ -31,7 +30,6 @@ type queuePage struct {
 	Messages []messageRow
 	Next     int64 // where the next page starts; 0 after the last
 	Settings []broker.Setting
-	Problem  *problem // with the condition or the sent message
 }
 
 type stateTab struct {
@@ -60,10 +58,8 @@ func (r *recovery) IsOfWorkflow() bool { return jobview.IsWorkflowService(r.Mess
 // IsError reports whether the message is a dialog's Error.
 func (r *recovery) IsError() bool { return r.Message.Stored.Kind == broker.KindError }
 
-func showQueue(v *visit) error { return v.renderQueue(v.Param("tab"), nil) }
-
-func (v *visit) renderQueue(tab string, sendErr error) error {
-	name := broker.ParsePath(v.Param("name")).Entity
+func showQueue(v *visit) error {
+	name, tab := broker.ParsePath(v.Param("name")).Entity, v.Param("tab")
 	q, err := v.admin.Queue(v.ctx, name)
 	if err != nil {
 		return err
@@ -95,14 +91,7 @@ func (v *visit) renderQueue(tab string, sendErr error) error {
 	if err != nil {
 		return err
 	}
-	if sendErr != nil {
-		p.Problem = v.problem(sendErr)
-	}
-	status := http.StatusOK
-	if p.Problem != nil {
-		status = p.Problem.Status
-	}
-	return v.renderStatus(status, "queue", "queues", name, p)
+	return v.render("queue", "queues", name, p)
 }
 
 func (v *visit) fillMessages(p *queuePage) (err error) {
@@ -130,7 +119,7 @@ func (v *visit) fillMessages(p *queuePage) (err error) {
 	}
 	matcher, err := api.Condition{Where: strings.TrimSpace(v.Param("where"))}.Compile()
 	if err != nil {
-		p.Problem = v.problem(err)
+		v.reject(err)
 		return nil
 	}
 	if p.States[state].Count == 0 {
@@ -194,6 +183,13 @@ func (v *visit) recovery(q *api.Queue) (*recovery, error) {
 
 func setQueueStatus(v *visit) error {
 	name, status := v.Param("name"), broker.QueueStatus(v.Param("status"))
+	q, err := v.admin.Queue(v.ctx, name)
+	if err != nil {
+		return err
+	}
+	if seen := v.Param("seen"); seen != "" && seen != q.Status { // a pause would replace the record of a poison message, for one
+		return broker.ErrJobStatus.With("the status of %s has changed since you looked, so it stays %s", name, q.Status)
+	}
 	if _, err := v.admin.SetQueueStatus(v.ctx, name, status); err != nil {
 		return err
 	}
@@ -210,14 +206,14 @@ func sendMessage(v *visit) error {
 	}
 	m, err := v.outgoing()
 	if err != nil {
-		return v.renderQueue("send", err)
+		return err
 	}
 	if v.Param("job") != "" {
 		return v.startJob(name, m)
 	}
 	receipt, err := v.admin.SendCopies(v.ctx, api.SendCopiesRequest{Queue: name, Message: m, Count: 1})
 	if err != nil {
-		return v.renderQueue("send", err)
+		return err
 	}
 	text := fmt.Sprintf("Sent message %d with the id %s.", receipt.SequenceNumber, receipt.MessageID)
 	if receipt.Duplicate {
@@ -231,7 +227,7 @@ func sendMessage(v *visit) error {
 func (v *visit) startJob(queue string, m api.Outgoing) error {
 	job, err := v.admin.StartJobWith(v.ctx, queue, api.SendOptions{}, m)
 	if err != nil {
-		return v.renderQueue("send", err)
+		return err
 	}
 	text := "Started the job."
 	if job.Duplicate {

@@ -12,6 +12,7 @@ import (
 	"net/http"
 	"net/url"
 	"path"
+	"regexp"
 	"strings"
 	"sync"
 
@@ -55,7 +56,7 @@ func serveAsset(w http.ResponseWriter, r *http.Request) {
 // parsePages combines each page with the layout and the shared fragments.
 func (h *Handler) parsePages() map[string]*template.Template {
 	funcs := template.FuncMap{
-		"url": h.url, "item": itemValue, "escapeID": url.QueryEscape, "queueURL": h.queueURL, "messagesURL": h.messagesURL, "messageURL": h.messageURL, "jobURL": h.jobURL, "traceURL": h.externalTraceURL,
+		"url": h.url, "item": itemValue, "retainedKey": retainedKey, "escapeID": url.QueryEscape, "queueURL": h.queueURL, "messagesURL": h.messagesURL, "messageURL": h.messageURL, "jobURL": h.jobURL, "traceURL": h.externalTraceURL,
 		"asset":     func(name string) string { return h.url("static/"+name, "v", assetVersion()) },
 		"eventText": func(e api.Event) string { return english.Truncate(admin.EventText(&e.Event), 400) },
 	}
@@ -77,8 +78,11 @@ type page struct {
 	Data    any
 }
 
-// render writes the template name with the status 200.
+// render writes the template name, with the status of the page's Problem or else 200.
 func (v *visit) render(name, section, title string, data any) error {
+	if v.Problem != nil {
+		return v.renderStatus(v.Problem.Status, name, section, title, data)
+	}
 	return v.renderStatus(http.StatusOK, name, section, title, data)
 }
 
@@ -89,8 +93,25 @@ func (v *visit) renderStatus(status int, name, section, title string, data any) 
 	}
 	v.w.Header().Set("Content-Type", "text/html; charset=utf-8")
 	v.w.WriteHeader(status)
-	_, _ = v.w.Write(out.Bytes()) // the browser has gone
+	_, _ = v.w.Write(revealDirections(out.Bytes())) // the browser has gone
 	return nil
+}
+
+const directionControls = "\u202a\u202b\u202c\u202d\u202e\u2066\u2067\u2068\u2069"
+
+var markupOrDirection = regexp.MustCompile(`(?s)<textarea.*?</textarea>|<[^>]*>|[` + directionControls + `]`)
+
+// revealDirections writes the characters that would reverse the rest of a sentence as escapes. Values of forms and links stay as they are.
+func revealDirections(page []byte) []byte {
+	if !bytes.ContainsAny(page, directionControls) {
+		return page
+	}
+	return markupOrDirection.ReplaceAllFunc(page, func(found []byte) []byte {
+		if found[0] == '<' {
+			return found
+		}
+		return fmt.Appendf(nil, `\u%04x`, bytes.Runes(found)[0])
+	})
 }
 
 // problem is an error as a page shows it.
@@ -149,6 +170,7 @@ func (v *visit) fail(err error) {
 		return
 	}
 	p := v.problem(err)
+	v.Problem = nil // it is the page's content
 	if p.Status == http.StatusInternalServerError {
 		v.opt.Logger.Error("a console request failed", "path", v.r.URL.Path, "error", err)
 	}

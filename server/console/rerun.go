@@ -4,9 +4,9 @@ import (
 	"bytes"
 	"crypto/sha256"
 	"fmt"
-	"net/http"
 
 	"parley/api"
+	"parley/broker"
 	"parley/internal/jobview"
 	"parley/server/console/internal/view"
 )
@@ -16,7 +16,6 @@ type rerunPage struct {
 	KeptRows, RepeatedRows []timelineRow
 	Earlier, Later         int // kept and repeated rows that the page leaves out
 	HasMoreChildSteps      bool
-	Problem                *problem
 
 	Input        string // the content of the form
 	Base64       bool
@@ -31,21 +30,24 @@ type rerunPage struct {
 // planRerun reads the form. The idempotency key comes from there, so that two posts at once start one job.
 func (v *visit) planRerun(job api.Job) (*rerunPage, error) {
 	p := &rerunPage{SeenRerun: job.RerunAs, options: api.RerunOptions{From: v.Param("step"), Key: v.Param("key")}}
-	var rejected, err error
 	if *job.InputKept {
-		rejected = v.readCorrection(p, job.Stored.Input.Body)
+		original := job.Stored.Input.Body
+		p.Input, p.Base64 = editableText(original)
+		p.Input = v.Typed("queue/job/rerun", "input", p.Input)
+		if err := p.correct(original); err != nil && !v.isReturning {
+			return nil, err
+		}
 	}
-	if p.RerunPlan, err = v.admin.PlanRerun(v.ctx, job.JobRef, p.options); rejected != nil && err == nil {
-		p.Problem = v.problem(rejected)
+	var err error
+	if p.RerunPlan, err = v.admin.PlanRerun(v.ctx, job.JobRef, p.options); err != nil && v.isReturning { // the input may be the cause
+		p.Reviewed, p.Diff = "", nil
+		p.RerunPlan, err = v.admin.PlanRerun(v.ctx, job.JobRef, api.RerunOptions{From: p.options.From})
 	}
 	return p, err
 }
 
-func (v *visit) readCorrection(p *rerunPage, original []byte) error {
-	if p.Input, p.Base64 = editableText(original); !v.r.PostForm.Has("input") {
-		return nil
-	}
-	p.Input = unixLines(v.Param("input"))
+// correct takes the content of the form as the input, unless it is the original.
+func (p *rerunPage) correct(original []byte) error {
 	input, err := editedBody(p.Input, p.Base64, original)
 	if err == nil && !bytes.Equal(input, original) {
 		p.options.Input, p.Reviewed = &input, fmt.Sprintf("%x", sha256.Sum256(input))
@@ -68,11 +70,7 @@ func (v *visit) renderRerun(p *rerunPage) error {
 	if p.HasMoreChildSteps = len(p.ChildSteps) > shownChildSteps; p.HasMoreChildSteps {
 		p.ChildSteps = p.ChildSteps[:shownChildSteps]
 	}
-	status := http.StatusOK
-	if p.Problem != nil {
-		status = p.Problem.Status
-	}
-	return v.renderStatus(status, "rerun", "jobs", "Rerun job "+p.ID, p)
+	return v.render("rerun", "jobs", "Rerun job "+p.ID, p)
 }
 
 func confirmRerun(v *visit) error {
@@ -99,19 +97,18 @@ func rerunJob(v *visit) error {
 		return err
 	}
 	if old.RerunAs != v.Param("seen") { // a double click, or somebody else was faster
-		return v.done(v.jobURL(old.Queue, old.ID, old.RerunAs), "The job was already rerun, so nothing more was started. This is that rerun.")
+		return broker.ErrJobStatus.With("the job was already rerun, so nothing more was started")
 	}
 	p, err := v.planRerun(old)
 	if err != nil {
 		return err
 	}
-	if p.Problem != nil || v.Param("preview") != "" || p.Reviewed != v.Param("reviewed") {
+	if v.Param("preview") != "" || p.Reviewed != v.Param("reviewed") {
 		return v.renderRerun(p)
 	}
 	job, err := v.admin.RerunJob(v.ctx, old.JobRef, p.options)
 	if err != nil {
-		p.Problem = v.problem(err)
-		return v.renderRerun(p)
+		return err
 	}
 	return v.done(v.jobURL(job.Queue, job.ID, job.UID), "The job has started again.")
 }

@@ -1,6 +1,7 @@
 package console
 
 import (
+	"html"
 	"net/http"
 	"testing"
 
@@ -21,7 +22,7 @@ func TestARerunIsConfirmedWithWhatTheUserHasSeen(t *testing.T) {
 	post := func(b *browser, shown response, input ...string) response {
 		form := map[string][]string{}
 		for _, field := range hiddenPattern.FindAllStringSubmatch(shown.body, -1) {
-			form[field[1]] = []string{field[2]}
+			form[field[1]] = []string{html.UnescapeString(field[2])}
 		}
 		if input != nil {
 			form["input"] = input
@@ -44,7 +45,7 @@ func TestARerunIsConfirmedWithWhatTheUserHasSeen(t *testing.T) {
 	_, err := s.admin.CancelJob(s.ctx, second.JobRef)
 	s.ok(err)
 
-	post(operator, stale)
+	post(operator, stale).want(http.StatusConflict, "already rerun", "last rerun")
 	if current().UID != second.UID {
 		t.Fatal("a page from before the rerun started another")
 	}

@@ -65,6 +65,7 @@ var routes = []route{
 
 	{"GET /conversations", reader, showConversations},
 	{"GET /conversation", reader, showConversation},
+	{"GET /conversation/body", reader, downloadRetainedBody},
 	{"POST /conversation/end", writer, endConversation},
 	{"GET /archive", reader, showArchive},
 	{"GET /archive/conversation", reader, showTranscript},
@@ -107,11 +108,9 @@ func (h *Handler) newMux() *http.ServeMux {
 			defer cancel()
 			v := &visit{Handler: h, ctx: admin.WithPrincipal(ctx, api.Principal{}), w: w, r: r} // before login it may do nothing
 			defer v.releaseForm()
-			err := v.admit(rt.access)
-			if err == nil {
-				err = v.serveInRole(rt)
-			}
-			if err != nil {
+			if err := v.admit(rt.access); err != nil {
+				v.fail(err)
+			} else if err := v.serveInRole(rt); err != nil && (rt.access == public || !v.returnToForm(err)) {
 				v.fail(err)
 			}
 		})

@@ -95,6 +95,20 @@ func (c *searches[R]) get(b *background, key, version string, run searchFunc[R])
 	return *latest.result.Load(), state
 }
 
+// take is get for a confirmation, whose count must be current: it returns a complete result only once, and never an outdated one.
+func (c *searches[R]) take(b *background, key, version string, run searchFunc[R]) (R, searchState) {
+	c.mu.Lock()
+	if slot := c.byKey[key]; slot != nil && slot.shown.outdated(version) {
+		delete(c.byKey, key)
+	}
+	c.mu.Unlock()
+	result, state := c.get(b, key, version, run)
+	if state.Complete() {
+		c.control(key, "restart")
+	}
+	return result, state
+}
+
 // touch returns the newest search of a slot.
 func (c *searches[R]) touch(b *background, key, version string, run searchFunc[R]) *search[R] {
 	c.mu.Lock()

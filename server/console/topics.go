@@ -1,7 +1,6 @@
 package console
 
 import (
-	"net/http"
 	"slices"
 
 	"parley/api"
@@ -51,7 +50,6 @@ type topicPage struct {
 	Rows      []subscriptionRow
 	Pager     pager
 	Tested    bool
-	Problem   *problem // with the test message
 }
 
 type subscriptionRow struct {
@@ -81,15 +79,13 @@ func showTopic(v *visit) error {
 		}
 	}
 	p.Rows, p.Pager = paginate(v, p.Rows)
-	status := http.StatusOK
 	if v.Param("test") != "" {
 		err := v.testRules(p.Rows)
 		if p.Tested = err == nil; err != nil {
-			p.Problem = v.problem(err)
-			status = p.Problem.Status
+			v.reject(err)
 		}
 	}
-	return v.renderStatus(status, "topic", "topics", name, p)
+	return v.render("topic", "topics", name, p)
 }
 
 // testRules evaluates the rules of the subscriptions against the message in the URL. Nothing is sent.

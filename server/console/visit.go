@@ -3,6 +3,7 @@ package console
 import (
 	"context"
 	"encoding/base64"
+	"errors"
 	"maps"
 	"net"
 	"net/http"
@@ -27,6 +28,10 @@ type visit struct {
 	credential string          // from the session cookie
 	local      bool            // the credential is from a login link, not a token
 	largeForm  bool            // it counts towards maxLargeForms
+
+	Problem     *problem // the page shows it above its content; see reject
+	form        postedForm
+	isReturning bool // to the page of a form that was rejected
 }
 
 // Param returns a value of the query or the posted form.
@@ -93,6 +98,9 @@ func (v *visit) returnURL() string {
 }
 
 func (v *visit) redirect(to string) error {
+	if v.isReturning {
+		return errors.New("a redirect would drop the error and the form")
+	}
 	http.Redirect(v.w, v.r, to, http.StatusSeeOther)
 	return nil
 }

@@ -59,10 +59,21 @@ function morph(current, next) {
 }
 
 /**
+ * Reports whether a form that posts has text which an update or a reload could lose.
+ * @param {ParentNode} within
+ */
+function hasTypedText(within) {
+  return [...within.querySelectorAll("form[method=post] :is(input:not([type=hidden]), textarea)")].some(
+    (field) => (field instanceof HTMLInputElement || field instanceof HTMLTextAreaElement) && field.value !== field.defaultValue,
+  );
+}
+
+/**
  * Reports whether an update would disturb what the user is doing in a region.
  * @param {Element} region
  */
 function inUse(region) {
+  if (hasTypedText(region)) return true;
   if (performance.now() - pointerMovedAt < AIMING_MS && region.querySelector("tbody:hover")) return true;
   const selection = getSelection();
   if (selection && !selection.isCollapsed && region.contains(selection.anchorNode)) return true;
@@ -90,7 +101,8 @@ async function refresh() {
     showOutage("The console does not answer.");
     return;
   }
-  if (response.status === 401 || (response.ok && document.querySelector("[data-retry]"))) {
+  const isOutdated = response.status === 401 || response.redirected || (response.ok && document.querySelector("[data-retry]"));
+  if (isOutdated && !hasTypedText(document)) {
     if (!isNavigating()) location.reload();
     return;
   }
@@ -167,7 +179,7 @@ document.addEventListener("change", ({ target }) => {
   updateSelection();
 });
 
-// A field for JSON is checked before it is posted, so that a typo does not lose its text.
+// A field for JSON is checked as it is typed.
 document.addEventListener("input", ({ target }) => {
   if (!(target instanceof HTMLInputElement && target.hasAttribute("data-json"))) return;
   try {

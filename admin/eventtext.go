@@ -65,6 +65,9 @@ var eventTexts = map[string]func(eventFields) string{
 		return "the config values or secrets of plugin " + f.text("plugin") + " changed" + f.by()
 	},
 	"plugin_deleted": func(f eventFields) string { return "plugin " + f.text("plugin") + " deleted" + f.by() },
+	"plugin_staged": func(f eventFields) string {
+		return "plugin " + f.text("plugin") + " has version " + f.digest("digest") + " staged, without work" + f.by()
+	},
 	"plugin_tried": func(f eventFields) string {
 		as := "shadow"
 		if share, _ := strconv.ParseFloat(f.text("share"), 64); share > 0 {

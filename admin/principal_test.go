@@ -145,7 +145,7 @@ func TestADeployerSeesNothingOfMessagesOrOtherPlugins(t *testing.T) {
 	must(t, err)
 	for _, m := range monitors {
 		d := broker.Deployment{Plugin: m.Plugin}
-		d, err = a.broker.ChangeDeployment(t.Context(), d, d.Try(broker.DeployedVersion{Digest: digest}, 0))
+		d, err = a.broker.ChangeDeployment(t.Context(), d, d.TryShadow(broker.DeployedVersion{Digest: digest}))
 		must(t, err)
 		counts := broker.Trial{Compared: 1, Different: 1, Differences: map[string]broker.FieldDifference{"effects[0].body.secret": {Count: 1}}}
 		_, _, err = a.broker.CountTrial(t.Context(), m.Plugin, d.Trial, broker.TrialReport{Trial: counts})

@@ -26,7 +26,11 @@ func (d *rollout) startTrial(ctx context.Context, current broker.Deployment, sto
 		return result, err
 	}
 	err = store(ctx, current, func(current broker.Deployment) broker.Deployment {
-		current = current.Try(d.version, d.req.Canary)
+		if d.req.Shadow {
+			current = current.TryShadow(d.version)
+		} else {
+			current = current.Try(d.version, d.req.Canary)
+		}
 		current.TrialDeadline = deadline
 		return current
 	})

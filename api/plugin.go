@@ -100,7 +100,7 @@ type Trial struct {
 	Plugin      string            `json:"plugin"`
 	SHA256      string            `json:"sha256"`
 	Status      string            `json:"status"` // canary, shadow, given_up or refused
-	Share       float64           `json:"share"`  // share of traffic, 0 to 1; 0 for a shadow
+	Share       float64           `json:"share"`  // share of traffic, 0 to 1; 0 for a shadow or a staged canary
 	Units       int64             `json:"canary_units"`
 	Failed      int64             `json:"canary_failed"`
 	Kept        string            `json:"kept_sha256"` // the stable version

@@ -18,6 +18,7 @@ type DeployRequest struct {
 	Signatures []broker.ModuleSignature // hosts verify them
 	Allow      bool                     // permit capabilities that the running version does not have
 	Canary     float64                  // run it as a canary on this share of the work, 0.01 to 0.99
+	Stage      bool                     // run it as a canary with a share of 0: hosts start it, and give it no work
 	Shadow     bool                     // run it as a shadow
 	Wait       time.Duration            // how long to wait for the hosts to run it
 
@@ -31,6 +32,9 @@ type DeployRequest struct {
 	// SkipTrialIfStable reports a canary or shadow that is already the stable version as unchanged, instead of with broker.ErrNoTrial.
 	SkipTrialIfStable bool
 }
+
+// IsTrial reports whether the version is to run beside the stable one.
+func (r *DeployRequest) IsTrial() bool { return r.Canary != 0 || r.Stage || r.Shadow }
 
 // RollbackRequest ends a trial, or returns to an earlier version of a plugin.
 type RollbackRequest struct {

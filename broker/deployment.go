@@ -45,7 +45,7 @@ type Deployment struct {
 // Canary is a version that gets a share of the work.
 type Canary struct {
 	Digest string  `json:"digest,omitempty"` // "": there is none
-	Share  float64 `json:"share,omitempty"`  // of the work, 0 to 1
+	Share  float64 `json:"share,omitempty"`  // of the work, 0 to 1; with 0 it is staged
 }
 
 // DeployedVersion is one version of a plugin.
@@ -59,6 +59,7 @@ type DeployedVersion struct {
 
 	Commit    string     `json:"commit,omitempty"` // the git commit that it was built from, as its deployer reported it
 	Note      string     `json:"note,omitempty"`
+	Release   string     `json:"release,omitempty"`   // the id of the release that made it the stable version; "" if it was deployed alone
 	Promotion *Promotion `json:"promotion,omitempty"` // nil unless it was promoted from a trial
 	Aborted   bool       `json:"aborted,omitempty"`   // it was a canary, and its trial ended without a promotion
 	Refused   bool       `json:"refused,omitempty"`   // every host rejected it at the time that it was replaced

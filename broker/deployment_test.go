@@ -155,9 +155,9 @@ func TestSignaturesStayWithTheirVersion(t *testing.T) {
 func TestTrialsLeaveTheWayBack(t *testing.T) {
 	d := running("a", "b")
 	for i := range 2 * KeptVersions {
-		d = d.Try(DeployedVersion{Digest: fmt.Sprint(i)}, 0)
+		d = d.TryShadow(DeployedVersion{Digest: fmt.Sprint(i)})
 	}
-	tried, _ := running("x", "y", "z").Try(DeployedVersion{Digest: "y"}, 0).RollBack("y")
+	tried, _ := running("x", "y", "z").TryShadow(DeployedVersion{Digest: "y"}).RollBack("y")
 	for want, from := range map[string]Deployment{"a": d.endTrial(), "b": d.Deploy(DeployedVersion{Digest: "c"}), "x": tried} {
 		if back, err := from.RollBack(""); err != nil || back.Digest != want {
 			t.Errorf("a rollback led to %s, %v; want %s", back.Digest, err, want)

@@ -106,23 +106,33 @@ type GivenUp struct {
 	Reason  string `json:"reason,omitempty"` // "" if its failures are the reason
 }
 
-// Try returns d with v on trial beside the version that runs: as a canary that gets a share of the units, 0 to 1, or, with a share of 0, as a shadow. It
+// Try returns d with v as a canary that gets a share of the units, 0 to 1. With 0 it is staged: hosts start it, and give it no work. It
 // replaces any earlier trial, but changing only the share of the same canary continues its trial.
 func (d Deployment) Try(v DeployedVersion, share float64) Deployment {
-	if d.Canary.Digest != v.Digest || share == 0 {
+	if d.Canary.Digest != v.Digest {
 		d = d.endTrial()
 		d.Trial = d.Revision + 1
 	}
-	if share == 0 {
-		d.Shadow = v.Digest
-	} else {
-		d.Canary = Canary{Digest: v.Digest, Share: share}
-	}
-	if same, known := d.Version(v.Digest); known {
-		v.Before = same.Before // keep its predecessor, since rollbacks still lead through this version
-	}
+	d.Canary = Canary{Digest: v.Digest, Share: share}
+	return d.withTried(v)
+}
+
+// TryShadow returns d with v as a shadow, in place of any earlier trial.
+func (d Deployment) TryShadow(v DeployedVersion) Deployment {
+	d = d.endTrial()
+	d.Trial, d.Shadow = d.Revision+1, v.Digest
+	return d.withTried(v)
+}
+
+// withTried keeps the predecessor and the release of a version that has run before, since rollbacks still lead through it.
+func (d Deployment) withTried(v DeployedVersion) Deployment {
+	same, _ := d.Version(v.Digest)
+	v.Before, v.Release = same.Before, same.Release
 	return d.with(v)
 }
+
+// IsStaged reports whether d has a canary that gets no work.
+func (d Deployment) IsStaged() bool { return d.Canary.Digest != "" && d.Canary.Share == 0 }
 
 // OnTrial returns the digest of the version that is on trial, "" when none is.
 func (d Deployment) OnTrial() string {
@@ -139,6 +149,7 @@ func (d Deployment) Promote() (Deployment, error) {
 		return d, ErrNoTrial.With("plugin %s has no canary and no shadow", d.Plugin)
 	}
 	v.Time, v.Promotion = time.Time{}, &Promotion{} // the broker fills them in
+	v.Release = ""
 	return d.Deploy(v), nil
 }
 

@@ -21,7 +21,10 @@ func TestAVersionIsTried(t *testing.T) {
 	if more := d.Try(b, 0.5); trying(more) != "a, canary b 0.5, shadow " || more.Trial != 2 {
 		t.Errorf("a greater share: %s, trial %d", trying(more), more.Trial)
 	}
-	if shadow := d.Try(b, 0); trying(shadow) != "a, canary  0, shadow b" || shadow.Trial != 3 {
+	if staged := d.Try(b, 0); trying(staged) != "a, canary b 0, shadow " || staged.Trial != 2 || !staged.IsStaged() || d.IsStaged() {
+		t.Errorf("no share: %s, trial %d", trying(staged), staged.Trial)
+	}
+	if shadow := d.TryShadow(b); trying(shadow) != "a, canary  0, shadow b" || shadow.Trial != 3 {
 		t.Errorf("a shadow instead: %s, trial %d", trying(shadow), shadow.Trial)
 	}
 	for what, end := range map[string]func() (Deployment, error){

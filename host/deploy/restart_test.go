@@ -31,7 +31,7 @@ func TestADeployedVersionThatFailsToStartIsRetried(t *testing.T) {
 				was, _ := b.Deployment(t.Context(), "a")
 				to := was.Deploy(broker.DeployedVersion{Digest: digest})
 				if name == "shadow" {
-					to = was.Try(broker.DeployedVersion{Digest: digest}, 0)
+					to = was.TryShadow(broker.DeployedVersion{Digest: digest})
 				}
 				_, err := b.ChangeDeployment(t.Context(), was, to)
 				return err == nil

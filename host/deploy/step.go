@@ -65,7 +65,7 @@ func (mgr *Manager) deliver(ctx context.Context, v *pluginState, d broker.Deploy
 	v.deployment.Store(&d)
 	mgr.verifier.learn(&d)
 	stable, _ := d.Version(d.Digest)
-	e := life.Deployed{Bytes: cmp.Or(stable.Bytes, v.source.Bytes), IsStored: d.Digest != "", Share: d.Canary.Share}
+	e := life.Deployed{Bytes: cmp.Or(stable.Bytes, v.source.Bytes), IsStored: d.Digest != "", Share: d.Canary.Share, IsStaged: d.IsStaged()}
 	e.Stable = life.Version{Digest: v.wantedIn(&d), Trust: mgr.verifier.trust(v.wantedIn(&d))}
 	if digest := d.OnTrial(); digest != "" {
 		e.Trial = life.Version{Digest: digest, Trial: d.Trial, Trust: mgr.verifier.trust(digest)}

@@ -16,7 +16,7 @@ var moduleBody = map[string]*huma.Schema{"application/wasm": binarySchema}
 type deployInput struct {
 	param.Rollout
 	Allow     bool    `query:"allow" doc:"Permit capabilities that the running version does not have"`
-	Canary    float64 `query:"canary" minimum:"0.01" maximum:"0.99" doc:"Run it as a canary on this share of the work"`
+	Canary    float64 `query:"canary" minimum:"0" maximum:"0.99" doc:"Run it as a canary on this share of the work, from 0.01. With 0 it is staged: hosts start it, and give it no work"`
 	Shadow    bool    `query:"shadow" doc:"Run it as a shadow"`
 	Source    string  `query:"source" blank:"ok" maxLength:"256" doc:"A label for the history, such as a file name; never read or fetched"`
 	Commit    string  `query:"commit" blank:"ok" doc:"The git commit that the module was built from, for the history"`
@@ -134,7 +134,7 @@ func (h *Handler) deletePlugin(ctx context.Context, c *call, in *deletePluginInp
 func (h *Handler) deploy(ctx context.Context, c *call, in *deployInput) (api.Rollout, error) {
 	req := api.DeployRequest{
 		Plugin: c.param("plugin"), Module: c.body, Source: in.Source, Commit: in.Commit, Note: in.Note, Allow: in.Allow, Canary: in.Canary, Shadow: in.Shadow,
-		TrialTimeout: in.TrialTimeout.Value,
+		TrialTimeout: in.TrialTimeout.Value, Stage: in.Canary == 0 && c.r.URL.Query().Has("canary"),
 	}
 	var err error
 	if req.Wait, err = waitOf(in.Wait, api.DefaultRolloutWait); err != nil {

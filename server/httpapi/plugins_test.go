@@ -39,6 +39,8 @@ func TestADeployThatHostsRefuseFails(t *testing.T) {
 	const deploy = "POST /v1/plugins/p/versions?allow=true&wait=1ms"
 	report("a", "old", "no grant")
 	report("b", "old", "no key")
+	ci.rejects(409, "VersionRefused", "cannot try version", deploy+"&canary=0", string(module))
+	ci.rejects(422, "InvalidValue", "must be 0, or between", deploy+"&canary=0.001", string(module))
 	for _, line := range []string{deploy + "&canary=0.1", deploy + "&commit=0123abc&note=Fix+rounding"} {
 		r := ci.rejects(409, "VersionRefused", "no grant; host b", line, string(module))
 		x.equal("the reasons", r.get("plugin_hosts", 0, "refusal")+", "+r.get("plugin_hosts", 1, "refusal"), "no grant, no key")

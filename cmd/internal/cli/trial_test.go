@@ -126,6 +126,33 @@ func TestACanaryIsPromoted(t *testing.T) {
 	d.wantRuns(handlerModule(1, "parley_handle"))
 }
 
+func TestAStagedVersionIsStartedAndGetsNoWork(t *testing.T) {
+	t.Parallel()
+	source := handlerModule(1, "parley_handle")
+	d := trials(t, source)
+	d.refused(1, []string{"plugin", "deploy", "shop", "--file", d.module("trap", startTrap()), "--canary", "0%"}, "cannot try version")
+	staged := variant(source, "2")
+	stage := []string{"plugin", "deploy", "shop", "--file", d.module("staged", staged), "--canary", "0%"}
+	d.refused(2, append(stage, "--shadow"), "mutually exclusive")
+	d.refused(2, append(stage, "--promote"), "a share of the work")
+	if j := d.must(append(stage, "--trial-timeout", "1h")...).object(t); j["status"] != "canary" || j["share"] != 0.0 || j["deadline"] == nil {
+		t.Fatalf("deploy: %v", j)
+	}
+	d.sendMany(100)
+	redistest.Eventually(t, "the stable version to handle every message", func() bool {
+		j := d.must("plugin", "trial", "shop").object(t)
+		return j["canary_units"] == 0.0 && j["kept_units"] == 100.0 && j["compared"] == 0.0
+	})
+	d.must("plugin", "deploy", "shop", "--file", d.module("staged", staged), "--canary", "10%")
+	for kind, want := range map[string]int{"plugin_staged": 2, "plugin_tried": 1} {
+		if events := d.must("events", "--type", kind).lines(t); len(events) != want {
+			t.Errorf("%s: got %v, want %d", kind, events, want)
+		}
+	}
+	d.must("plugin", "promote", "shop")
+	d.wantRuns(staged)
+}
+
 // TestAShadowTellsTheField: a version that writes another total into its invoices is found out by that, and sends none.
 func TestAShadowTellsTheField(t *testing.T) {
 	t.Parallel()

@@ -209,7 +209,9 @@ func (ds *Deployments) event(ctx context.Context, was, to *broker.Deployment) []
 			fields = append(fields, "reason", record.Escape(g.Reason))
 		}
 		return fields
-	case was.OnTrial() != to.OnTrial() && to.OnTrial() != "":
+	case to.IsStaged() && was.Canary != to.Canary:
+		return []any{"type", "plugin_staged", "queue", "", "plugin", record.Escape(to.Plugin), "digest", to.OnTrial(), "client", by}
+	case to.OnTrial() != "" && (was.OnTrial() != to.OnTrial() || was.IsStaged() != to.IsStaged()):
 		return []any{"type", "plugin_tried", "queue", "", "plugin", record.Escape(to.Plugin), "digest", to.OnTrial(), "share", to.Canary.Share, "client", by}
 	default:
 		return nil

@@ -46,10 +46,10 @@ func (f *promotionFlags) check(flags *pflag.FlagSet, s *cmdutil.Settings, trial 
 	switch {
 	case isFlag("min-attempts") && !f.enabled:
 		return cmdutil.Usagef("--min-attempts needs --promote")
-	case isFlag("trial-timeout") && trial.share == 0 && !trial.shadow:
+	case isFlag("trial-timeout") && !trial.isCanary && !trial.shadow:
 		return cmdutil.Usagef("--trial-timeout needs --canary or --shadow")
 	case f.enabled && trial.share == 0:
-		return cmdutil.Usagef("--promote needs --canary, such as --canary 10%%")
+		return cmdutil.Usagef("--promote needs --canary with a share of the work, such as --canary 10%%")
 	case f.minAttempts < 1:
 		return cmdutil.Usagef("--min-attempts must be at least 1, got %d", f.minAttempts)
 	case f.timeout <= 0 && flags.Changed("trial-timeout"):

@@ -46,6 +46,7 @@ With --canary, the version gets a share of the work: whole conversations and ses
 failed messages are retried at once on the running version, and it is aborted automatically if it fails more often. A
 workflow stays on the version that began it, also for its retries. With --shadow, the version repeats attempts and its
 effects are discarded. Check the results with plugin trial, then run plugin promote or plugin rollback.
+With --canary 0%, the version is staged: hosts verify and start it, and give it no work.
 
 With --canary and --promote, the command waits for the result. It promotes the canary once --min-attempts messages have
 succeeded on it, and its failure rate is at most 2 percentage points above the running version's. A workflow
@@ -122,6 +123,7 @@ func (g commands) runDeploy(cmd *cobra.Command, c *cmdutil.Link, f *deployFlags,
 	req := api.DeployRequest{
 		Plugin: name, Module: code, Source: f.from.name(), Signatures: f.from.signatures,
 		Allow: f.allow, Canary: f.trial.share, Shadow: f.trial.shadow, Wait: f.wait, Commit: commit, Note: f.note, TrialTimeout: f.promotion.timeout,
+		Stage: f.trial.isCanary && f.trial.share == 0,
 	}
 	if f.promotion.enabled {
 		return runRollout(g, cmd, name, canaryRun{rolloutsOf(c), g.Out, f.promotion}.deployAndPromote, req)

@@ -47,7 +47,7 @@ func (r rollouts) deploy(ctx context.Context, req api.DeployRequest, progress fu
 	send := func() (api.Rollout, error) { return r.DeployPlugin(ctx, req, progress) }
 	return r.change(ctx, versionChange{req.Plugin, req.Wait, progress, send, func(before, now *api.Plugin) (string, string) {
 		digest := deploy.Digest(req.Module)
-		isTried := (req.Shadow || req.Canary > 0) && onTrial(now) == digest && now.Trial.Share == req.Canary
+		isTried := req.IsTrial() && onTrial(now) == digest && now.Trial.Share == req.Canary
 		isAborted := func(p *api.Plugin) bool { return p.Trial != nil && p.Trial.SHA256 == digest && onTrial(p) == "" }
 		switch {
 		case now.SHA256 == digest && before.SHA256 == digest:

@@ -14,18 +14,18 @@ import (
 
 // tryFlags say that a version is to be tried, not to run.
 type tryFlags struct {
-	share  float64 // of a canary; 0: it is none
-	shadow bool
+	share            float64
+	isCanary, shadow bool
 }
 
 func (f *tryFlags) add(flags *pflag.FlagSet) {
-	flags.Var(shareFlag{&f.share}, "canary", "run it as a canary on this share of the work, 1% to 99%")
+	flags.Var(shareFlag{f}, "canary", "run it as a canary on this share of the work, 1% to 99%; 0% stages it without work")
 	flags.BoolVar(&f.shadow, "shadow", false, "run it as a shadow: repeat attempts without effects, and count the differences")
 }
 
 // check wants one of the two at most.
 func (f *tryFlags) check() error {
-	if f.shadow && f.share > 0 {
+	if f.shadow && f.isCanary {
 		return cmdutil.Usagef("--canary and --shadow are mutually exclusive: pass only one")
 	}
 	return nil

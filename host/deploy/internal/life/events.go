@@ -29,6 +29,7 @@ type Deployed struct {
 	IsStored bool    // Stable is from a deployment, and not only the config file's source
 	Trial    Version // without a digest if there is none
 	Share    float64 // of the work that Trial gets; 0 for a shadow
+	IsStaged bool    // Trial is a canary with a share of 0
 }
 
 // Version is a module, with all else that decides whether it may run. After a rejection, a change of any field earns it another try.

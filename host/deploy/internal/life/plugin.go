@@ -247,14 +247,14 @@ func (p *Plugin) reconcile() {
 		p.try(Stable, t.Stable)
 	case !hasStable || s.OnTrial != "": // if Redis has lost the deployment, the plugin keeps its version
 		p.cancelLoad()
-	case t.Share > 0:
+	case t.Share > 0 || t.IsStaged:
 		p.try(Canary, t.Trial)
 	default:
 		p.try(Shadow, t.Trial)
 	}
 	switch {
 	case s.State == Running:
-	case s.Running != "" && p.load.Role != Canary: // a canary must be up before the first attempt, so that its groups stay with it
+	case s.Running != "" && (p.load.Role != Canary || t.IsStaged): // a canary must be up before the first attempt, so that its groups stay with it
 		p.enter(Running)
 	case s.Wants == "":
 		p.enter(Undeployed)

@@ -120,6 +120,7 @@ func (h *fakeHost) run(t *testing.T, words []string) string {
 	}
 	name := words[0]
 	deployed := Deployed{Stable: Version{Digest: keys["stable"] + keys["source"], Trust: number("trust")}, Bytes: number("bytes"), IsStored: has("stable"), Share: float64(number("share")) / 100}
+	deployed.IsStaged = keys["share"] == "0"
 	if has("trial") {
 		deployed.Trial = Version{Digest: keys["trial"], Trial: int64(number("number"))}
 	}

@@ -42,6 +42,11 @@ func (b *Broker) ChangeDeployment(ctx context.Context, was, to broker.Deployment
 	return b.deployments.ChangeDeployment(ctx, was, to)
 }
 
+// ChangeDeployments is ChangeDeployment for several plugins of config files, in one step. Those of read that are not in changed must be current too.
+func (b *Broker) ChangeDeployments(ctx context.Context, read []broker.Deployment, changed map[string]broker.Deployment) error {
+	return b.deployments.ChangeTogether(ctx, read, changed)
+}
+
 // DeleteDeployment removes a plugin's record, unless it has changed since was was read, and its name from tokens.
 // Modules that workflows hold or other plugins use stay.
 func (b *Broker) DeleteDeployment(ctx context.Context, was broker.Deployment) error {

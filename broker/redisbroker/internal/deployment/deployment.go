@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -110,7 +111,7 @@ func decode(plugin, text string) (d broker.Deployment, err error) {
 func (ds *Deployments) ChangeDeployment(ctx context.Context, was, to broker.Deployment) (broker.Deployment, error) {
 	args, err := ds.ChangeArgs(ctx, &was, &to)
 	if err == nil {
-		err = ds.change(ctx, to.Plugin, args)
+		err = ds.change(ctx, args, to.Plugin)
 	}
 	if err != nil {
 		return was, err
@@ -122,9 +123,25 @@ func (ds *Deployments) ChangeDeployment(ctx context.Context, was, to broker.Depl
 	return to, nil
 }
 
+// ChangeTogether replaces those of read that changed has, by plugin, in one step. If any of read is stale, even one that is to stay, it changes
+// nothing and returns ErrDeployedMeanwhile. Each plugin must be in read once.
+func (ds *Deployments) ChangeTogether(ctx context.Context, read []broker.Deployment, changed map[string]broker.Deployment) (err error) {
+	var all []any
+	for _, was := range read {
+		args := []any{record.Escape(was.Plugin), was.Revision, "", "", ""}
+		if to, isChanged := changed[was.Plugin]; isChanged {
+			if args, err = ds.ChangeArgs(ctx, &was, &to); err != nil {
+				return err
+			}
+		}
+		all = append(append(all, args...), "")
+	}
+	return ds.change(ctx, all, slices.Sorted(maps.Keys(changed))...)
+}
+
 // Delete removes the record that was read, and the modules that nothing else uses.
 func (ds *Deployments) Delete(ctx context.Context, was broker.Deployment) error {
-	return ds.change(ctx, was.Plugin, ds.DeleteArgs(ctx, &was))
+	return ds.change(ctx, ds.DeleteArgs(ctx, &was), was.Plugin)
 }
 
 // ChangeArgs signs to, and returns the arguments of change_deployment in lib/deployment.lua.
@@ -148,15 +165,18 @@ func (ds *Deployments) DeleteArgs(ctx context.Context, was *broker.Deployment) [
 	return []any{plugin, was.Revision, ds.conn.CallNumber(), "", "", "type", "plugin_deleted", "queue", "", "plugin", plugin, "client", record.Escape(ds.conn.Actor(ctx))}
 }
 
-func (ds *Deployments) change(ctx context.Context, plugin string, args []any) error {
+func (ds *Deployments) change(ctx context.Context, args []any, plugins ...string) error {
 	reply, err := ds.conn.RepeatStrings(ctx, "deploy", ds.conn.Keys().Key("version"), append([]any{ds.conn.Now()}, args...)...)
 	if err == nil {
-		err = Refusal(reply, plugin)
+		err = Refusal(reply, strings.Join(plugins, " or "))
 	}
-	if err == nil {
+	if err != nil {
+		return err
+	}
+	for _, plugin := range plugins {
 		ds.Announce(ctx, plugin)
 	}
-	return err
+	return nil
 }
 
 // Refusal returns the error in an answer of change_deployment, or nil.
@@ -219,6 +239,12 @@ func (ds *Deployments) event(ctx context.Context, was, to *broker.Deployment) []
 	e := []any{"type", "plugin_deployed", "queue", "", "plugin", record.Escape(to.Plugin), "digest", to.Digest, "client", by}
 	if was.Digest != "" {
 		e = append(e, "before", was.Digest)
+	}
+	if v, _ := to.Version(to.Digest); v.Release != "" {
+		e = append(e, "release", v.Release)
+	}
+	if v, _ := was.Version(was.Digest); v.Release != "" {
+		e = append(e, "before_release", v.Release)
 	}
 	return e
 }

@@ -23,11 +23,16 @@ type Jobs struct {
 	replicas    *catalog.Replicas
 	deadletters *deadletter.DeadLetters
 	poller      *poller
+	reader      *reader
 }
 
 // New returns the Jobs for the queues in the catalog dir.
 func New(conn *conn.Client, dir *catalog.Directory, hub *wake.Hub, replicas *catalog.Replicas, deadletters *deadletter.DeadLetters) *Jobs {
-	return &Jobs{conn: conn, dir: dir, hub: hub, replicas: replicas, deadletters: deadletters, poller: &poller{conn: conn, queues: map[string]map[*watch]bool{}}}
+	return &Jobs{
+		conn: conn, dir: dir, hub: hub, replicas: replicas, deadletters: deadletters,
+		poller: &poller{conn: conn, queues: map[string]map[*watch]bool{}},
+		reader: &reader{conn: conn, waiting: map[string][]*read{}},
+	}
 }
 
 // metaOf returns the key that the scripts of a job queue take.
@@ -59,7 +64,7 @@ func (js *Jobs) show(ctx context.Context, queue, id, uid, sent string, watchMS i
 	if err = cmp.Or(err, broker.CheckID("job id", id, broker.MaxIDChars)); err != nil {
 		return broker.Job{}, err
 	}
-	reply, err := js.conn.RepeatStrings(ctx, "job_show", meta, js.conn.Now(), record.Escape(id), uid, sent, watchMS)
+	reply, err := js.reader.read(ctx, meta, record.Escape(id), uid, sent, watchMS)
 	if err == nil && len(reply) == 0 {
 		err = unknown(queue, id)
 	}

@@ -4,6 +4,8 @@ package parleytest
 
 import (
 	"encoding/json"
+	"net/http"
+	"net/url"
 	"unicode/utf8"
 )
 
@@ -17,24 +19,49 @@ type Delivery struct {
 // DeliverWebhook signs a delivery for a webhook of the config file, and posts it.
 func (d *Dev) DeliverWebhook(name string, delivery Delivery) {
 	d.t.Helper()
-	var body string
-	switch given := delivery.Body.(type) {
+	d.requestWith("deliver", map[string]string{"webhook": name, "body": d.text(delivery.Body), "id": delivery.ID, "event": delivery.Event})
+}
+
+func (d *Dev) requestWith(verb string, fields map[string]string) reply {
+	d.t.Helper()
+	line, _ := json.Marshal(fields) // only strings
+	return d.request(verb + " " + string(line))
+}
+
+func (d *Dev) text(body any) (text string) {
+	d.t.Helper()
+	switch given := body.(type) {
 	case string:
-		body = given
+		text = given
 	case []byte:
-		body = string(given)
+		text = string(given)
 	default:
 		encoded, err := json.Marshal(given)
 		if err != nil {
-			d.t.Fatalf("the body for webhook %s: %v", name, err)
+			d.t.Fatalf("the body cannot be encoded: %v", err)
 		}
-		body = string(encoded)
+		text = string(encoded)
 	}
-	if !utf8.ValidString(body) {
-		d.t.Fatalf("the body for webhook %s is not UTF-8: a fixture delivers only text", name)
+	if !utf8.ValidString(text) {
+		d.t.Fatal("the body is not UTF-8: a fixture delivers only text")
 	}
-	line, _ := json.Marshal(map[string]string{"webhook": name, "body": body, "id": delivery.ID, "event": delivery.Event}) // only strings
-	d.request("deliver " + string(line))
+	return text
+}
+
+// Outgoing is a message to send.
+type Outgoing struct {
+	Body       any            `json:"body"` // as that of a Delivery
+	Type       string         `json:"message_type,omitempty"`
+	ID         string         `json:"message_id,omitempty"`
+	Session    string         `json:"session_id,omitempty"`
+	Properties map[string]any `json:"properties,omitempty"`
+}
+
+// Send sends a message to a queue, or publishes it to a topic.
+func (d *Dev) Send(queue string, m Outgoing) {
+	d.t.Helper()
+	m.Body = d.text(m.Body)
+	d.call(http.MethodPost, "/v1/queues/"+url.PathEscape(queue)+"/batch", "", map[string][]Outgoing{"messages": {m}}, new(any))
 }
 
 // Message is a part of a message as the HTTP API shows it.

@@ -29,12 +29,23 @@ export interface Dev<Queues extends object = Record<string, unknown>> extends Cl
   databaseUrl(name: string): string;
   /** Signs a delivery for a webhook of the config file, and posts it. A string or its UTF-8 bytes are sent as they are, and any other body as JSON. */
   deliverWebhook(name: string, body: unknown, options?: { id?: string; event?: string }): Promise<void>;
+  /** Begins a dialog between two services. Nothing else may read the queue of `from`, since it would take the replies. */
+  beginDialog(from: string, to: string, contract?: string): Promise<Dialog>;
   /** The messages of a queue, or of a path such as orders/$DeadLetterQueue, once nothing more happens without a jump of the clock. */
   peek(queue: string): Promise<Message[]>;
   /** Moves the clock by so many milliseconds, and resolves once everything that became due has happened. With 0 it only waits for that. */
   advance(milliseconds: number): Promise<void>;
   /** Stops this client's workers and the broker. The end of the test's process stops the broker too. */
   close(): Promise<void>;
+}
+
+/** A conversation whose initiator is the test. */
+export interface Dialog {
+  readonly handle: string;
+  send(type: string, body?: unknown): Promise<void>;
+  /** Takes all that the far side has sent, once nothing more happens without a jump of the clock. */
+  receive(): Promise<Message[]>;
+  end(): Promise<void>;
 }
 
 interface Reply {
@@ -44,6 +55,11 @@ interface Reply {
   peeked?: Message[];
   outcome: string;
   text: string;
+}
+
+function textOf(body: unknown): string {
+  const given = body instanceof Uint8Array ? new TextDecoder("utf-8", { fatal: true, ignoreBOM: true }).decode(body) : body;
+  return typeof given === "string" ? given : JSON.stringify(given);
 }
 
 class DevProcess {
@@ -134,10 +150,17 @@ export async function startDev<Queues extends object = Record<string, unknown>>(
     advance,
     async deliverWebhook(webhook: string, body: unknown, { id, event, ...rest }: { id?: string; event?: string } = {}) {
       rejectUnknown(rest);
-      const given = body instanceof Uint8Array ? new TextDecoder("utf-8", { fatal: true, ignoreBOM: true }).decode(body) : body;
-      await dev.request(
-        `deliver ${JSON.stringify({ webhook, body: typeof given === "string" ? given : JSON.stringify(given), id, event })}`,
-      );
+      await dev.request(`deliver ${JSON.stringify({ webhook, body: textOf(body), id, event })}`);
+    },
+    async beginDialog(from: string, to: string, contract?: string): Promise<Dialog> {
+      const step = (fields: object) => dev.request(`dialog ${JSON.stringify(fields)}`);
+      const handle = (await step({ do: "begin", from, to, contract })).text;
+      return {
+        handle,
+        send: async (type, body) => void (await step({ do: "send", handle, type, body: textOf(body) })),
+        receive: async () => (await advance(0).then(() => step({ do: "receive", handle }))).peeked ?? [],
+        end: async () => void (await step({ do: "end", handle })),
+      };
     },
     async peek(queue: string) {
       await advance(0);

@@ -24,12 +24,25 @@ export interface Dev {
   startJob<Result = unknown>(queue: string, input: unknown, options?: { type?: string; id?: string }): Promise<Job<Result>>;
   /** Signs a delivery for a webhook of the config file, and posts it. A string or its UTF-8 bytes are sent as they are, and any other body as JSON. */
   deliverWebhook(name: string, body: unknown, options?: { id?: string; event?: string }): Promise<void>;
+  /** Sends to a queue, or publishes to a topic. The body is as that of deliverWebhook. */
+  send(queue: string, body: unknown, options?: { type?: string; id?: string; sessionId?: string; properties?: Record<string, unknown> }): Promise<void>;
+  /** Begins a dialog between two services. Nothing else may read the queue of `from`, since it would take the replies. */
+  beginDialog(from: string, to: string, contract?: string): Promise<Dialog>;
   /** The messages of a queue, or of a path such as orders/$DeadLetterQueue, once nothing more happens without a jump of the clock. */
   peek(queue: string): Promise<PeekedMessage[]>;
   /** Moves the clock by so many milliseconds, and resolves once everything that became due has happened. With 0 it only waits for that. */
   advance(milliseconds: number): Promise<void>;
   /** The end of the test's process does this too. */
   close(): Promise<void>;
+}
+
+/** A conversation whose initiator is the test. */
+export interface Dialog {
+  readonly handle: string;
+  send(type: string, body?: unknown): Promise<void>;
+  /** Takes all that the far side has sent, once nothing more happens without a jump of the clock. */
+  receive(): Promise<PeekedMessage[]>;
+  end(): Promise<void>;
 }
 
 /** A message as the HTTP API shows it. */

@@ -8,6 +8,12 @@ function rejectUnknown(rest) {
   for (const name of Object.keys(rest)) throw new TypeError(`unknown option ${name}`);
 }
 
+/** @param {unknown} body */
+function textOf(body) {
+  const given = body instanceof Uint8Array ? new TextDecoder("utf-8", { fatal: true, ignoreBOM: true }).decode(body) : body;
+  return typeof given === "string" ? given : JSON.stringify(given);
+}
+
 /** @param {DevOptions} options */
 function startProcess({ config = "parley.yaml", env = {}, mocks = {}, schedules = true, freshDatabases = false, ...rest }) {
   rejectUnknown(rest);
@@ -103,8 +109,27 @@ export async function startDev(options = {}) {
   /** @type {Dev["deliverWebhook"]} */
   async function deliverWebhook(webhook, body, { id, event, ...rest } = {}) {
     rejectUnknown(rest);
-    const given = body instanceof Uint8Array ? new TextDecoder("utf-8", { fatal: true, ignoreBOM: true }).decode(body) : body;
-    await request(`deliver ${JSON.stringify({ webhook, body: typeof given === "string" ? given : JSON.stringify(given), id, event })}`);
+    await request(`deliver ${JSON.stringify({ webhook, body: textOf(body), id, event })}`);
+  }
+
+  /** @type {Dev["send"]} */
+  async function send(queue, body, { type, id, sessionId, properties, ...rest } = {}) {
+    rejectUnknown(rest);
+    const message = { body: textOf(body), message_type: type, message_id: id, session_id: sessionId, properties };
+    await call("POST", `/v1/queues/${encodeURIComponent(queue)}/batch`, { messages: [message] });
+  }
+
+  /** @type {Dev["beginDialog"]} */
+  async function beginDialog(from, to, contract) {
+    /** @param {object} fields */
+    const step = (fields) => request(`dialog ${JSON.stringify(fields)}`);
+    const handle = (await step({ do: "begin", from, to, contract })).text;
+    return {
+      handle,
+      send: async (type, body) => void (await step({ do: "send", handle, type, body: textOf(body) })),
+      receive: async () => (await advance(0).then(() => step({ do: "receive", handle }))).peeked ?? [],
+      end: async () => void (await step({ do: "end", handle })),
+    };
   }
 
   /** @type {Dev["peek"]} */
@@ -113,5 +138,7 @@ export async function startDev(options = {}) {
     return (await request(`peek ${queue}`)).peeked ?? [];
   }
 
-  return { url, token, databaseUrl, startJob, deliverWebhook, peek, advance: async (milliseconds) => void (await advance(milliseconds)), close };
+  /** @type {Dev["advance"]} */
+  const advanceBy = async (milliseconds) => void (await advance(milliseconds));
+  return { url, token, databaseUrl, startJob, deliverWebhook, send, beginDialog, peek, advance: advanceBy, close };
 }

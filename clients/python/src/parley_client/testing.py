@@ -12,7 +12,33 @@ from typing import Any
 from ._sync import Client
 from ._time import Duration, duration_text
 
-__all__ = ["Dev"]
+__all__ = ["Dev", "Dialog"]
+
+
+def _text_of(body: object) -> str:
+    given = body.decode() if isinstance(body, bytes) else body
+    return given if isinstance(given, str) else json.dumps(given)
+
+
+class Dialog:
+    """A conversation whose initiator is the test."""
+
+    def __init__(self, dev: "Dev", handle: str) -> None:
+        self._dev, self.handle = dev, handle
+
+    def send(self, type: str, body: object = "") -> None:
+        """A body other than str or bytes is sent as JSON."""
+        self._dev._converse(do="send", handle=self.handle, type=type, body=_text_of(body))
+
+    def receive(self) -> list[dict[str, Any]]:
+        """Takes all that the far side has sent, once nothing more happens without a jump of the clock."""
+        self._dev.advance(0)
+        messages: list[dict[str, Any]] = self._dev._converse(do="receive", handle=self.handle).get("peeked", [])
+        return messages
+
+    def end(self) -> None:
+        """Ends the test's side."""
+        self._dev._converse(do="end", handle=self.handle)
 
 
 class Dev(Client):
@@ -92,9 +118,14 @@ class Dev(Client):
 
     def deliver_webhook(self, name: str, body: object, *, id: str = "", event: str = "") -> None:
         """Signs a delivery for a webhook of the config file, and posts it. A body other than str or bytes is sent as JSON."""
-        given = body.decode() if isinstance(body, bytes) else body
-        text = given if isinstance(given, str) else json.dumps(given)
-        self._request("deliver " + json.dumps({"webhook": name, "body": text, "id": id, "event": event}))
+        self._request("deliver " + json.dumps({"webhook": name, "body": _text_of(body), "id": id, "event": event}))
+
+    def begin_dialog(self, from_: str, to: str, contract: str = "") -> Dialog:
+        """Begins a dialog between two services. Nothing else may read the queue of from_, since it would take the replies."""
+        return Dialog(self, self._converse(do="begin", to=to, contract=contract, **{"from": from_})["text"])
+
+    def _converse(self, **step: str) -> dict[str, Any]:
+        return self._request("dialog " + json.dumps(step))
 
     def peek(self, queue: str) -> list[dict[str, Any]]:
         """The messages of a queue, or of a path such as orders/$DeadLetterQueue, once nothing more happens without a jump of the clock."""

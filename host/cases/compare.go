@@ -7,6 +7,7 @@ import (
 	"maps"
 	"math/big"
 	"reflect"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -45,6 +46,9 @@ func matches(want, got string) bool {
 	start, open := cutEllipsis(want)
 	return want == got || open && strings.HasPrefix(got, start)
 }
+
+// readsAsPrefix finds a text, or a string in JSON, that would match more than itself. Only base64 is compared exactly.
+var readsAsPrefix = regexp.MustCompile(`(\.\.\.|…)("|$)`)
 
 func cutEllipsis(text string) (start string, found bool) {
 	if start, found = strings.CutSuffix(text, "…"); found {

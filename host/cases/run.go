@@ -19,6 +19,8 @@ import (
 
 // Runner runs cases with one module.
 type Runner struct {
+	// Project is what a config file gives the plugin. Of it, a case gets Config, Secrets, Args and Env, unless it has its own.
+	Project Setup
 	// OpenDatabase, if set, is called for each case.
 	OpenDatabase func(context.Context) (Database, error)
 
@@ -72,6 +74,11 @@ func (r *Runner) Each(ctx context.Context, f *File, wanted func(name string) boo
 func (r *Runner) run(ctx context.Context, f *File, i int) (*Result, error) {
 	c := &f.Cases[i]
 	setup := f.setup(c)
+	setup.Config, setup.Env = joined(r.Project.Config, setup.Config), joined(r.Project.Env, setup.Env)
+	setup.Secrets = joined(r.Project.Secrets, setup.Secrets)
+	if setup.Args == nil {
+		setup.Args = r.Project.Args
+	}
 	w := newWorld(c, &setup)
 	entry := &config.Plugin{
 		Name: c.Name, Config: setup.Config, Capabilities: setup.Capabilities, Limits: setup.Limits,
@@ -265,7 +272,7 @@ func (w *Want) SetState(state map[string][]byte) { w.State, w.StateBase64 = text
 // SetResult sets the job result that w expects, as text if it is UTF-8.
 func (w *Want) SetResult(result []byte) {
 	w.Result, w.ResultBase64 = string(result), nil
-	if !utf8.Valid(result) {
+	if !utf8.Valid(result) || readsAsPrefix.Match(result) {
 		w.Result, w.ResultBase64 = "", result
 	}
 }

@@ -106,3 +106,17 @@ func TestACaseCanRunOnAWarmInstance(t *testing.T) {
 	}
 	newCLI(t).must("plugin", "test", "../../../host/guest/testdata/stateful", "--cases", file)
 }
+
+func TestCasesTakeTheirConfigFromTheProject(t *testing.T) {
+	t.Parallel()
+	const manifest = "name: p\nabi: 1\nconfig: {url: {required: true}}\ncapabilities: [secret:KEY]"
+	module := writeFile(t, "p.wasm", string(withManifest(t, handlerModule(1, "parley_handle"), manifest)))
+	test := []string{"plugin", "test", module, "--cases", writeFile(t, "a.yaml", "cases: [{name: a, steps: [{messages: [{body: a}]}]}]")}
+	s := newCLI(t)
+	s.refused(2, test, "url")
+	const project = "queues: [{name: q}]\nplugins: [{name: p, source: ./p.wasm, queue: q, config: {url: a}, secrets: {KEY: \"env:NOT_SET\"}}]"
+	if err := os.WriteFile(filepath.Join(filepath.Dir(module), "parley.yaml"), []byte(project), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	s.must(test...)
+}

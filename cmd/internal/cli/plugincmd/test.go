@@ -47,7 +47,7 @@ A step lists the SQL statements that it expects, with their answers. With --data
 instead, each case in a transaction that is rolled back.
 
 Cases are read from DIR/cases/*.yaml, or from the cases folder next to FILE.wasm. For their format, see parley docs
-plugin-tests.`,
+plugin-tests. They start with the config that the nearest parley.yaml gives this plugin.`,
 		Args: cmdutil.Exactly("DIR|FILE.wasm"),
 		RunE: func(cmd *cobra.Command, args []string) error { return t.run(cmd, args[0]) },
 	}
@@ -81,6 +81,9 @@ func (t *pluginTest) run(cmd *cobra.Command, source string) error {
 		return nameFile(source, err)
 	}
 	defer r.Close()
+	if r.Project, err = t.projectSetup(source); err != nil {
+		return err
+	}
 	if t.database != "" {
 		t.settings.Secrets.AddURL(t.database)
 		r.OpenDatabase = func(ctx context.Context) (cases.Database, error) { return postgres.OpenScratch(ctx, t.database) }
@@ -99,6 +102,37 @@ func (t *pluginTest) run(cmd *cobra.Command, source string) error {
 		return nil
 	}
 	return term.WriteText(cmd.OutOrStdout(), english.Plural(t.held, "case")+" "+one(t.held, "holds", "hold")+"\n")
+}
+
+// projectSetup returns what the nearest parley.yaml gives its first plugin with that source. Secrets get made-up values, because a test
+// must not depend on the machine, and prints what it compares.
+func (t *pluginTest) projectSetup(source string) (cases.Setup, error) {
+	plugin, err := filepath.Abs(source)
+	folder := plugin
+	for ; err == nil && !isFile(filepath.Join(folder, builtConfig)); folder = filepath.Dir(folder) {
+		if folder == filepath.Dir(folder) {
+			return cases.Setup{}, nil
+		}
+	}
+	f, loadErr := config.Load(filepath.Join(folder, builtConfig))
+	if err = cmp.Or(err, loadErr); err != nil {
+		return cases.Setup{}, err
+	}
+	for _, p := range f.Plugins {
+		if p.Source != "" && filepath.Clean(f.Path(p.Source)) == plugin {
+			setup := cases.Setup{Config: p.Config, Args: p.Args, Env: p.Env, Secrets: map[string]string{}}
+			for name := range p.Secrets {
+				setup.Secrets[name] = "test-" + name
+			}
+			return setup, nil
+		}
+	}
+	return cases.Setup{}, nil
+}
+
+func isFile(path string) bool {
+	info, err := os.Stat(path)
+	return err == nil && !info.IsDir()
 }
 
 // allowed are the options of a module where all is granted that its manifest asks for.

@@ -240,3 +240,19 @@ func TestDevWarnsOfADotenvThatItDoesNotRead(t *testing.T) {
 	wantContains(t, a.runDev(dir)["text"].(string), "--api", "host.api.listen (127.0.0.1:8080)")
 	wantContains(t, a.dev.end().err, ".env.local is ignored")
 }
+
+func TestDevLetsAContractChangeUntilItHasADialog(t *testing.T) {
+	t.Parallel()
+	a := newAuthor(t, "{name: q}")
+	const file = `
+message_types: [{name: %[1]s}]
+contracts: [{name: C, messages: {%[1]s: initiator}}]
+queues: [{name: q}]
+services: [{name: S, queue: q, contracts: [C]}]`
+	for _, name := range []string{"first", "second"} {
+		wantContains(t, a.reconfigure("shop.yaml", fmt.Sprintf(file, name)), "reloaded")
+	}
+	handle := a.must("dialog", "begin", "--from", "S", "--to", "S", "--contract", "C").object(t)["conversation_handle"].(string)
+	a.must("dialog", "send", handle, "--type", "second", "--body", "x")
+	wantContains(t, a.reconfigure("shop.yaml", fmt.Sprintf(file, "third")), "not lose or change one")
+}

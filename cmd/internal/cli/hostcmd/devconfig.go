@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"parley/admin"
+	"parley/api"
 	"parley/broker"
 	"parley/cmd/internal/cli/cmdutil"
 	"parley/host/config"
@@ -138,6 +139,18 @@ func (d *developer) prune(ctx context.Context) {
 	if err != nil && ctx.Err() == nil {
 		d.Out.Warn("definitions that were deleted from the config file stay in force: " + textOf(err))
 	}
+}
+
+// applyWithoutDialogs lets f change its contracts if no conversation is open, and reports whether it did. No server may run.
+func (d *developer) applyWithoutDialogs(ctx context.Context, f *config.File) bool {
+	a := admin.New(d.client)
+	defs, err := a.ResolveDefinitions(ctx, f)
+	defs.Origin.HasNoDialogs = true
+	err = cmp.Or(err, a.EachEndpoint(ctx, "", "", func(e api.Endpoint) bool {
+		defs.Origin.HasNoDialogs = e.State == string(broker.StateClosed)
+		return defs.Origin.HasNoDialogs
+	}))
+	return err == nil && defs.Origin.HasNoDialogs && applyWithoutLoss(ctx, a, defs) == nil
 }
 
 func applyWithoutLoss(ctx context.Context, a *admin.Admin, defs broker.Definitions) error {

@@ -29,7 +29,7 @@ func devExample(f *config.File, apiURL string) (command, curl string) {
 	pattern, path := "send %s", "/v1/queues/"+url.PathEscape(queue)+"/messages"
 	isJobQueue := slices.ContainsFunc(f.Queues, func(q config.Queue) bool { return q.Name == queue && q.Jobs != nil })
 	if topic, _, ok := broker.SplitSubscription(queue); ok {
-		path = "/v1/topics/" + url.PathEscape(topic) + "/messages"
+		queue, path = topic, "/v1/topics/"+url.PathEscape(topic)+"/messages"
 	} else if isJobQueue {
 		pattern, path = "job start %s", "/v1/queues/"+url.PathEscape(queue)+"/jobs"
 	}

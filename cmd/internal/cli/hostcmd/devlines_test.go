@@ -64,3 +64,11 @@ func TestDevTakesItsExampleFromTheCases(t *testing.T) {
 		}
 	}
 }
+
+func TestDevSuggestsTheTopicOfASubscription(t *testing.T) {
+	t.Parallel()
+	f := &config.File{Plugins: []config.Plugin{{Queue: "events/Subscriptions/mail"}}}
+	if command, _ := devExample(f, "URL"); command != "send events --body hello" {
+		t.Errorf("got %s", command)
+	}
+}

@@ -149,6 +149,9 @@ func (d *developer) openServer(ctx context.Context, f *config.File) error {
 	o.NoHeartbeat = d.clocked                                          // a jump of the clock would expire it
 	o.DatabaseFixture = d.databases
 	opened, err := server.Open(ctx, o)
+	if errors.Is(err, broker.ErrImmutable) && d.applyWithoutDialogs(ctx, f) {
+		opened, err = server.Open(ctx, o)
+	}
 	if err != nil {
 		return err
 	}

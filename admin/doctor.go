@@ -52,6 +52,9 @@ func MinimumACL(opt client.Options) (api.ACL, error) {
 	if err != nil {
 		return api.ACL{}, err
 	}
+	if r.User == "default" { // it usually has all keys, after which Redis takes no pattern, and other applications may use it
+		r.User = "parley"
+	}
 	return api.ACL{User: r.User, Line: r.Line(), Commands: r.Commands, Keys: r.Keys, Channels: r.Channels, Advised: redisbroker.Wishes()}, nil
 }
 

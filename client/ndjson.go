@@ -60,6 +60,9 @@ func eachLine(req api.NDJSONRequest, maxSize int, do func(line int, m api.Outgoi
 		text = bytes.TrimPrefix(text, []byte("\ufeff")) // concatenated files have a byte order mark each
 		if len(bytes.TrimSpace(text)) > 0 {
 			m, err := parseLine(text, maxSize, req.OnDialogMessage)
+			if err != nil && bytes.Contains(text, []byte("}\r{")) {
+				err = broker.ErrInvalid.With("its lines end with CR alone: save the file with LF or CRLF")
+			}
 			if err != nil {
 				return fmt.Errorf("line %d of %s: %w", n, req.Name, err)
 			}

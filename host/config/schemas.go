@@ -10,11 +10,7 @@ import (
 // schemas loads a message type's schemas and compiles them, to catch errors before anything is applied.
 func (f *File) schemas(i int, t *broker.MessageType) error {
 	for j, name := range f.MessageTypes[i].Schemas {
-		read := ReadFile // an XML schema declares its own encoding
-		if t.Validation == "json_schema" {
-			read = ReadText
-		}
-		data, err := read(f.Path(name), validate.MaxSchemaBytes)
+		data, err := ReadText(f.Path(name), validate.MaxSchemaBytes)
 		if err != nil {
 			return refuse(f.name, f.line("message_types", i, "schemas", j), "schemas: %s cannot be read: %v", name, err)
 		}

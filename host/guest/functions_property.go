@@ -30,9 +30,7 @@ func (in *instance) say(n int) *broker.Outgoing {
 		in.next = &said{}
 	}
 	in.next.bytes += n
-	if in.effectBytes+in.next.bytes > in.plugin.opts.Limits.EffectBytes {
-		panic(errEffectLimit)
-	}
+	in.checkEffectBytes(in.effectBytes + in.next.bytes)
 	return &in.next.message
 }
 

@@ -20,9 +20,10 @@ func (in *instance) stage(e broker.Effect) int64 {
 	limits := &in.plugin.opts.Limits
 	size := effectSize(&e)
 	in.effectBytes += size
-	if len(in.effects) >= limits.Effects || in.effectBytes > limits.EffectBytes {
+	if len(in.effects) >= limits.Effects {
 		panic(errEffectLimit)
 	}
+	in.checkEffectBytes(in.effectBytes)
 	if in.inv.Effects != nil {
 		asked := in.beginWait()
 		err := in.inv.Effects.CheckEffect(&in.lazy, in.inv.Unit, &e)
@@ -39,11 +40,17 @@ func (in *instance) stage(e broker.Effect) int64 {
 // restage puts e in the place of effect i, which it replaces.
 func (in *instance) restage(i int, e broker.Effect) int64 {
 	in.effectBytes += effectSize(&e) - effectSize(&in.effects[i])
-	if in.effectBytes > in.plugin.opts.Limits.EffectBytes {
-		panic(errEffectLimit)
-	}
+	in.checkEffectBytes(in.effectBytes)
 	in.effects[i] = e
 	return 0
+}
+
+// checkEffectBytes stops an attempt that needs more than its limit, and keeps the need for the error's advice.
+func (in *instance) checkEffectBytes(needed int) {
+	if needed > in.plugin.opts.Limits.EffectBytes {
+		in.effectBytes = needed
+		panic(errEffectLimit)
+	}
 }
 
 // effectSize is how many bytes e counts against the limit of staged bytes.
@@ -79,9 +86,7 @@ func (a *args) outgoing(m *broker.Outgoing) {
 // clone copies bytes to be staged. It does not copy more than could ever be staged.
 func (a *args) clone() []byte {
 	b := a.view()
-	if len(b) > a.in.plugin.opts.Limits.EffectBytes {
-		panic(errEffectLimit)
-	}
+	a.in.checkEffectBytes(len(b))
 	a.in.holdRecords(len(b))
 	return bytes.Clone(b)
 }
@@ -90,9 +95,7 @@ func (a *args) properties(m *broker.Outgoing, list []byte) {
 	if len(list) == 0 {
 		return
 	}
-	if len(list) > a.in.plugin.opts.Limits.EffectBytes {
-		panic(errEffectLimit)
-	}
+	a.in.checkEffectBytes(len(list))
 	a.in.charge(len(list) * bytesPerUnit) // the list is built from many small pieces
 	m.Properties = make(map[string]string)
 	ok := abi.ParseProperties(list, func(name, value []byte) { m.Properties[string(name)] = string(value) })

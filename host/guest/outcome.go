@@ -118,7 +118,7 @@ func (in *instance) settleError(res *host.Result, err error) {
 	case errors.Is(err, errStack):
 		in.rollback(res, broker.ReasonStackOverflow, fmt.Sprintf("stack overflow: more than %d MiB of call stack", maxStack>>20))
 	case errors.Is(err, errEffectLimit):
-		remedy := limittext.RaiseSize("effect_bytes", limits.EffectBytes)
+		remedy := limittext.RaiseSize("effect_bytes", max(limits.EffectBytes, in.effectBytes))
 		if len(in.effects) >= limits.Effects {
 			remedy = limittext.Raise("effects", 10*limits.Effects)
 		}

@@ -118,6 +118,7 @@ func TestLimits(t *testing.T) {
 		{"e", Limits{}, broker.ReasonEffectLimit, "at most 1000 effects"},
 		{"e", Limits{Effects: 3}, broker.ReasonEffectLimit, "at most 3 effects"},
 		{"E", Limits{}, broker.ReasonEffectLimit, "4194304 bytes"},
+		{"E", Limits{EffectBytes: 1024}, broker.ReasonEffectLimit, "set limits: {effect_bytes: 128KiB} for the plugin in the config file, or ask the operator"},
 		{"h", Limits{HostCalls: 100_000}, broker.ReasonHostCallLimit, "at most 100000 host calls may be made; set limits: {host_calls: 1000000}"},
 		{"g", Limits{}, broker.ReasonMemoryLimit, "limit of 512 MiB: unreachable; it asked for 513 MiB, so set limits: {memory: 1GiB}"},
 		{"r", Limits{}, broker.ReasonStackOverflow, "stack overflow"},

@@ -160,7 +160,7 @@ func (p *Pusher) signingKey(name, destination string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	key, err := base64.StdEncoding.DecodeString(strings.TrimPrefix(secret, "whsec_"))
+	key, err := base64.StdEncoding.DecodeString(strings.TrimPrefix(strings.TrimSpace(secret), "whsec_"))
 	if err != nil || len(key) == 0 {
 		return nil, fmt.Errorf("the signing secret %s must be base64, optionally after whsec_; make one with: echo whsec_$(openssl rand -base64 32)", name)
 	}

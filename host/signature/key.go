@@ -16,6 +16,7 @@ import (
 	"github.com/secure-systems-lab/go-securesystemslib/encrypted"
 
 	"parley/broker"
+	"parley/internal/pemfile"
 )
 
 // MaxKeyBytes is the size limit of a key file.
@@ -36,7 +37,7 @@ func (k Key) Name() string { return k.name }
 // ParseKeys returns the public keys in PEM text, which must hold at least one. name is the file's name for errors, which are ErrInvalid.
 func ParseKeys(name string, text []byte) ([]Key, error) {
 	var keys []Key
-	for block, rest := pem.Decode(text); block != nil; block, rest = pem.Decode(rest) {
+	for block, rest := pem.Decode(pemfile.Clean(text)); block != nil; block, rest = pem.Decode(rest) {
 		if strings.Contains(block.Type, "PRIVATE KEY") {
 			return nil, broker.ErrInvalid.With("%s contains a private key, but a public key is required: extract it with openssl pkey -in %s -pubout", name, name)
 		}
@@ -92,7 +93,7 @@ type Signer struct {
 // ParseSigner returns the private key in text: PKCS #8 or SEC 1 in PEM, or one that cosign has encrypted with password. name is the file's
 // name for errors, which are ErrInvalid.
 func ParseSigner(name string, text []byte, password string) (*Signer, error) {
-	block, rest := pem.Decode(text)
+	block, rest := pem.Decode(pemfile.Clean(text))
 	if block != nil && block.Type == "EC PARAMETERS" { // openssl ecparam writes them in front
 		block, _ = pem.Decode(rest)
 	}

@@ -182,6 +182,7 @@ func TestKeys(t *testing.T) {
 		want     string // in the error; "": it is a key
 	}{
 		{"PKCS #8", privatePEM(t, small), "", ""},
+		{"with CR line ends", []byte(strings.ReplaceAll(string(privatePEM(t, small)), "\n", "\r")), "", ""},
 		{"SEC 1 as openssl writes it", append(block("EC PARAMETERS", []byte{6, 8}), block("EC PRIVATE KEY", sec1)...), "", ""},
 		{"encrypted by cosign", block("ENCRYPTED SIGSTORE PRIVATE KEY", locked), "sesame", ""},
 		{"encrypted by an older cosign", block("ENCRYPTED COSIGN PRIVATE KEY", locked), "sesame", ""},

@@ -32,7 +32,7 @@ func XMLParts(body []byte) (int, error) {
 		return 0, errorAt(formatXML, body, 0, "the body is empty")
 	}
 	if i := badUTF8(body); i >= 0 {
-		return 0, errorAt(formatXML, body, i, "byte 0x%02X is not UTF-8", body[i])
+		return 0, errorAt(formatXML, body, i, "byte 0x%02X is not UTF-8: convert the document to UTF-8, and declare that", body[i])
 	}
 	if err := xmlCharacters(body); err != nil {
 		return 0, err
@@ -66,7 +66,7 @@ func newDocument(body []byte) *document {
 	}
 	d.decoder = xml.NewDecoder(bytes.NewReader(body[d.skip:]))
 	d.decoder.CharsetReader = func(charset string, _ io.Reader) (io.Reader, error) {
-		return nil, d.fail(d.start, "the declared encoding %q is not supported: bodies are UTF-8", charset)
+		return nil, d.fail(d.start, "the declared encoding %q is not supported: convert the document to UTF-8, and declare that", charset)
 	}
 	return d
 }

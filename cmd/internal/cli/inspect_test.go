@@ -48,3 +48,12 @@ func TestEndlessModule(t *testing.T) {
 	t.Parallel()
 	newCLI(t).refused(2, []string{"plugin", "inspect", "/dev/zero"}, "/dev/zero cannot be read: it is larger than the limit of 134217728 bytes")
 }
+
+func TestInspectShowsTheLimitsOfTheManifest(t *testing.T) {
+	t.Parallel()
+	module := writeFile(t, "p.wasm", string(withManifest(t, handlerModule(1, "parley_handle"), "name: p\nabi: 1\nlimits: {memory: 64MiB, time: 5s}")))
+	limits := newCLI(t).must("plugin", "inspect", module).object(t)["limits"].(map[string]any)
+	if limits["memory_bytes"] != float64(64<<20) || limits["duration"] != "5s" {
+		t.Errorf("got %v", limits)
+	}
+}

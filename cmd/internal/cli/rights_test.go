@@ -110,3 +110,16 @@ plugins:
 		t.Errorf("serve ended with %d: %s", r.code, r.err)
 	}
 }
+
+func TestTheACLOfAURLWithoutAUserIsAccepted(t *testing.T) {
+	t.Parallel()
+	server := redistest.Start(t)
+	line := cli{t, server.URL(), "shop"}.must("doctor", "--acl").object(t)["line"].(string)
+	var words []any
+	for word := range strings.FieldsSeq(line) {
+		words = append(words, word)
+	}
+	if err := server.Client(t).Do(t.Context(), words...).Err(); err != nil {
+		t.Errorf("%s: %v", line, err)
+	}
+}

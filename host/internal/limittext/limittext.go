@@ -8,12 +8,12 @@ import (
 	"time"
 )
 
-// Raise returns the advice to set a limit to value.
+// Raise returns the advice to set a limit to value. A customer whose plugin runs under a template reads it too.
 func Raise(key string, value any) string {
 	if d, isDuration := value.(time.Duration); isDuration {
 		value = strings.Replace(d.String(), "m0s", "m", 1)
 	}
-	return fmt.Sprintf("set limits: {%s: %v} for the plugin in the config file", key, value)
+	return fmt.Sprintf("set limits: {%s: %v} for the plugin in the config file, or ask the operator to", key, value)
 }
 
 // RaiseSize is Raise with the next power of two above bytes.

@@ -35,7 +35,7 @@ durability, whether the role is too powerful for a plugin, and whether the conne
 max_connections. So are its templates' keys: they must open every stored secret.
 
 --acl skips the checks and needs no Redis: it prints an ACL SETUSER command that grants the URL's user the minimum
-permissions for the namespace. Add the password yourself (>password, or a hash).
+permissions for the namespace. Without a user in the URL, it is for a new one named parley. Add on >PASSWORD yourself.
 
 Exits with 0 if there are no errors (warnings are allowed), and with 2 if a setting must be changed.`,
 		Args: cmdutil.Exactly(),

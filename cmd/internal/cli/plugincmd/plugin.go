@@ -118,7 +118,7 @@ func (g commands) inspect() *cobra.Command {
 prints the reason and exits with 2. With -f, also checks the module against the grants in that config file.`,
 		Args: cmdutil.Exactly("FILE"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			limits, err := inspectLimits(memory, limit)
+			flagged, err := inspectLimits(memory, limit)
 			if err != nil {
 				return err
 			}
@@ -133,8 +133,8 @@ prints the reason and exits with 2. With -f, also checks the module against the 
 			if g.Settings.FromEnv["file"] { // what the environment names is for serve
 				file = ""
 			}
-			raised, notGranted := g.raisedMemory(file, args[0], m)
-			limits.Memory = cmp.Or(limits.Memory, raised)
+			limits, notGranted := g.appliedLimits(file, args[0], m)
+			limits.Memory, limits.Time = cmp.Or(flagged.Memory, limits.Memory), cmp.Or(flagged.Time, limits.Time)
 			info, refused := guest.Inspect(code, limits)
 			if refused != nil {
 				return nameFile(args[0], refused)
@@ -151,9 +151,9 @@ prints the reason and exits with 2. With -f, also checks the module against the 
 	return cmd
 }
 
-// raisedMemory returns the highest memory limit among the default, the manifest and the module's entries in a config file, which may be "".
+// appliedLimits returns the limits of the module's entry with the most memory in a config file, which may be "", or else its manifest's.
 // The error names what that file does not grant.
-func (g commands) raisedMemory(file, module string, m *manifest.Manifest) (limit int64, err error) {
+func (g commands) appliedLimits(file, module string, m *manifest.Manifest) (limits guest.Limits, err error) {
 	var entries []config.Plugin
 	if file != "" {
 		var f *config.File
@@ -161,14 +161,17 @@ func (g commands) raisedMemory(file, module string, m *manifest.Manifest) (limit
 			entries, err = deploy.ModuleGrantsIn(f, module, m, g.Out.Warn)
 		}
 	}
-	if m != nil {
+	if m != nil && len(entries) == 0 {
 		entries = append(entries, config.Plugin{Limits: m.Limits})
 	}
-	limit = guest.DefaultLimits.Memory
 	for i := range entries {
-		limit = max(limit, deploy.GuestOptions(&entries[i]).Limits.Memory)
+		own := deploy.GuestOptions(&entries[i]).Limits
+		own.Memory = cmp.Or(own.Memory, guest.DefaultLimits.Memory)
+		if own.Memory > limits.Memory {
+			limits = own
+		}
 	}
-	return limit, err
+	return limits, err
 }
 
 // inspectLimits reads the flags; what is not given stays zero, the default of

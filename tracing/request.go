@@ -5,6 +5,7 @@ import (
 	"regexp"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"go.opentelemetry.io/otel/attribute"
@@ -57,9 +58,14 @@ func (t *Telemetry) ObserveRejectedWebhook(webhook, reason string) {
 var quietRoute = regexp.MustCompile(`^/v1/(commands|queues/\{queue\}/(receive|settle|worker|tasks|locks))(/|$)`)
 
 func (r *request) identify(header http.Header) {
-	caller := carried{parent: header.Get(Traceparent), state: header.Get(Tracestate)}
-	if r.parent = caller.context(); !r.parent.IsValid() && quietRoute.MatchString(r.route) {
-		return
+	// As W3C says, two traceparent headers are no valid one, and a tracestate counts only beside a valid one.
+	caller := carried{parent: strings.Join(header.Values(Traceparent), ","), state: strings.Join(header.Values(Tracestate), ",")}
+	r.parent = caller.context()
+	if !r.parent.IsValid() {
+		header.Del(Tracestate)
+		if quietRoute.MatchString(r.route) {
+			return
+		}
 	}
 	if r.t.tracer != nil {
 		r.live = r.t.startLive(r.parent, r.name(), trace.SpanKindServer, r.start)

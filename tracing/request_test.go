@@ -40,3 +40,19 @@ func TestACommandsPrivateCallStartsNoTrace(t *testing.T) {
 		t.Errorf("parent: got %s, want the caller", got)
 	}
 }
+
+func TestATracestateNeedsExactlyOneTraceparent(t *testing.T) {
+	b := setup(t, nil)
+	for count, isJoined := range []bool{false, true, false} {
+		r := httptest.NewRequest("POST", "/v1/queues/orders/messages", nil)
+		r.Header.Set(Tracestate, "vendor=1")
+		for range count {
+			r.Header.Add(Traceparent, producer)
+		}
+		b.ObserveRequest(r, "/v1/queues/{queue}/messages")(201)
+		hasTrace, hasState := r.Header.Get(Traceparent)[:35] == producer[:35], r.Header.Get(Tracestate) != ""
+		if hasTrace != isJoined || hasState != isJoined {
+			t.Errorf("after %d traceparent headers, messages would carry %v", count, r.Header)
+		}
+	}
+}

@@ -59,7 +59,8 @@ func placeInSearch(filter api.EndpointFilter, e *api.Endpoint) (place string, ma
 		since = e.UnansweredSince.Time()
 	}
 	hasService := filter.Service == "" || filter.Service == e.ServiceName || filter.Service == e.FarServiceName
-	if !hasService || since.IsZero() {
+	isInGroup := filter.Group == "" || broker.GroupID(filter.Group) == e.ConversationGroupID
+	if !hasService || !isInGroup || since.IsZero() {
 		return "", false
 	}
 	return fmt.Sprintf("%015d %s", since.UnixMilli(), e.ConversationHandle), true

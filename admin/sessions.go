@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"unicode/utf8"
 
 	"parley/api"
 	"parley/broker"
@@ -36,14 +35,7 @@ func (a *Admin) SessionState(ctx context.Context, queue, session string) ([]api.
 		return nil, err
 	}
 	state, err := a.broker.SessionState(ctx, queue, session)
-	values := make([]api.SessionState, len(state))
-	for i, key := range slices.Sorted(maps.Keys(state)) {
-		values[i] = api.SessionState{Key: key, ValueBase64: state[key]}
-		if text := string(state[key]); utf8.ValidString(text) {
-			values[i].Value = &text
-		}
-	}
-	return values, err
+	return api.NewState(state), err
 }
 
 // SetSessionState sets one state value of an unlocked session.

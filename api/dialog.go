@@ -35,7 +35,19 @@ type Endpoint struct {
 type EndpointFilter struct {
 	Queue, State string
 	Service      string // of either side
+	Group        string // the name of its conversation group
 	Unanswered   bool   // only those with UnansweredSince, which then is their age
+}
+
+// IsSearch reports whether the filter needs all endpoints to be read, and orders them by age.
+func (f EndpointFilter) IsSearch() bool { return f.Service != "" || f.Group != "" || f.Unanswered }
+
+// GroupName is the conversation group, or "" if that is only named after this conversation.
+func (e Endpoint) GroupName() string {
+	if e.ConversationGroupID == e.ConversationHandle {
+		return ""
+	}
+	return e.ConversationGroupID
 }
 
 // NewEndpoint converts e.
@@ -90,6 +102,7 @@ type DialogSide struct {
 	Endpoint
 	QueueStatus  string           `json:"queue_status"`
 	ParkedBy     []int64          `json:"parked_by"` // dead letters that block it (on_dead_letter: park)
+	GroupState   []SessionState   `json:"group_state,omitempty"`
 	Messages     []WaitingMessage `json:"waiting_messages"`
 	Transmission Transmission     `json:"transmission_queue"`
 }
@@ -155,7 +168,7 @@ func (j *Dialog) worst(m *broker.Message) {
 // newDialogSide converts s.
 func newDialogSide(s *broker.DialogSide) DialogSide {
 	return DialogSide{
-		NewEndpoint(&s.Endpoint), string(s.QueueStatus), append([]int64{}, s.ParkedBy...), newWaitingMessages(s.Messages),
+		NewEndpoint(&s.Endpoint), string(s.QueueStatus), append([]int64{}, s.ParkedBy...), NewState(s.GroupState), newWaitingMessages(s.Messages),
 		Transmission{s.InTransmission, s.TransmitStatus, Time(s.NextTry), newWaitingMessages(s.Transit)},
 	}
 }

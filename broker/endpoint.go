@@ -1,6 +1,9 @@
 package broker
 
-import "time"
+import (
+	"strings"
+	"time"
+)
 
 // State is the state of a conversation endpoint, as one of Service Broker's two-letter codes (ST-1).
 type State string
@@ -46,7 +49,7 @@ func (e *Endpoint) Ended() bool {
 type Endpoint struct {
 	Handle         string
 	ConversationID string // shared by both sides (DG-4)
-	Group          string // conversation group id, a UUID; "" once this side has ended
+	Group          string // conversation group: its name, or a UUID; "" once this side has ended
 	Queue          string
 	Service        string
 	FarService     string
@@ -83,4 +86,12 @@ func ConversationID(handle string) string {
 		return ""
 	}
 	return "00000000" + handle[8:14] + "4" + handle[15:] // without the queue's number, and with the initiator's role
+}
+
+// GroupID returns the id of the conversation group with that name. A UUID names the same group in either case.
+func GroupID(name string) string {
+	if len(name) == uuidLength && isUUID(name) {
+		return strings.ToLower(name)
+	}
+	return name
 }

@@ -53,7 +53,7 @@ type Message struct {
 	Kind           Kind              // application or one of the system kinds
 	Type           string            // message type name; TypeDefault when the sender named none
 	Conversation   string            // handle of the receiving endpoint, "" for a plain message
-	Group          string            // conversation group id (a UUID) of a dialog message, "" otherwise
+	Group          string            // conversation group of a dialog message, "" otherwise
 	MessageSeq     int64             // place in the conversation's sequence, from 0; −1 for unsequenced and plain messages
 	Service        string            // the service the message is to; "" for a plain message
 	FarService     string            // the service at the other end; "" for a plain message

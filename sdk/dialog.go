@@ -119,7 +119,7 @@ func (c Conversation) EndWithError(code int, text string) error {
 	return c.do(func(h host) int32 { return h.dialogEndError(c.handle, int32(code), text) })
 }
 
-// MoveTo moves the conversation to another conversation group of the same service, a UUID. A group that does not exist is made.
+// MoveTo moves the conversation to another conversation group of the same service. A group that does not exist is made.
 func (c Conversation) MoveTo(group string) error {
 	return c.do(func(h host) int32 { return h.dialogMove(c.handle, group) })
 }

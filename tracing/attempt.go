@@ -69,6 +69,7 @@ type attempt struct {
 // lead holds the fields needed of the message that identifies an attempt. Keeping the message itself would retain all its properties.
 type lead struct {
 	id, kind, conversation, session string
+	group                           string // of the conversation
 	hops                            string // how often it was forwarded
 	number, resubmitted             int64
 	repeats                         bool // it recurs, as a cron timer does, but stems from a single attempt
@@ -105,7 +106,7 @@ func leading(messages []broker.Message) int {
 
 func newLead(m *broker.Message, sender trace.SpanContext) lead {
 	return lead{
-		id: m.MessageID, kind: m.Type, conversation: m.Conversation, session: m.SessionID, number: m.SequenceNumber, resubmitted: m.Resubmitted,
+		id: m.MessageID, kind: m.Type, conversation: m.Conversation, group: m.Group, session: m.SessionID, number: m.SequenceNumber, resubmitted: m.Resubmitted,
 		repeats: m.Properties[broker.PropertyPlanned] != "", deliveries: m.DeliveryCount, sender: sender, hops: m.Properties[broker.PropertyHops],
 		jobEnqueued: jobEnqueued(m), errorCode: errorCode(m),
 	}

@@ -134,7 +134,7 @@ func (at *attempt) appendAttributes(a []attribute.KeyValue) []attribute.KeyValue
 		}
 	}
 	if m.conversation != "" {
-		a = append(a, conversationAttributes(m.conversation)...)
+		a = append(a, conversationAttributes(m.conversation, m.group)...)
 	}
 	if m.errorCode != 0 {
 		a = append(a, attr.ErrorCode.Int(m.errorCode))

@@ -130,6 +130,7 @@ var attr = struct {
 	Database, DBSystem, DBOperation, DBQuery, DBStatus              attribute.Key
 	QueueWait, HandlerDuration, SettleDuration                      attribute.Key
 	Subscription, ConversationHandle, ErrorCode, Path               attribute.Key
+	ConversationGroup                                               attribute.Key
 }{
 	ServiceName:      semconv.ServiceNameKey,
 	ServiceInstance:  semconv.ServiceInstanceIDKey,
@@ -197,6 +198,7 @@ var attr = struct {
 	DestinationTemplate: semconv.MessagingDestinationTemplateKey,
 	Subscription:        semconv.MessagingDestinationSubscriptionNameKey,
 	ConversationHandle:  "parley.conversation_handle",
+	ConversationGroup:   "parley.conversation_group",
 	ErrorCode:           "parley.error_code",
 	Path:                semconv.URLPathKey,
 }

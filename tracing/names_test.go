@@ -66,7 +66,7 @@ func everythingWith(t *testing.T, compact bool) *bundle {
 	two.End(broker.Receipt{}, nil)
 	sent.Properties["Tracestate"] = "malformed"
 	m := message("m1", 0, sent.Properties)
-	m.Conversation, m.SessionID, m.Type = targetHandle, "session", "type"
+	m.Conversation, m.Group, m.SessionID, m.Type = targetHandle, "order-17", "session", "type"
 	m.WaitingSince, m.Kind, m.Body = epoch, broker.KindError, sbxml.Encode(409, "no stock")
 	res := failed(broker.ReasonTrap, "unreachable")
 	res.Trap, res.Fuel, res.Logs = "unreachable", 10, make([]host.LogLine, maxEvents+1)
@@ -74,7 +74,7 @@ func everythingWith(t *testing.T, compact bool) *bundle {
 	res.Calls = []host.HTTPCall{{Method: "POST", Scheme: "https", Host: "api.test", Port: 443, Status: 503, Path: "/charges", SpanID: [8]byte{1}}}
 	res.Statements = []host.SQLCall{{Database: "shop", Text: "update parts set n = $1", State: "23514"}}
 	b.deliver([]broker.Message{m}, res, broker.RolledBack)
-	ends := []broker.Effect{{Kind: broker.EffectSend, Conversation: targetHandle, Message: broker.Outgoing{Type: "answer"}}, {Kind: broker.EffectEnd, Conversation: targetHandle, Code: 409}}
+	ends := []broker.Effect{{Kind: broker.EffectBegin, Conversation: targetHandle, Group: "order-17"}, {Kind: broker.EffectSend, Conversation: targetHandle, Message: broker.Outgoing{Type: "answer"}}, {Kind: broker.EffectEnd, Conversation: targetHandle, Code: 409}}
 	b.deliverTo("news/Subscriptions/a", []broker.Message{message("m2", 0, nil)}, host.Result{Settlement: broker.Settlement{Effects: ends}}, broker.Committed)
 	m.DeliveryCount = 1
 	b.deliver([]broker.Message{m, m}, host.Result{Settlement: broker.Settlement{Effects: []broker.Effect{{Kind: broker.EffectDeadLetter, Index: 1, Reason: "Unwanted"}}}}, broker.Committed)

@@ -10,6 +10,7 @@ import (
 type peer struct {
 	destination  string // a queue, a topic, or the far service of a conversation; "" if that is unknown
 	conversation string // its handle; "" for a plain message
+	group        string // of the conversation; "" if that is unknown
 }
 
 // peerOf returns the peer of e, one of the effects of an attempt at u. The far service is known for conversations that the unit is on or that
@@ -19,18 +20,18 @@ func peerOf(e *broker.Effect, u *broker.Unit, effects []broker.Effect) peer {
 		return peer{destination: e.Queue}
 	}
 	if e.To != "" { // on a workflow's dialog
-		return peer{e.To, e.Conversation}
+		return peer{destination: e.To, conversation: e.Conversation}
 	}
 	if u != nil {
 		for i := range u.Messages {
 			if m := &u.Messages[i]; m.Conversation == e.Conversation {
-				return peer{m.FarService, e.Conversation}
+				return peer{m.FarService, e.Conversation, m.Group}
 			}
 		}
 	}
 	for i := range effects {
 		if begin := &effects[i]; begin.Kind == broker.EffectBegin && begin.Conversation == e.Conversation {
-			return peer{begin.To, e.Conversation}
+			return peer{begin.To, e.Conversation, begin.Group}
 		}
 	}
 	return peer{conversation: e.Conversation}
@@ -62,14 +63,18 @@ func (p peer) spanName(operation string) string {
 // attributes are those of a PRODUCER span. messageID may be "".
 func (p peer) attributes(operationType, operation, messageID string) []attribute.KeyValue {
 	return append(present(system, attr.OperationType.String(operationType), attr.OperationName.String(operation),
-		attr.Destination.String(clean(p.destination)), attr.MessageID.String(clean(messageID))), conversationAttributes(p.conversation)...)
+		attr.Destination.String(clean(p.destination)), attr.MessageID.String(clean(messageID))), conversationAttributes(p.conversation, p.group)...)
 }
 
 // conversationAttributes name a conversation by the id that its sides share, and by the handle of this side. A workflow knows only the id.
-func conversationAttributes(handle string) []attribute.KeyValue {
+// A group that is only named after the conversation is left out.
+func conversationAttributes(handle, group string) []attribute.KeyValue {
+	if group == handle {
+		group = ""
+	}
 	id := broker.ConversationID(handle)
 	if id == handle {
 		handle = ""
 	}
-	return present(attr.Conversation.String(clean(id)), attr.ConversationHandle.String(clean(handle)))
+	return present(attr.Conversation.String(clean(id)), attr.ConversationHandle.String(clean(handle)), attr.ConversationGroup.String(clean(group)))
 }

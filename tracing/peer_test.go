@@ -11,11 +11,11 @@ import (
 func TestSpansOfAConversationAreNamedAfterTheFarService(t *testing.T) {
 	b := setup(t, nil)
 	request := message("m1", 0, nil)
-	request.Conversation, request.FarService = "c1", "//shop/Client"
+	request.Conversation, request.Group, request.FarService = "c1", "order-17", "//shop/Client"
 	b.deliver([]broker.Message{request}, host.Result{Settlement: broker.Settlement{Effects: []broker.Effect{
 		{Kind: broker.EffectSend, Conversation: "c1"},
 		{Kind: broker.EffectEnd, Conversation: "c1"},
-		{Kind: broker.EffectBegin, Conversation: "c2", To: "//shop/Bills"},
+		{Kind: broker.EffectBegin, Conversation: "c2", To: "//shop/Bills", Group: "bill-9"},
 		{Kind: broker.EffectSend, Conversation: "c2"},
 		{Kind: broker.EffectSend, Conversation: "c3"}, // a handle from state
 	}}}, broker.Committed)
@@ -30,6 +30,9 @@ func TestSpansOfAConversationAreNamedAfterTheFarService(t *testing.T) {
 		s := b.named(name)
 		if got := [2]string{value(s, "messaging.destination.name"), value(s, "parley.conversation_handle")}; got != want {
 			t.Errorf("%s: destination and conversation are %q, want %q", name, got, want)
+		}
+		if got, want := value(s, "parley.conversation_group"), map[string]string{"c1": "order-17", "c2": "bill-9"}[want[1]]; got != want {
+			t.Errorf("%s: the group is %q, want %q", name, got, want)
 		}
 	}
 }

@@ -80,7 +80,7 @@ func (d tracedDialogs) SendOn(ctx context.Context, handle string, m broker.Outgo
 	p := d.t.produce(ctx, "", &m)
 	if p != nil && p.context().IsSampled() {
 		e, _ := d.Dialogs.Endpoint(ctx, handle) // SendOn reports the error
-		p.to = peer{e.FarService, handle}
+		p.to = peer{e.FarService, handle, e.Group}
 	}
 	start := time.Now()
 	r, err := d.Dialogs.SendOn(ctx, handle, m)

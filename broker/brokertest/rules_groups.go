@@ -13,6 +13,7 @@ var groupRules = []test{
 	{"unread messages move with their conversation (DG-9)", unreadMoved},
 	{"messages that wait for their group move with their conversation (DG-9)", waitingMoved},
 	{"a held group is not moved (GL-4)", heldNotMoved},
+	{"a group's name is any text", namedGroups},
 	{"MOVE stays within a service (DG-9)", func(e *env) {
 		c := e.dialog.begin()
 		e.dialog.say(c, "m")
@@ -148,6 +149,27 @@ func unreadMoved(e *env) {
 	v.commit(rep.Units[0])
 	rep = v.receive()
 	e.equal("its group", rep.Units[0].Group, "g:"+to)
+}
+
+func namedGroups(e *env) {
+	for _, name := range []string{"order-17", "Order-17", "s:a b|c,%41&{ü}=", "g:"} {
+		e.equal("begun in it", e.dialog.endpoint(e.dialog.beginIn(name)).Group, name)
+		e.dialog.say(e.dialog.begin(), "m0", "m1")
+		target := e.dialog.target("m0")
+		e.wantErr("move", e.h.Broker.Move(e.ctx, target, name, 0), nil)
+		w := e.open(workQueue, 1)
+		first := w.one("m0")
+		e.equal("the message's group", first.Messages[0].Group, name)
+		e.equal("state of a new group", len(first.State), 0)
+		w.commit(first, broker.Effect{Kind: broker.EffectPutState, Key: "k", Value: []byte(name)})
+		second := w.one("m1")
+		e.equal("its state", string(second.State["k"]), name)
+		w.commit(second)
+		w.close()
+		e.audit()
+	}
+	const uuid = "00000000-0000-4000-8000-00000000000"
+	e.equal("a UUID in capitals", e.dialog.endpoint(e.dialog.beginIn(uuid+"A")).Group, uuid+"a")
 }
 
 func waitingMoved(e *env) {

@@ -170,7 +170,7 @@ func TestCommandsAreChecked(t *testing.T) {
 			"no handle":               {func(e *broker.Effect) { e.Conversation = "c|1" }, broker.ErrUnknownConversation},
 			"code 0 with a text":      {func(e *broker.Effect) { e.Code = -1 }, broker.ErrErrorCode},
 			"a timer that is none":    {func(e *broker.Effect) { *e = broker.Effect{Kind: broker.EffectTimer, Cron: "x"} }, broker.ErrTimerValue},
-			"a group that is none":    {func(e *broker.Effect) { *e = broker.Effect{Kind: broker.EffectMove, Group: "a|b"} }, broker.ErrInvalid},
+			"a group that is none":    {func(e *broker.Effect) { *e = broker.Effect{Kind: broker.EffectMove, Group: "a\nb"} }, broker.ErrName},
 			"an unknown queue to run": {func(e *broker.Effect) { *e = broker.Effect{Kind: broker.EffectCommandEnable, Queue: "none"} }, broker.ErrUnknownEntity},
 		} {
 			e := p.end()

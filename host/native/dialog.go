@@ -71,7 +71,7 @@ func checkErrorCode(code int) error {
 	return nil
 }
 
-// MoveTo moves the conversation to another conversation group of the same service. group is a UUID, and is created if necessary.
+// MoveTo moves the conversation to another conversation group of the same service. The group is created if necessary.
 func (c Conversation) MoveTo(group string) error {
 	return c.stage(&broker.Effect{Kind: broker.EffectMove, Group: group})
 }

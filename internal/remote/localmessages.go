@@ -55,7 +55,7 @@ func (l local) EachSession(ctx context.Context, queue string, yield func(api.Ses
 
 // EachEndpoint yields the endpoints as they are read, unless the filter asks for an order.
 func (l local) EachEndpoint(ctx context.Context, filter api.EndpointFilter, yield func(api.Endpoint) bool) error {
-	if filter.Service == "" && !filter.Unanswered {
+	if !filter.IsSearch() {
 		return l.Layer.EachEndpoint(ctx, filter.Queue, filter.State, yield)
 	}
 	found, _, err := l.FindEndpoints(ctx, filter, "", math.MaxInt)

@@ -406,7 +406,7 @@ PARLEY_CHECKED int32_t parley_message_json_offset(uint32_t index) {
 // from: the service it is from; the plugin's own queue must serve it
 // to: the service it is to; it need not exist yet
 // contract: the contract; empty is DEFAULT
-// group: the conversation group to join, a UUID; empty is a new one
+// group: the name of the conversation group to join or create; empty is a new one
 // lifetime_ms: how long it lives; 0 or -1 is until it is ended
 static inline parley_bytes parley_dialog_begin(parley_bytes from, parley_bytes to, parley_bytes contract, parley_bytes group, int64_t lifetime_ms) {
 	PARLEY_READ(parley_v1_dialog_begin(from.at, from.len, to.at, to.len, contract.at, contract.len, group.at, group.len, lifetime_ms, buf, buf_len));
@@ -436,7 +436,7 @@ PARLEY_CHECKED int32_t parley_dialog_end_error(parley_bytes conversation, int32_
 
 // Moves a conversation to another conversation group of the same service. A group that does not exist is made.
 // conversation: the handle; empty is that of the first message
-// group: the group, a UUID in lower case
+// group: the name of the group
 PARLEY_CHECKED int32_t parley_dialog_move(parley_bytes conversation, parley_bytes group) {
 	return parley_v1_dialog_move(conversation.at, conversation.len, group.at, group.len);
 }

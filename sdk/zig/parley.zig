@@ -433,7 +433,7 @@ pub fn messageJsonOffset(index: usize) Error!u32 {
 /// from: the service it is from; the plugin's own queue must serve it
 /// to: the service it is to; it need not exist yet
 /// contract: the contract; empty is DEFAULT
-/// group: the conversation group to join, a UUID; empty is a new one
+/// group: the name of the conversation group to join or create; empty is a new one
 /// lifetime_ms: how long it lives; 0 or -1 is until it is ended
 pub fn dialogBegin(from: []const u8, to: []const u8, contract: []const u8, group: []const u8, lifetime_ms: i64) Error![]const u8 {
     const n = try check(host.dialog_begin(at(from), from.len, at(to), to.len, at(contract), contract.len, at(group), group.len, lifetime_ms, &scratch, scratch.len));
@@ -467,7 +467,7 @@ pub fn dialogEndError(conversation: []const u8, code: i32, text: []const u8) Err
 
 /// Moves a conversation to another conversation group of the same service. A group that does not exist is made.
 /// conversation: the handle; empty is that of the first message
-/// group: the group, a UUID in lower case
+/// group: the name of the group
 pub fn dialogMove(conversation: []const u8, group: []const u8) Error!void {
     _ = try check(host.dialog_move(at(conversation), conversation.len, at(group), group.len));
 }

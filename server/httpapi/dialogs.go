@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"net/http"
-	"strings"
 	"time"
 
 	"parley/api"
@@ -21,7 +20,7 @@ type beginDialogRequest struct {
 	From     string         `json:"from" minLength:"1" doc:"The initiating service"`
 	To       string         `json:"to" minLength:"1" doc:"The target service"`
 	Contract string         `json:"contract,omitempty" doc:"Default DEFAULT"`
-	Group    string         `json:"conversation_group_id,omitempty" doc:"Join or create this conversation group, a UUID"`
+	Group    string         `json:"conversation_group_id,omitempty" doc:"Join or create the conversation group of this name"`
 	Lifetime param.Duration `json:"lifetime,omitzero" doc:"By default it lives until it is ended"`
 }
 
@@ -62,6 +61,7 @@ type dialogsInput struct {
 	Queue      string `query:"queue" doc:"Only the endpoints of this queue"`
 	State      string `query:"state" enum:"SO,CO,DI,DO,ER,CD" doc:"Only those in this state"`
 	Service    string `query:"service" doc:"Only those with this service on either side, oldest first"`
+	Group      string `query:"group" doc:"Only those in this conversation group, oldest first"`
 	Unanswered bool   `query:"unanswered" doc:"Only initiators that have received nothing since they last sent, longest wait first"`
 }
 
@@ -95,7 +95,7 @@ func (h *Handler) dialogRoutes() {
 		})
 	add(g, "POST"+dialog+"/move", route{id: "moveDialog", summary: "Move a side to another conversation group", need: api.PermissionManage, scope: scopeDialog},
 		func(ctx context.Context, c *call, in *body[moveDialogRequest]) (api.Endpoint, error) {
-			return h.admin.MoveDialog(ctx, api.MoveDialogRequest{Handle: c.handle(), Group: strings.ToLower(in.Body.Group), Wait: api.DefaultGroupWait})
+			return h.admin.MoveDialog(ctx, api.MoveDialogRequest{Handle: c.handle(), Group: in.Body.Group, Wait: api.DefaultGroupWait})
 		})
 }
 
@@ -128,7 +128,7 @@ func (h *Handler) call(ctx context.Context, c *call, in *callInput) (*api.Messag
 
 func (h *Handler) beginDialog(ctx context.Context, _ *call, in *body[beginDialogRequest]) (api.Endpoint, error) {
 	req := &in.Body
-	return h.admin.BeginDialog(ctx, api.BeginDialogRequest{From: req.From, To: req.To, Contract: req.Contract, Group: strings.ToLower(req.Group), Lifetime: req.Lifetime.Value})
+	return h.admin.BeginDialog(ctx, api.BeginDialogRequest{From: req.From, To: req.To, Contract: req.Contract, Group: req.Group, Lifetime: req.Lifetime.Value})
 }
 
 func (h *Handler) listDialogs(ctx context.Context, c *call, in *dialogsInput) (page[api.Endpoint], error) {
@@ -136,8 +136,8 @@ func (h *Handler) listDialogs(ctx context.Context, c *call, in *dialogsInput) (p
 	if err != nil {
 		return page[api.Endpoint]{}, err
 	}
-	if in.Service != "" || in.Unanswered {
-		filter := api.EndpointFilter{Queue: in.Queue, State: in.State, Service: in.Service, Unanswered: in.Unanswered}
+	filter := api.EndpointFilter{Queue: in.Queue, State: in.State, Service: in.Service, Group: in.Group, Unanswered: in.Unanswered}
+	if filter.IsSearch() {
 		endpoints, next, err := h.admin.FindEndpoints(ctx, filter, cursor, in.Limit)
 		return page[api.Endpoint]{endpoints, encodeCursor(next)}, err
 	}

@@ -120,7 +120,7 @@ func (h *Handler) receive(ctx context.Context, c *call, in *receiveInput) (listM
 	worker := c.worker(in.OnePerGroup)
 	worker.waits(ctx, wait)
 	messages, err := h.admin.Receive(worker.polling(poll), api.ReceiveRequest{
-		Path: c.entity(), Max: in.Max, Wait: wait, Session: in.Session, NextSession: in.NextSession, Conversation: strings.ToLower(in.Conversation), Group: strings.ToLower(in.Group),
+		Path: c.entity(), Max: in.Max, Wait: wait, Session: in.Session, NextSession: in.NextSession, Conversation: strings.ToLower(in.Conversation), Group: in.Group,
 		SequenceNumbers: in.SequenceNumbers, OnePerGroup: in.OnePerGroup, Prefetch: in.Prefetch,
 	})
 	worker.polled(ctx, len(messages), err)

@@ -70,9 +70,13 @@ func (w *world) persist(v verb, call func() error, subjects ...string) (err erro
 
 func (w *world) beginDialogs() {
 	w.dialogs = map[*client]broker.Endpoint{}
-	for _, c := range w.allClients() {
+	for i, c := range w.allClients() {
 		if c.style == dialog {
-			endpoint, err := w.broker.Begin(w.ctx, broker.Dialog{From: w.home.service, To: c.queue.service})
+			begin := broker.Dialog{From: w.home.service, To: c.queue.service}
+			if i%2 == 0 && !w.has[shortStop] { // the last release takes only UUIDs
+				begin.Group = fmt.Sprint("s:order ", i, "|ü")
+			}
+			endpoint, err := w.broker.Begin(w.ctx, begin)
 			w.must(err)
 			w.dialogs[c] = endpoint
 		}

@@ -150,7 +150,7 @@ func TestBadInputChangesNothing(t *testing.T) {
 	}{
 		{"an unknown service", 4, []string{"dialog", "begin", "--from", "//none", "--to", "//expense/Office"}, "8423"},
 		{"an unknown contract", 4, []string{"dialog", "begin", "--from", "//expense/Web", "--to", "//expense/Office", "--contract", "//none"}, "8425"},
-		{"a group that is no UUID", 2, []string{"dialog", "begin", "--from", "//expense/Web", "--to", "//expense/Office", "--group", "a|b"}, "UUID"},
+		{"a group that is too long", 2, []string{"dialog", "begin", "--from", "//expense/Web", "--to", "//expense/Office", "--group", strings.Repeat("g", 129)}, "128 characters"},
 		{"a lifetime below 0", 2, []string{"dialog", "begin", "--from", "//expense/Web", "--to", "//expense/Office", "--lifetime", "-1s"}, "8411"},
 		{"an unknown handle to send on", 4, []string{"dialog", "send", unknown}, "8426"},
 		{"an unknown handle to end", 4, []string{"dialog", "end", unknown}, "8426"},
@@ -172,7 +172,7 @@ func TestBadInputChangesNothing(t *testing.T) {
 		{"a cron spec that is none", 2, []string{"dialog", "timer", near, "--cron", "every day"}, "TimerOutOfRange"},
 		{"a cron spec that never fires", 2, []string{"dialog", "timer", near, "--cron", "0 0 30 2 *"}, "TimerOutOfRange"},
 		{"a time zone that is none", 2, []string{"dialog", "timer", near, "--cron", "@daily", "--time-zone", "Mars/Olympus"}, "TimerOutOfRange"},
-		{"a group that is none", 2, []string{"dialog", "move", near, "--to-group", "group|1"}, "UUID"},
+		{"a group that is none", 2, []string{"dialog", "move", near, "--to-group", "group\t1"}, "control character"},
 	} {
 		r := s.run(tc.args...)
 		checkRefusal(t, r, tc.code, []string{tc.name}, tc.want)

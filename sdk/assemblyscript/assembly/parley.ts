@@ -602,7 +602,7 @@ export function messageJsonOffset(index: u32): i32 {
  * from: the service it is from; the plugin's own queue must serve it
  * to: the service it is to; it need not exist yet
  * contract: the contract; empty is DEFAULT
- * group: the conversation group to join, a UUID; empty is a new one
+ * group: the name of the conversation group to join or create; empty is a new one
  * lifetime_ms: how long it lives; 0 or -1 is until it is ended
  */
 export function dialogBegin(from: string, to: string, contract: string, group: string, lifetime_ms: i64): string {
@@ -656,7 +656,7 @@ export function dialogEndError(conversation: string, code: i32, text: string): v
 /**
  * Moves a conversation to another conversation group of the same service. A group that does not exist is made.
  * conversation: the handle; empty is that of the first message
- * group: the group, a UUID in lower case
+ * group: the name of the group
  */
 export function dialogMove(conversation: string, group: string): void {
   const conversation_ = bytes(conversation);

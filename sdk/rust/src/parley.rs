@@ -483,7 +483,7 @@ pub fn message_json_offset(index: u32) -> Result<u32> {
 /// from: the service it is from; the plugin's own queue must serve it
 /// to: the service it is to; it need not exist yet
 /// contract: the contract; empty is DEFAULT
-/// group: the conversation group to join, a UUID; empty is a new one
+/// group: the name of the conversation group to join or create; empty is a new one
 /// lifetime_ms: how long it lives; 0 or -1 is until it is ended
 pub fn dialog_begin(from: &str, to: &str, contract: &str, group: &str, lifetime_ms: i64) -> Result<String> {
     value(|buf, buf_len| unsafe { host::dialog_begin(from.as_ptr(), from.len(), to.as_ptr(), to.len(), contract.as_ptr(), contract.len(), group.as_ptr(), group.len(), lifetime_ms, buf, buf_len) }).map(text)
@@ -515,7 +515,7 @@ pub fn dialog_end_error(conversation: &str, code: i32, text: &str) -> Result<()>
 
 /// Moves a conversation to another conversation group of the same service. A group that does not exist is made.
 /// conversation: the handle; empty is that of the first message
-/// group: the group, a UUID in lower case
+/// group: the name of the group
 pub fn dialog_move(conversation: &str, group: &str) -> Result<()> {
     check(unsafe { host::dialog_move(conversation.as_ptr(), conversation.len(), group.as_ptr(), group.len()) }).map(drop)
 }

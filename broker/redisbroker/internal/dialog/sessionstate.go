@@ -17,7 +17,7 @@ func (ds *Dialogs) SessionState(ctx context.Context, queue, session string) (bro
 	if _, err := ds.dir.QueueEntry(ctx, queue); err != nil {
 		return nil, err
 	}
-	return ds.state(ctx, ds.conn.Keys().Prefix(queue), record.SessionGroup(session))
+	return ds.GroupState(ctx, ds.conn.Keys().Prefix(queue), record.SessionGroup(session))
 }
 
 // SessionsWithState scans the keys of a queue, unless it has never had state.
@@ -43,7 +43,7 @@ func (ds *Dialogs) DialogState(ctx context.Context, handle string) (broker.Group
 	if err != nil {
 		return nil, err
 	}
-	return ds.state(ctx, prefix, lock)
+	return ds.GroupState(ctx, prefix, lock)
 }
 
 // group returns the lock name of the group that a conversation is in, and its queue's key prefix.
@@ -63,8 +63,8 @@ func (ds *Dialogs) group(ctx context.Context, handle string) (prefix, lock strin
 	return prefix, record.LockOf(conv), nil
 }
 
-// state reads the state of the group with the given lock name.
-func (ds *Dialogs) state(ctx context.Context, prefix, lock string) (broker.GroupState, error) {
+// GroupState reads the state of the group with the given lock name.
+func (ds *Dialogs) GroupState(ctx context.Context, prefix, lock string) (broker.GroupState, error) {
 	kept, err := ds.conn.Redis().HGetAll(ctx, prefix+"st:"+lock).Result()
 	if err != nil {
 		return nil, ds.conn.Fault("look at the state of the group "+lock, err)

@@ -108,13 +108,9 @@ func (en *Encoder) checkSend(ctx context.Context, unit *broker.Unit, eff *broker
 	return en.dir.CheckContract(ctx, ep.Contract, ep.Role == "I", eff.Message.Type)
 }
 
-// CheckGroup rejects an invalid conversation group id. It must pass before a group is written, since a queue's records are
-// delimited strings.
+// CheckGroup rejects an invalid name of a conversation group.
 func CheckGroup(group string) error {
-	if !record.IsHandle(group) {
-		return broker.ErrInvalid.With("conversation group %q: use a UUID in lower case", group)
-	}
-	return nil
+	return broker.CheckID("conversation group", group, broker.MaxIDChars)
 }
 
 func (en *Encoder) checkCommandEnd(ctx context.Context, eff *broker.Effect) error {

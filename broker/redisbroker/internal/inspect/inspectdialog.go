@@ -93,6 +93,11 @@ func (c *Conversations) dialogSide(ctx context.Context, queue, handle string, li
 	if s.ParkedBy, err = c.messages.parkedBy(ctx, p, e.Group); err != nil {
 		return s, false, err
 	}
+	if limit > 0 && e.Group != "" {
+		if s.GroupState, err = c.dialogs.GroupState(ctx, p, record.DialogGroup(e.Group)); err != nil {
+			return s, false, err
+		}
+	}
 	if s.Messages, err = c.waitingOf(ctx, p, handle, min(e.Waiting, int64(limit))); err != nil {
 		return s, false, err
 	}

@@ -71,7 +71,7 @@ const (
 func SessionGroup(id string) string { return sessionGroup + Escape(id) }
 
 // DialogGroup is the name of the lock of a conversation group.
-func DialogGroup(id string) string { return dialogGroup + id }
+func DialogGroup(id string) string { return dialogGroup + Escape(broker.GroupID(id)) }
 
 // IsDialogGroup reports whether the name of a lock is that of a conversation group.
 func IsDialogGroup(lock string) bool { return strings.HasPrefix(lock, dialogGroup) }
@@ -81,7 +81,7 @@ func SplitGroup(lock string) (session, group string) {
 	if s, ok := strings.CutPrefix(lock, sessionGroup); ok {
 		return Unescape(s), ""
 	}
-	return "", strings.TrimPrefix(lock, dialogGroup)
+	return "", Unescape(strings.TrimPrefix(lock, dialogGroup))
 }
 
 // RestingName returns the name under which a message's backoff is stored: its group's lock name, or its reference for a plain message.

@@ -53,7 +53,7 @@ func (g commands) begin() *cobra.Command {
 	f.StringVar(&d.From, "from", "", "initiating service")
 	f.StringVar(&d.To, "to", "", "target service; it need not exist yet")
 	f.StringVar(&d.Contract, "contract", "", "contract (default "+broker.ContractDefault+")")
-	f.Var(cmdutil.HandleFlag{To: &d.Group}, "group", "conversation group to join, a UUID (default: a new one)")
+	f.StringVar(&d.Group, "group", "", "name of the conversation group to join or create, such as order-17 (default: a new one)")
 	f.StringVar(&lifetime, "lifetime", "", "maximum lifetime, such as 1h or 7d (default forever)")
 	return cmd
 }
@@ -158,7 +158,7 @@ to inspect messages without side effects.`,
 	f.IntVar(&req.Max, "top", 1, "maximum number of messages to receive")
 	f.Var(cmdutil.DurationFlag{To: &req.Wait}, "wait", "how long to wait for the first message (default: do not wait)")
 	f.Var(cmdutil.HandleFlag{To: &req.Conversation}, "handle", "only this conversation")
-	f.Var(cmdutil.HandleFlag{To: &req.Group}, "group", "only this conversation group, a UUID")
+	f.StringVar(&req.Group, "group", "", "only this conversation group")
 	f.BoolVar(&rollback, "rollback", false, "roll back instead of committing; counts as a failed delivery")
 	return cmd
 }

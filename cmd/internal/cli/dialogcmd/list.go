@@ -13,7 +13,7 @@ func (g commands) list() *cobra.Command {
 	var filter api.EndpointFilter
 	var most int
 	cmd := &cobra.Command{
-		Use:   "list [--queue Q] [--state ST] [--service S] [--unanswered] [--at-most N]",
+		Use:   "list [--queue Q] [--state ST] [--service S] [--group G] [--unanswered] [--at-most N]",
 		Short: "List conversation endpoints",
 		Long: `List conversation endpoints. For alerting, --at-most N exits with 1 if there are more than N.
 
@@ -21,12 +21,12 @@ State DI means that the far side has ended the conversation and this side has no
 handler that never ends its conversations.`,
 		Args: cmdutil.Exactly(),
 		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, _ []string) error {
-			p := g.Out.Rows(cmd, "HANDLE", "STATE", "QUEUE", "SERVICE", "FAR SERVICE", "WAITING", "IN TRANSMISSION", "EXPIRES", "SENT", "RECEIVED", "SKIPPED", "UNANSWERED SINCE")
+			p := g.Out.Rows(cmd, "HANDLE", "STATE", "QUEUE", "SERVICE", "FAR SERVICE", "WAITING", "IN TRANSMISSION", "EXPIRES", "SENT", "RECEIVED", "SKIPPED", "UNANSWERED SINCE", "GROUP")
 			n := 0
 			err := c.Admin.EachEndpoint(cmd.Context(), filter, func(e api.Endpoint) bool {
 				n++
 				p.Row(e, e.ConversationHandle, e.State, e.Queue, e.ServiceName, e.FarServiceName, e.Waiting, e.InTransmission, e.ExpiresAt,
-					countCell(e.NextSend), countCell(e.NextReceive), e.Skipped, e.UnansweredSince)
+					countCell(e.NextSend), countCell(e.NextReceive), e.Skipped, e.UnansweredSince, e.GroupName())
 				return p.Err == nil
 			})
 			if err != nil {
@@ -48,6 +48,7 @@ handler that never ends its conversations.`,
 	cmd.Flags().StringVar(&filter.Queue, "queue", "", "only those of this queue")
 	cmd.Flags().StringVar(&filter.State, "state", "", "only those in this state: SO started, CO conversing, DI ended by the far side, DO ended by this side, ER failed, CD closed")
 	cmd.Flags().StringVar(&filter.Service, "service", "", "only those with this service on either side, oldest first")
+	cmd.Flags().StringVar(&filter.Group, "group", "", "only those in this conversation group, oldest first")
 	cmd.Flags().BoolVar(&filter.Unanswered, "unanswered", false, "only initiators that have received nothing since they last sent, longest wait first")
 	return cmd
 }

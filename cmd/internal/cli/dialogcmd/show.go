@@ -22,7 +22,7 @@ func (g commands) show() *cobra.Command {
 	return &cobra.Command{
 		Use:   "show HANDLE",
 		Short: "Show both sides of a conversation and its pending messages",
-		Long: `Show both sides of a conversation, its pending messages, and why they are waiting.
+		Long: `Show both sides of a conversation, the state of their groups, its pending messages, and why they are waiting.
 
 HANDLE is the handle of either side, or the conversation id that both sides share. All other commands require a handle.`,
 		Args: cmdutil.Exactly("HANDLE"),
@@ -37,8 +37,11 @@ HANDLE is the handle of either side, or the conversation id that both sides shar
 			if j.Job != nil {
 				pairs = append(pairs, "job", j.Job.ID+" of queue "+j.Job.Queue)
 			}
-			for i := range sides {
+			for i, side := range []*api.DialogSide{&j.DialogSide, j.FarSide}[:len(sides)] {
 				pairs = append(pairs, sidePairs([]string{"THIS SIDE", "FAR SIDE"}[i], &sides[i])...)
+				for _, value := range side.GroupState {
+					pairs = append(pairs, "  group state", value.Key+" = "+term.Preview(value.ValueBase64))
+				}
 			}
 			if len(sides) == 1 && isScoped {
 				pairs = append(pairs, "FAR SIDE", near.FarService+": outside the token's scope, not begun there yet, or gone")

@@ -87,7 +87,7 @@ created if it does not exist. State stays with the old group.`,
 		Args: cmdutil.Exactly("HANDLE"),
 		PreRunE: func(*cobra.Command, []string) error {
 			if group == "" {
-				return cmdutil.Usagef("--to-group is missing: a UUID")
+				return cmdutil.Usagef("--to-group is missing: name the group")
 			}
 			return nil
 		},
@@ -99,7 +99,7 @@ created if it does not exist. State stays with the old group.`,
 			return g.Out.Object(cmd, e, "handle", e.ConversationHandle, "group", e.ConversationGroupID)
 		}),
 	}
-	cmd.Flags().Var(cmdutil.HandleFlag{To: &group}, "to-group", "the conversation group, a UUID")
+	cmd.Flags().StringVar(&group, "to-group", "", "name of the conversation group")
 	cmd.Flags().Var(cmdutil.DurationFlag{To: &wait}, "wait", "how long to wait for the conversation group lock")
 	return cmd
 }

@@ -55,7 +55,8 @@ local function drop_effect(c, X, receipt, at, arity)
   if not name or knows_conversation(c, handle) then return end
   local values = {}
   for i = 1, 1 + arity do values[i] = string.gsub(ARGV[at + i], '[%%|]', {['%'] = '%25', ['|'] = '%7C'}) end
-  local message = {owner = handle, ttl = '', rest = '||' .. EFFECT_PROPERTY .. name, body = table.concat(values, '|')}
+  local is_handle = #handle == 36 and find(handle, '^[%da-f]+%-....%-....%-....%-[%da-f]+$') -- a group's name may be any text
+  local message = {owner = is_handle and handle or '', ttl = '', rest = '||' .. EFFECT_PROPERTY .. name, body = table.concat(values, '|')}
   undelivered(c, X.now, '', message, 'ConversationUnavailable', code .. ': the committed effect ' .. name .. ' found no conversation')
 end
 

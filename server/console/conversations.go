@@ -66,8 +66,10 @@ func showConversations(v *visit) error {
 	var p conversationsPage
 	list := conversationList{index: map[string]int{}}
 	wanted := min(v.pageNumber(), maxConversationPages)*pageSize + 1
-	filter := api.EndpointFilter{Queue: v.Param("queue"), State: v.Param("state"), Service: strings.TrimSpace(v.Param("service")), Unanswered: v.Param("unanswered") != ""}
-	isSearch := filter.Service != "" || filter.Unanswered
+	filter := api.EndpointFilter{
+		Queue: v.Param("queue"), State: v.Param("state"), Service: strings.TrimSpace(v.Param("service")), Group: v.Param("group"), Unanswered: v.Param("unanswered") != "",
+	}
+	isSearch := filter.IsSearch()
 	if isSearch {
 		found, _, err := v.admin.FindEndpoints(v.ctx, filter, "", 2*wanted) // both sides can match
 		if err != nil {

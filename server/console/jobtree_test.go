@@ -61,6 +61,9 @@ func CheckJobConversation(t *testing.T, serve func(*testing.T, *client.Client)) 
 	b.get("conversations").want(http.StatusOK, "parley/workflow/reports → Warehouse", "job order-7", "far side").lacks("Warehouse ←")
 	s.login(api.RoleRead, "warehouse").get("conversations").want(http.StatusOK, "Warehouse ←").lacks("order-7")
 	s.login(api.RoleRead, "warehouse").get("conversation?handle="+dialog.FarHandle).want(http.StatusOK, "Warehouse").lacks("order-7")
+	_, err = s.admin.Client().Broker().Begin(s.ctx, broker.Dialog{From: "Warehouse", To: "Warehouse", Group: "<b>restock 7"})
+	s.ok(err)
+	b.get("conversations?group=%3Cb%3Erestock+7").want(http.StatusOK, "Warehouse → Warehouse", "<b>restock 7").lacks("parley/workflow/reports")
 	checkRepairOfARequest(s, b, dialog.FarHandle)
 }
 

@@ -15,7 +15,7 @@ import (
 const conversingConfig = `
 queues: [{name: test, on_dead_letter: end}, {name: echo, on_dead_letter: end}]
 services: [{name: Test, queue: test}, {name: Echo, queue: echo, contracts: [DEFAULT]}]
-topics: [{name: events, subscriptions: [{name: north, filter: "region = 'north'"}]}]
+topics: [{name: events, subscriptions: [{name: north, rules: [{name: r, sql: "region = 'north'"}]}]}]
 plugins: [{name: echo, queue: echo, source: %q}]
 `
 

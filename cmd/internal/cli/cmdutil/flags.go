@@ -32,7 +32,7 @@ func (s DurationFlag) Set(text string) error {
 // Type implements pflag.Value.
 func (s DurationFlag) Type() string { return "duration" }
 
-// HandleFlag is a flag that takes a conversation handle or group in either case, since SQL Server prints them in capitals.
+// HandleFlag is a flag that takes a conversation handle in either case, since SQL Server prints them in capitals.
 type HandleFlag struct{ To *string }
 
 // String implements pflag.Value.

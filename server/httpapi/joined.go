@@ -66,6 +66,7 @@ func (h *Handler) sendJoined(ctx context.Context, c *call, _ *none) (joinedAnswe
 	var serving sync.WaitGroup
 	for i, item := range request.Items {
 		serving.Go(func() {
+			reserveStack(i)
 			if err := h.serveJoined(ctx, c, item, &answers[i]); err != nil {
 				answers[i] = joinedAnswer{Error: c.describe(err)}
 			}
@@ -73,6 +74,14 @@ func (h *Handler) sendJoined(ctx context.Context, c *call, _ *none) (joinedAnswe
 	}
 	serving.Wait()
 	return joinedAnswers{answers}, nil
+}
+
+// reserveStack grows a new goroutine's stack once, while that is cheap. Growing it in steps, deep within a send, took a quarter of the send's time.
+//
+//go:noinline
+func reserveStack(index int) byte {
+	var frame [12 << 10]byte
+	return frame[index%len(frame)]
 }
 
 // unsentHeaders takes the response headers of an item.

@@ -21,6 +21,7 @@ if count[status] == 0 then return reply end
 
 local look_at = shares_index(status) and math.max(most, PAGE_ENTRIES) or most
 local numbers = job_numbers(c, status, below, look_at + 1)
+load_records(c, numbers)
 for i, number in ipairs(numbers) do
   if i > 1 and (i > look_at or #reply - 2 == most or exhausted()) then
     reply[1] = numbers[i - 1]

@@ -7,6 +7,7 @@
 clock(ARGV[1])
 local c = open(sub(KEYS[1], 1, -5))
 local reply = {}
+if c and c.jobs then load_records(c, {unpack(ARGV, 3, math.min(#ARGV, PAGE_ENTRIES))}) end
 for i = 3, #ARGV do
   local job = c and c.jobs and job_with_uid(c, ARGV[i])
   local described = job and describe_job(c, job, false) or {}

@@ -9,8 +9,7 @@ if not c or not c.jobs then return {'0'} end
 local status, look_at = ARGV[2], tonumber(ARGV[4])
 local needs_lock, keeps_input = shares_index(status), not find(c.gate, 'n', 1, true)
 local numbers, reply = job_numbers(c, status, ARGV[3], look_at + 1), {'0'}
-load_states(c.P, numbers)
-load_starts(c.P, numbers)
+load_records(c, numbers)
 for i, number in ipairs(numbers) do
   if i > 1 and (i > look_at or exhausted()) then
     reply[1] = numbers[i - 1]

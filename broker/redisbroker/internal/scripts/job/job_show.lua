@@ -26,10 +26,9 @@ local function show(id, uid, sent, watch)
   return describe_job(c, job, true)
 end
 
-local numbers, reply = {}, {}
-for i = 2, #ARGV, 4 do numbers[#numbers + 1] = string.match(ARGV[i + 1] .. ARGV[i + 2], '^%d+') or false end
-load_states(c.P, numbers)
-load_starts(c.P, numbers)
+local numbered, reply = {}, {}
+for i = 2, #ARGV, 4 do numbered[#numbered + 1] = ARGV[i + 1] .. ARGV[i + 2] end
+load_records(c, numbered)
 for i = 2, #ARGV, 4 do
   reply[#reply + 1] = show(unpack(ARGV, i, i + 3))
   charge(1 + SINGLY, 0)

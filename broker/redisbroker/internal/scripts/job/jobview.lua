@@ -24,14 +24,14 @@ end
 
 -- describe_job returns the names and values of a job's fields. Of two with the same name, the later one counts.
 function describe_job(c, job, with_result)
-  local status, described = job_status(c, job), {}
+  local status, described, count, bytes = job_status(c, job), {}, 0, 0
   local function add(name, value)
-    if not value then return end
-    described[#described + 1] = name
-    described[#described + 1] = value
-    charge(0, #value)
+    if value then described[count + 1], described[count + 2], count, bytes = name, value, count + 2, bytes + #value end
   end
-  for i, value in ipairs(read_fields(job, unpack(SUMMARY))) do add(SUMMARY[i], value) end
+  local values = read_fields(job, unpack(SUMMARY))
+  for i = 1, #SUMMARY do
+    if values[i] then add(SUMMARY[i], values[i]) end -- most are not set
+  end
   add(FIELD.header, not find(c.gate, 'n', 1, true) and read_field(job, FIELD.header))
   add('status', status)
   add(FIELD.state, job.state)
@@ -41,7 +41,16 @@ function describe_job(c, job, with_result)
   add(FIELD.due, retry_due)
   add('suspect', retry_due and retry_due == call('ZSCORE', c.P .. 'suspects', 's:' .. job.id) and '1')
   add(FIELD.result, with_result and status == 'completed' and read_field(job, FIELD.result))
+  charge(0, bytes)
   return described
+end
+
+-- load_records reads the packs of jobs in two commands. Each text starts with a job's number, or is skipped.
+function load_records(c, texts)
+  local numbers = {}
+  for i = 1, math.min(#texts, PAGE_ENTRIES) do numbers[i] = string.match(texts[i], '^%d+') or false end
+  load_states(c.P, numbers)
+  load_starts(c.P, numbers)
 end
 
 -- Jobs that are queued, running or retrying have no index of their own, so their locks must be read.

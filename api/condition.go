@@ -188,7 +188,7 @@ func (s *Matcher) findText(m *broker.Message, body []byte) (isWhole bool, longer
 		return false, ""
 	}
 	texts := []string{m.MessageID, m.SessionID, m.Conversation, m.CorrelationID, m.Subject, m.Type, m.Dead.Reason, m.Dead.Description, m.Dead.LastError, string(body)}
-	for _, text := range slices.AppendSeq(append(texts, wordmatch.UnescapedStrings(body)...), maps.Values(m.Properties)) {
+	for _, text := range slices.AppendSeq(append(texts, wordmatch.DecodedStrings(body)...), maps.Values(m.Properties)) {
 		isWhole, word := s.text.Find(strings.ToLower(text))
 		if isWhole {
 			return true, ""

@@ -79,7 +79,7 @@ var layers = append([]layer{
 	{"server/console", uses([]string{"admin", "client", "internal/authorized", "internal/sso", "server/console/internal/openid", "server/console/internal/view"}), "a front end calls use cases, never Redis or a host"},
 	{"internal/sso", uses(), "the config file and the console check the same rules"},
 	{"server/console/internal/openid", uses([]string{"internal/sso"}), "it talks only to the provider"},
-	{"server/console/internal/view", uses(), "it draws results, and calls no use case"},
+	{"server/console/internal/view", uses([]string{"internal/wordmatch"}), "it draws results, and calls no use case"},
 	{"cmd/internal/livedemo", uses(hostParts(), []string{"admin", "client", "plugins", "sdk", "server"}), "the console's demo uses Parley as an embedding program would"},
 	{"server/health", nil, "probes are plain HTTP"},
 	{"internal/activity", uses([]string{"host", "internal/logline"}), "it records attempts and reads them back, against a store that it is given"},

@@ -72,7 +72,7 @@ func textOf(job *broker.Job, inputBytes int) string {
 			}
 		}
 		body := m.Body[:min(len(m.Body), inputBytes)]
-		input = slices.Concat(input, []string{m.CorrelationID, m.Subject, string(body)}, wordmatch.UnescapedStrings(body))
+		input = slices.Concat(input, []string{m.CorrelationID, m.Subject, string(body)}, wordmatch.DecodedStrings(body))
 	}
 	return fold(strings.Join(always, " ")) + inputMark + fold(strings.Join(input, " "))
 }

@@ -8,10 +8,10 @@ import (
 	"io"
 	"regexp"
 	"strings"
-	"unicode/utf16"
 	"unicode/utf8"
 
 	"parley/internal/english"
+	"parley/internal/wordmatch"
 )
 
 // Limits of the body viewer. The download has none.
@@ -71,19 +71,10 @@ func NewBody(body []byte, wanted string) Body {
 
 // asText decodes UTF-8, or UTF-16 with a byte order mark, which Service Broker uses for XML.
 func asText(body []byte) (string, bool) {
-	littleEndian := bytes.HasPrefix(body, []byte{0xff, 0xfe})
-	if len(body)%2 != 0 || !littleEndian && !bytes.HasPrefix(body, []byte{0xfe, 0xff}) {
-		return string(body), utf8.Valid(body) && !bytes.ContainsRune(body, 0)
+	if text, hasMark := wordmatch.UTF16(body); hasMark && len(body)%2 == 0 {
+		return text, true
 	}
-	units := make([]uint16, 0, len(body)/2)
-	for i := 2; i < len(body); i += 2 {
-		high, low := body[i], body[i+1]
-		if littleEndian {
-			high, low = low, high
-		}
-		units = append(units, uint16(high)<<8|uint16(low))
-	}
-	return string(utf16.Decode(units)), true
+	return string(body), utf8.Valid(body) && !bytes.ContainsRune(body, 0)
 }
 
 // IndentJSON changes only whitespace, so numbers keep all their digits and members their order.

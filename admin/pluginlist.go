@@ -59,7 +59,7 @@ func (a *Admin) describePlugin(ctx context.Context, d *broker.Deployment, hosts 
 	trial, err := a.trialOf(ctx, d)
 	v, _ := d.Version(d.Digest)
 	p := api.Plugin{
-		Plugin: d.Plugin, SHA256: d.Digest, Deployed: api.Time(v.Time), Client: v.Client, Versions: len(d.History), Hosts: hosts.versions(), Trial: trial,
+		Plugin: d.Plugin, SHA256: d.Digest, Deployed: api.Time(v.DeployedAt()), Client: v.Client, Versions: len(d.History), Hosts: hosts.versions(), Trial: trial,
 		Error: hosts.fault(queues),
 	}
 	if p.Error != "" && onlyDeploys(ctx) && (d.Own == nil || d.Digest != "") { // it can quote a handler's error

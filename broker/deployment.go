@@ -64,6 +64,8 @@ type DeployedVersion struct {
 	Aborted   bool       `json:"aborted,omitempty"`   // it was a canary, and its trial ended without a promotion
 	Refused   bool       `json:"refused,omitempty"`   // every host rejected it at the time that it was replaced
 
+	Switch *Switch `json:"switch,omitempty"` // nil unless a rollback has returned to it since it was deployed
+
 	// Unstarted means that no host has started it for work yet. Only from such a version does a starting host fall back to the one before.
 	Unstarted bool `json:"unstarted,omitempty"`
 
@@ -74,6 +76,23 @@ type DeployedVersion struct {
 // Promotion records how a version on trial became the stable one.
 type Promotion struct {
 	Client string `json:"client"` // who promoted it; "" in a change: this client
+}
+
+// Switch records the latest return to a version that was deployed earlier.
+type Switch struct {
+	Time   time.Time `json:"time"`
+	Client string    `json:"client"`
+}
+
+// ClientConfigFile is the Client of the version that hosts took from their config file before the first deploy.
+const ClientConfigFile = "config file"
+
+// DeployedAt is Time, or zero if that only orders the history, because nobody knows since when hosts have run the version.
+func (v *DeployedVersion) DeployedAt() time.Time {
+	if v.Client == ClientConfigFile {
+		return time.Time{}
+	}
+	return v.Time
 }
 
 // ModuleSignature is a signature over a module: either over its bytes, or over a payload that holds the sha256 of a registry manifest, which
@@ -211,7 +230,7 @@ func (d Deployment) withOtherSource(digest string) Deployment {
 // withOldest returns d with a version in its history that ran before all others.
 func (d Deployment) withOldest(v DeployedVersion) Deployment {
 	if _, known := d.Version(v.Digest); !known {
-		v.Time = d.History[len(d.History)-1].Time
+		v.Time, v.Client = d.History[len(d.History)-1].Time, ClientConfigFile
 		d.History = append(slices.Clone(d.History), v)
 	}
 	return d

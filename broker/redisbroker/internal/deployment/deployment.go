@@ -150,7 +150,7 @@ func (ds *Deployments) ChangeArgs(ctx context.Context, was, to *broker.Deploymen
 	if err != nil {
 		return nil, err
 	}
-	ds.sign(ctx, to, now)
+	ds.sign(ctx, was, to, now)
 	text, err := json.Marshal(to)
 	if err != nil {
 		return nil, broker.ErrInvalid.With("deployment of plugin %s: %v", to.Plugin, err)
@@ -196,12 +196,14 @@ func (ds *Deployments) Announce(ctx context.Context, plugin string) {
 	ds.publish(ctx, "e "+ds.conn.Keys().Key("events"))
 }
 
-// sign sets the deployment time and client of each new version.
-func (ds *Deployments) sign(ctx context.Context, d *broker.Deployment, now time.Time) {
+// sign sets the deployment time and client of each new version, and of a return to an earlier one.
+func (ds *Deployments) sign(ctx context.Context, was, d *broker.Deployment, now time.Time) {
 	d.History = slices.Clone(d.History)
 	for i := range d.History {
 		if v := &d.History[i]; v.Time.IsZero() {
-			v.Time = now.UTC()
+			v.Time, v.Switch = now.UTC(), nil
+		} else if v.Digest == d.Digest && was.Digest != d.Digest && was.Digest != "" {
+			v.Switch = &broker.Switch{Time: now.UTC(), Client: ds.conn.Actor(ctx)}
 		}
 		if v := &d.History[i]; v.Client == "" {
 			v.Client = ds.conn.Actor(ctx)

@@ -138,7 +138,11 @@ func TestAFullSubscriptionBlocksItsTopic(t *testing.T) {
 func TestOnlyAHostThatStartsAfterALossReplacesTheLostOne(t *testing.T) {
 	t.Parallel()
 	now := time.Now()
-	losses := []broker.Event{{Time: now, Fields: map[string]any{"host": "lost"}}}
+	losses := []broker.Event{{Time: now, Fields: map[string]any{"host": "lost", "other_hosts": int64(1)}}}
+	restarted := hostsettings.Report{Started: now.Add(time.Minute)}
+	if len(lossIncidents(losses, []hostsettings.Report{restarted})) != 1 || len(lossIncidents(losses, []hostsettings.Report{restarted, {}})) != 0 {
+		t.Error("only a host that starts besides the survivor replaces the lost one")
+	}
 	for name, live := range map[string]hostsettings.Report{
 		"replacement": {Started: now.Add(-20 * time.Second), Peers: []string{"other"}},
 		"young peer":  {Started: now.Add(-20 * time.Second), Peers: []string{"lost"}},

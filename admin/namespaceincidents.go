@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -182,7 +183,10 @@ func (a *Admin) readLosses(ctx context.Context, _ []broker.Event) (losses []brok
 		}
 	}
 	err = a.broker.Events(ctx, broker.EventQuery{Queues: queues, Types: []string{"host_lost"}, Within: lossSpan, Last: most}, func(e broker.Event) bool {
-		losses = append(slices.DeleteFunc(losses, func(earlier broker.Event) bool { return lostHost(earlier) == lostHost(e) }), e)
+		isSame := func(earlier broker.Event) bool { return lostHost(earlier) == lostHost(e) }
+		if at := slices.IndexFunc(losses, isSame); at < 0 || e.Queue == "" || losses[at].Queue != "" { // only the namespace's event counts the other hosts
+			losses = append(slices.DeleteFunc(losses, isSame), e)
+		}
 		return true
 	})
 	return losses, err
@@ -190,14 +194,16 @@ func (a *Admin) readLosses(ctx context.Context, _ []broker.Event) (losses []brok
 
 func lostHost(e broker.Event) string { return fmt.Sprint(e.Fields["host"]) }
 
-// lossIncidents leaves out a single loss after which a host has started.
+// lossIncidents leaves out a single loss after which a host has started. One that was only restarted adds none to the others.
 func lossIncidents(losses []broker.Event, live []hostsettings.Report) (list incidentList) {
 	if len(losses) == 0 {
 		return nil
 	}
 	last := losses[len(losses)-1]
+	others, _ := strconv.Atoi(fmt.Sprint(last.Fields["other_hosts"])) // 0 if the event does not say
 	isReplaced := slices.ContainsFunc(live, func(h hostsettings.Report) bool {
-		return h.Started.After(last.Time.Add(-lossNoticeTime)) && !slices.Contains(h.Peers, lostHost(last))
+		isAdditional := h.Started.Before(last.Time) || len(live) > others
+		return isAdditional && h.Started.After(last.Time.Add(-lossNoticeTime)) && !slices.Contains(h.Peers, lostHost(last))
 	})
 	cause := lostHost(last) + " died or stalled in the last " + english.Duration(lossSpan)
 	switch {

@@ -52,6 +52,7 @@ type Step struct {
 	Sender  string     `json:"sender,omitempty"` // the sender's span id
 	Sent    []SentStep `json:"sent,omitempty"`   // what a handler sent with its commit, and the conversations that it ended or set the timer of
 
+	JobUID       string `json:"job,omitempty"` // tells apart the jobs that have had the id
 	MessageType  string `json:"type,omitempty"`
 	WorkflowStep string `json:"step,omitempty"` // what an attempt at a workflow did, such as "undo refund"
 	ErrorCode    int    `json:"code,omitempty"` // of a message that is a dialog's Error

@@ -94,7 +94,7 @@ func (a *attempts) attempt(ctx context.Context, own *attemptSlot, u *broker.Unit
 	}
 	inv.Digest = p.digestFor(inv)
 	inv.Start, inv.Load = time.Now(), p.load
-	span := a.startSpan(own)
+	span := a.startSpan(p, own)
 	a.running.Add(1)
 	res := &own.ran
 	var tx Transaction
@@ -136,6 +136,9 @@ func (a *attempts) attempt(ctx context.Context, own *attemptSlot, u *broker.Unit
 	}
 	if handlerRan && res.Settlement.Verdict == broker.VerdictCommit {
 		res.Settlement.Ran = own.ranVersion()
+		if res.Workflow != nil && IsRetry(u) { // its trace has this commit, which must name its step
+			res.Settlement.Ran = &broker.Ran{Digest: inv.Digest, Step: res.Workflow.Summary()}
+		}
 	}
 	if tx != nil {
 		a.endTransaction(ctx, p, tx, res, span)
@@ -166,13 +169,20 @@ func traceOf(traceparent string) string {
 }
 
 // startSpan tells the observer that the attempt of own starts. It returns nil when nobody observes it.
-func (a *attempts) startSpan(own *attemptSlot) AttemptSpan {
+func (a *attempts) startSpan(p *plugin, own *attemptSlot) AttemptSpan {
 	if a.observer == nil {
 		return nil
 	}
 	own.told = Attempt{
 		Queue: own.inv.Queue, Plugin: a.name, Digest: own.inv.Digest, Reader: own.reader,
 		Number: own.inv.Attempt, Unit: own.inv.Unit, Start: own.inv.Start, Load: own.inv.Load,
+	}
+	switch {
+	case p.trial == nil || own.inv.Attempt > 1:
+	case own.inv.Digest == p.trial.Canary:
+		own.told.Trial = "canary"
+	case own.inv.Digest == p.digest:
+		own.told.Trial = "stable"
 	}
 	span := a.observer.Attempt(&own.told)
 	if span != nil {

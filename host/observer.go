@@ -52,7 +52,8 @@ type Attempt struct {
 	Number int // 1 for the first delivery
 	Unit   *broker.Unit
 	Start  time.Time
-	Load   *Load // of the plugin on this host; may be nil
+	Load   *Load  // of the plugin on this host; may be nil
+	Trial  string // "canary" or "stable" for a first attempt while the plugin has a canary, and else "". A retry would count against the stable version
 }
 
 // AttemptSpan traces one attempt. Its calls are sequential: Traceparent any number of times, Ran once, then Settled once. It must not be used after

@@ -20,6 +20,7 @@ type attempt struct {
 	traced bool // a span will be emitted for it
 
 	queue, plugin, digest, reader string
+	trial                         string // see host.Attempt
 
 	number    int
 	messages  int
@@ -76,6 +77,7 @@ type lead struct {
 	deliveries, errorCode           int
 	sender                          trace.SpanContext // not valid without one
 	jobEnqueued                     time.Time         // zero unless it is the message of a job
+	jobUID                          string
 }
 
 // batched is a message of an attempt that is not its lead.
@@ -108,7 +110,7 @@ func newLead(m *broker.Message, sender trace.SpanContext) lead {
 	return lead{
 		id: m.MessageID, kind: m.Type, conversation: m.Conversation, group: m.Group, session: m.SessionID, number: m.SequenceNumber, resubmitted: m.Resubmitted,
 		repeats: m.Properties[broker.PropertyPlanned] != "", deliveries: m.DeliveryCount, sender: sender, hops: m.Properties[broker.PropertyHops],
-		jobEnqueued: jobEnqueued(m), errorCode: errorCode(m),
+		jobUID: m.JobUID, jobEnqueued: jobEnqueued(m), errorCode: errorCode(m),
 	}
 }
 
@@ -167,7 +169,7 @@ func (t *Telemetry) Attempt(a *host.Attempt) host.AttemptSpan {
 func (t *Telemetry) newAttempt(a *host.Attempt) *attempt {
 	at := spare.Get().(*attempt)
 	at.t, at.queue, at.plugin, at.digest, at.reader = t, a.Queue, a.Plugin, a.Digest, a.Reader
-	at.number, at.messages, at.start = a.Number, len(a.Unit.Messages), a.Start
+	at.number, at.messages, at.start, at.trial = a.Number, len(a.Unit.Messages), a.Start, a.Trial
 	at.wait, at.hasWait = a.Unit.WaitUntil(a.Start)
 	at.noteMessages(a)
 	if t.metrics != nil {

@@ -64,3 +64,35 @@ func TestAWorkersRequestsStartNoTrace(t *testing.T) {
 		t.Errorf("got the spans %v", got)
 	}
 }
+
+func TestAWideFanOutGoesOnInLinkedTraces(t *testing.T) {
+	for name, fansOutAgain := range map[string]func(n, depth int) bool{
+		"pages of items": func(n, depth int) bool { return n == 0 && depth < 12 },
+		"a tree":         func(_, depth int) bool { return depth < 2 },
+	} {
+		b, count := atRatio(t, 1)["own"], 0
+		var handle func(properties map[string]string, n, depth int)
+		handle = func(properties map[string]string, n, depth int) {
+			var result host.Result
+			if fansOutAgain(n, depth) {
+				result.Settlement.Effects = slices.Repeat([]broker.Effect{{Kind: broker.EffectSendTo, Queue: "items"}}, 40)
+			}
+			count++
+			_, sent := b.deliverTo("pages", []broker.Message{message(fmt.Sprint("m", count), 0, properties)}, result, broker.Committed)
+			for i := range sent {
+				handle(sent[i].Message.Properties, i, depth+1)
+			}
+		}
+		handle(sentBy(producer), 0, 0)
+		sizes := map[trace.TraceID]int{}
+		for _, s := range b.spans() {
+			sizes[s.SpanContext.TraceID()]++
+			if !s.Parent.IsValid() && len(s.Links) != 1 {
+				t.Fatalf("%s: %s starts a trace with %d links", name, s.Name, len(s.Links))
+			}
+		}
+		if largest := slices.Max(slices.Collect(maps.Values(sizes))); largest < 40*spansPerHop || largest > 2*40*spansPerHop {
+			t.Errorf("%s: the largest trace has %d spans, want those of one fan-out", name, largest)
+		}
+	}
+}

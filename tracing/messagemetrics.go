@@ -55,7 +55,8 @@ func (m *metrics) seriesOfType(k typeKey) *typeSeries {
 
 // deliveriesOf takes a key whose names and reason are bounded.
 func (m *metrics) deliveriesOf(k attemptKey) *counter {
-	return m.deliveries.of(present(attr.Destination.String(label(k.queue)), attr.Plugin.String(label(k.plugin)), attr.Outcome.String(k.outcome), attr.ErrorType.String(k.reason))...)
+	return m.deliveries.of(present(attr.Destination.String(label(k.queue)), attr.Plugin.String(label(k.plugin)), attr.Outcome.String(k.outcome), attr.ErrorType.String(k.reason),
+		attr.Trial.String(k.trial))...)
 }
 
 // countMessages counts what a settled attempt has received and sent.
@@ -70,7 +71,7 @@ func (m *metrics) countMessages(at *attempt, series *attemptSeries, span trace.S
 		if d.fate != broker.Committed && committed {
 			queue, plugin := m.groups.names(at.queue, at.plugin)
 			key.outcome = outcomes[d.fate]
-			m.deliveriesOf(attemptKey{queue, plugin, key.outcome, m.reasons.label(queue, d.reason)}).Add(1)
+			m.deliveriesOf(attemptKey{queue, plugin, key.outcome, m.reasons.label(queue, d.reason), at.trial}).Add(1)
 		} else {
 			series.deliveries.Add(1)
 		}

@@ -36,7 +36,7 @@ type metrics struct {
 }
 
 // attemptKey says which series an attempt adds to.
-type attemptKey struct{ queue, plugin, outcome, reason string }
+type attemptKey struct{ queue, plugin, outcome, reason, trial string }
 
 // jobKey says which series of parley.job.duration a job adds to.
 type jobKey struct {
@@ -96,7 +96,7 @@ func (m *metrics) attempt(at *attempt) {
 		m.guests.add(at.queue, at.plugin, reported, true)
 	}
 	queue, plugin := m.groups.names(at.queue, at.plugin)
-	s := m.seriesOf(attemptKey{queue, plugin, at.outcome(), m.reasons.label(queue, at.reason())})
+	s := m.seriesOf(attemptKey{queue, plugin, at.outcome(), m.reasons.label(queue, at.reason()), at.trial})
 	span := at.exemplar()
 	s.add(at.result.Fuel, at.start, at.ended, &at.settled, span)
 	m.countMessages(at, s, span)
@@ -183,7 +183,7 @@ func (m *metrics) seriesOf(k attemptKey) *attemptSeries {
 		fuel:       m.fuel.of(append(of[:len(of):len(of)], system)...),
 		process: m.process.of(present(append(outcome, attr.ErrorType.String(systemReason(k.reason)), // with the attributes that OpenTelemetry's conventions require
 			system, attr.OperationName.String("process"), subscriptionOf(k.queue))...)...),
-		handler: m.handler.of(of...),
+		handler: m.handler.of(present(append(of[:len(of):len(of)], attr.Trial.String(k.trial))...)...),
 		settle:  m.settle.of(of...),
 	})
 	return s.(*attemptSeries)

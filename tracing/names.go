@@ -124,7 +124,7 @@ var attr = struct {
 	Reader, Plugin, PluginDigest, LinesLeftOut, Link, State, Reason attribute.Key
 	LogMessage, LogSeverity, LogStream, TelemetryDropped            attribute.Key
 	MetricOverflow, DestinationTemplate                             attribute.Key
-	Server, Script, Version, Webhook                                attribute.Key
+	Server, Script, Trial, Version, Webhook                         attribute.Key
 	ExceptionType, ExceptionMessage, ExceptionStack                 attribute.Key
 	Method, Scheme, Port, HTTPStatus, Route                         attribute.Key
 	Database, DBSystem, DBOperation, DBQuery, DBStatus              attribute.Key
@@ -186,6 +186,7 @@ var attr = struct {
 	Webhook:          "parley.webhook",
 	Script:           "parley.script",
 	Version:          "parley.version",
+	Trial:            "parley.trial",
 	LogMessage:       "log.message",
 	LogSeverity:      "log.severity",
 	LogStream:        "log.stream",

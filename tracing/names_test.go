@@ -84,6 +84,9 @@ func everythingWith(t *testing.T, compact bool) *bundle {
 		Kind: "step", Step: "charge", Outcome: broker.JobFailed, Began: epoch,
 		Waits: []workflow.Wait{{Kind: "child", Status: "failed"}, {Kind: "signal", Status: "timed_out"}, {Kind: "sleep", Status: "cancelled"}},
 	}}, broker.Committed)
+	onTrial := b.Attempt(&host.Attempt{Queue: "orders", Plugin: "stock", Number: 1, Unit: &broker.Unit{Messages: jobMessage("j3")}, Start: epoch, Trial: "canary"})
+	onTrial.Ran(&host.Result{})
+	onTrial.Settled(host.Settled{Consequence: broker.Committed})
 	b.LeaseLost("orders", "r", 1)
 	b.queue(&deadLetterEvent{b.Telemetry, broker.Event{Queue: "orders"}})
 	return b

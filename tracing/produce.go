@@ -50,7 +50,7 @@ func (t *Telemetry) produce(ctx context.Context, to string, m *broker.Outgoing) 
 	p.parent = c.context()
 	parent := p.parent
 	if p.state = parent.TraceState(); parent.IsSampled() {
-		p.state, p.isRoot = extendChain(p.state, spansPerHop, t.received.hasTrace(parent.TraceID()))
+		p.state, p.isRoot = extendChain(p.state, 0, 1, t.received.hasTrace(parent.TraceID()))
 	}
 	if p.isRoot {
 		parent = trace.SpanContext{}

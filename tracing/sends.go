@@ -26,6 +26,13 @@ type send struct {
 // injectInto gives each staged message, and each effect that makes the broker write one, the context of its own PRODUCER span. A context that the
 // handler set is kept if it belongs to this trace and is not just a copy of the incoming one, or if it is passed on from one of a batch's messages.
 func (at *attempt) injectInto(u *broker.Unit, effects []broker.Effect) {
+	sends := 0
+	for i := range effects {
+		if _, produces := produced(u, &effects[i]); produces {
+			sends++
+		}
+	}
+	width := max(sends/max(at.messages, 1), 1)
 	for i := range effects {
 		e := &effects[i]
 		kind, produces := produced(u, e)
@@ -34,12 +41,12 @@ func (at *attempt) injectInto(u *broker.Unit, effects []broker.Effect) {
 		}
 		own := extract(e.Message.Properties)
 		isOwn := own.IsValid() && own.TraceID() == at.context.TraceID() && own.SpanID() != at.lead.sender.SpanID()
-		state, isFull := at.chainState(e)
+		state, isFull := at.chainState(e, width)
 		isSampled := at.samplesEffect(i, len(effects))
 		if at.isPassedOn(own) {
 			isOwn, isSampled, state, isFull = true, own.IsSampled(), own.TraceState(), false
 			if isSampled {
-				state, isFull = extendChain(state, spansPerHop, true)
+				state, isFull = extendChain(state, 0, width, true)
 			}
 		}
 		if isOwn && !isFull {
@@ -82,12 +89,12 @@ func sampledIf(sc trace.SpanContext, mayBe bool) trace.SpanContext {
 }
 
 // chainState is extendChain for a message that the attempt stages.
-func (at *attempt) chainState(e *broker.Effect) (_ trace.TraceState, isFull bool) {
+func (at *attempt) chainState(e *broker.Effect, width int) (_ trace.TraceState, isFull bool) {
 	if !at.traced {
 		return at.context.TraceState(), false
 	}
-	spans := spansPerHop + len(at.result.Spans) + len(at.result.Calls) + len(at.result.Statements)
-	return extendChain(at.context.TraceState(), spans, e.Queue == at.queue || wasStaged(at.lead.sender))
+	spans := len(at.result.Spans) + len(at.result.Calls) + len(at.result.Statements)
+	return extendChain(at.context.TraceState(), spans, width, e.Queue == at.queue || wasStaged(at.lead.sender))
 }
 
 // produced reports whether e results in a message, and the kind of step. Ending a conversation that the far side has already ended sends nothing.

@@ -111,6 +111,7 @@ func (at *attempt) step() broker.Step {
 		Kind: broker.StepAttempt, At: at.end(), Queue: at.queue, MessageID: m.id, Number: m.number, Attempt: at.number,
 		Outcome: at.outcome(), Reason: at.errorType(), Text: clean(cut(at.description(), broker.MaxAttemptText)), Plugin: at.plugin, Reader: at.reader,
 		Hops: m.hops, Resubmitted: m.resubmitted, MessageType: m.kind, Conversation: m.conversation, ErrorCode: m.errorCode, Waited: at.leadWait,
+		JobUID: m.jobUID,
 	}
 	if s.WorkflowStep = at.result.Workflow.Summary(); at.result.Settlement.Ran != nil {
 		s.WorkflowStep = at.result.Settlement.Ran.Step

@@ -79,7 +79,7 @@ func (u *untraced) Settled(s host.Settled) {
 	case u.whole != nil || s.Consequence != broker.Committed:
 		u.attempt().Settled(s)
 	case m != nil:
-		key := attemptKey{queue: u.told.Queue, plugin: u.told.Plugin, outcome: outcomes[broker.Committed]}
+		key := attemptKey{queue: u.told.Queue, plugin: u.told.Plugin, outcome: outcomes[broker.Committed], trial: u.told.Trial}
 		series := m.seriesOf(key)
 		series.add(u.fuel, u.told.Start, u.ended, &s, trace.SpanContext{})
 		series.deliveries.Add(int64(len(u.told.Unit.Messages)))

@@ -76,15 +76,15 @@ func stoppages(q *api.Queue, found *evidence) (list incidentList) {
 	switch {
 	case bottleneck.IsPoisoned(q.Info) && d != nil:
 		cause := fmt.Sprintf("Message %d failed %s in a row: %s", d.SequenceNumber, english.Plural(d.Failures, "time"), english.Truncate(d.LastError, maxErrorText))
-		list.add(api.HealthOff, runbookOff, q.Name+" is OFF", cause+inbound, asManager+poisonRepair(q.Info, found.poison)+", then run "+english.Command("queue enable %s", q.Name))
+		list.add(api.HealthOff, runbookOff, q.Name+" is OFF", cause+inbound, poisonRepair(q.Info, found.poison)+", then run "+english.Command("queue enable %s", q.Name))
 	case bottleneck.IsPoisoned(q.Info):
-		list.add(api.HealthOff, runbookOff, q.Name+" is OFF", "A poison message stopped it"+inbound, asManager+"run "+english.Command("queue enable %s", q.Name))
+		list.add(api.HealthOff, runbookOff, q.Name+" is OFF", "A poison message stopped it"+inbound, "run "+english.Command("queue enable %s", q.Name))
 	case q.Info.Status != broker.QueueActive:
 		by := "an operator"
 		if d != nil {
 			by = cmp.Or(d.Client, by)
 		}
-		list.add(api.HealthDisabled, runbookPaused, q.Name+" is "+q.Status, "Disabled by "+by+inbound, asManager+"run "+english.Command("queue enable %s", q.Name))
+		list.add(api.HealthDisabled, runbookPaused, q.Name+" is "+q.Status, "Disabled by "+by+inbound, "run "+english.Command("queue enable %s", q.Name))
 	}
 	rejected := slices.IndexFunc(q.Transmission, func(t api.TransmissionTarget) bool {
 		awaitsRoom := broker.Hold{Reason: bottleneck.FullTarget, Target: strings.TrimPrefix(t.Target, queueTarget)}
@@ -96,7 +96,7 @@ func stoppages(q *api.Queue, found *evidence) (list incidentList) {
 		case task.Task == "delivery":
 			list.add(api.HealthBlocked, runbookFenced, q.Name+" is fenced", cause, "restore the database; parley database list has its error")
 		default:
-			list.add(api.HealthBlocked, runbookMaintenance, q.Name+" is blocked", cause, "remove that cause, which takes the manage role if it is a queue's status or setting; hosts keep retrying")
+			list.add(api.HealthBlocked, runbookMaintenance, q.Name+" is blocked", cause, "remove that cause, which takes the manage role if it is a queue's setting; hosts keep retrying")
 		}
 	}
 	cannotRun := func(m broker.MonitorReport) bool {
@@ -121,7 +121,7 @@ func stoppages(q *api.Queue, found *evidence) (list incidentList) {
 	if rejected >= 0 {
 		t := &q.Transmission[rejected]
 		list.add(api.HealthBlocked, runbookTransmission, q.Name+" cannot transmit", english.Plural(t.Waiting, "message")+" for "+targetName(t.Target)+" must wait: "+t.Status,
-			asManager+"enable the target, make room in it, or define its service")
+			"enable the target, or "+asManager+"make room in it or define its service")
 	}
 	return list
 }
@@ -193,7 +193,7 @@ func failures(q *api.Queue, found *evidence) (list incidentList) {
 	if bottleneck.IsLosing(q.Info, found.monitors, len(q.Workers) > 0) {
 		remedy := "start a host or a worker for it"
 		if !q.Info.Status.CanReceive() {
-			remedy = asManager + "run " + english.Command("queue enable %s", q.Name)
+			remedy = "run " + english.Command("queue enable %s", q.Name)
 		}
 		list.add(api.HealthFailing, runbookExpiring, "Messages of "+q.Name+" expire", fmt.Sprintf("Nothing receives from it, and its time to live has dropped %s in all, the latest %s ago",
 			english.Plural(q.Info.Expired, "message"), english.Duration(q.Info.At.Sub(q.Info.ExpiredAt))), remedy+"; the senders must send them again")
@@ -205,7 +205,7 @@ func failures(q *api.Queue, found *evidence) (list incidentList) {
 	}
 	if n := q.Counts.TransferDeadLetter; n > 0 {
 		list.add(api.HealthFailing, runbookUndelivered, "Sends of "+q.Name+" did not arrive", english.Plural(n, "transfer dead letter")+": the target was disabled, full or deleted",
-			asManager+"fix the target; then resubmit those of "+english.Command("deadletter list %s", broker.FormatTransferDeadLetterPath(q.Name)))
+			"enable the target, or "+asManager+"make room in it or create it; then resubmit those of "+english.Command("deadletter list %s", broker.FormatTransferDeadLetterPath(q.Name)))
 	}
 	mayBeForwarded := q.ForwardDeadTo != "" || len(q.DeadBy) > 0
 	onlyTransfers := q.Counts.DeadLetter == 0 && q.Counts.TransferDeadLetter > 0 && (!mayBeForwarded || q.Counts.TransferDeadLetter >= q.RecentDead)

@@ -10,9 +10,10 @@ import (
 	"parley/broker"
 )
 
-// DeadLetterMessage moves a waiting message to the dead-letter queue, even if the queue is OFF.
+// DeadLetterMessage moves a waiting message to the dead-letter queue, even if the queue is OFF. The role operate may move only the message that
+// has turned it OFF, and not change it.
 func (a *Admin) DeadLetterMessage(ctx context.Context, req api.DeadLetterMessageRequest) (api.MessageRemoved, error) {
-	if err := a.AuthorizeDeadLetter(ctx, principal(ctx), api.PermissionManage, req.Path); err != nil {
+	if err := a.mayDeadLetter(ctx, &req); err != nil {
 		return api.MessageRemoved{}, err
 	}
 	wanted := api.Settlement{Action: api.ActionDeadLetter, Reason: req.Reason, Description: req.Description}
@@ -24,6 +25,22 @@ func (a *Admin) DeadLetterMessage(ctx context.Context, req api.DeadLetterMessage
 		err = retryWhileLocked(ctx, func() error { return a.broker.DeadLetterMessageWith(ctx, req.Path, req.SequenceNumber, &s) })
 	}
 	return api.MessageRemoved{Path: req.Path, SequenceNumber: req.SequenceNumber, Outcome: api.Outcome(broker.DeadLettered)}, err
+}
+
+func (a *Admin) mayDeadLetter(ctx context.Context, req *api.DeadLetterMessageRequest) error {
+	p := principal(ctx)
+	if err := a.AuthorizeDeadLetter(ctx, p, api.PermissionOperate, req.Path); err != nil || p.Role.Allows(api.PermissionManage) {
+		return err
+	}
+	if _, err := a.client.Message(ctx, req.Path, req.SequenceNumber); err != nil {
+		return err
+	}
+	q, err := a.broker.Queue(ctx, req.Path)
+	isPoison := q.Status == broker.QueueOff && q.Disabled != nil && q.Disabled.SequenceNumber == req.SequenceNumber
+	if c := req.Changes; err == nil && (!isPoison || c != nil && len(c.Properties)+len(c.RemoveProperties) > 0) {
+		return broker.ErrForbidden.With("the role operate may dead-letter only the message that has turned its queue OFF, and not change it; this needs manage")
+	}
+	return err
 }
 
 // DeleteMessage permanently deletes one waiting message or dead letter.

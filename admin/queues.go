@@ -121,9 +121,13 @@ func (a *Admin) Queue(ctx context.Context, name string) (api.Queue, error) {
 	return q, err
 }
 
-// SetQueueStatus enables or disables a queue. Enabling also resets its poison counters.
+// SetQueueStatus enables or disables a queue. Enabling also resets its poison counters. A status that rejects sends needs the role manage.
 func (a *Admin) SetQueueStatus(ctx context.Context, name string, status broker.QueueStatus) (api.QueueStatus, error) {
-	if err := mayManage(ctx, name); err != nil {
+	may := mayOperate
+	if status == broker.QueueDisabled || status == broker.QueueSendDisabled {
+		may = mayManage
+	}
+	if err := may(ctx, name); err != nil {
 		return api.QueueStatus{}, err
 	}
 	if !slices.Contains([]broker.QueueStatus{broker.QueueActive, broker.QueueDisabled, broker.QueueSendDisabled, broker.QueueReceiveDisabled}, status) {

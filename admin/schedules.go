@@ -118,7 +118,7 @@ func (a *Admin) DeleteSchedule(ctx context.Context, name string) (api.Definition
 
 // PauseSchedule pauses a schedule, or resumes it from its next run. An apply does not resume it.
 func (a *Admin) PauseSchedule(ctx context.Context, name string, paused bool) (api.DefinitionRemoved, error) {
-	if err := a.AuthorizeSchedule(ctx, principal(ctx), api.PermissionManage, name, !paused); err != nil {
+	if err := a.AuthorizeSchedule(ctx, principal(ctx), api.PermissionOperate, name, !paused); err != nil {
 		return api.DefinitionRemoved{}, err
 	}
 	result := api.DefinitionRemoved{Kind: string(broker.KindSchedule), Name: name, Status: "active"}
@@ -131,12 +131,12 @@ func (a *Admin) PauseSchedule(ctx context.Context, name string, paused bool) (ap
 // RunSchedule sends one run of a schedule now, even if it is paused. Its next run stays. The scope must cover its queue, and everything that
 // this forwards to.
 func (a *Admin) RunSchedule(ctx context.Context, name string) (api.ScheduleRun, error) {
-	if err := principal(ctx).CheckRole(api.PermissionManage); err != nil {
+	if err := principal(ctx).CheckRole(api.PermissionOperate); err != nil {
 		return api.ScheduleRun{}, err
 	}
 	s, err := a.Schedule(ctx, name)
 	if err == nil {
-		err = a.AuthorizeEnqueue(ctx, principal(ctx), api.PermissionManage, s.Queue)
+		err = a.AuthorizeEnqueue(ctx, principal(ctx), api.PermissionOperate, s.Queue)
 	}
 	if err != nil {
 		return api.ScheduleRun{}, err

@@ -123,6 +123,8 @@ type EndDialogRequest struct {
 	Description string // required with ErrorCode
 	Cleanup     bool   // drop this side without notifying the far side
 	Wait        time.Duration
+
+	KeepMessages bool // those that wait on this side become dead letters, and those that it has sent are still delivered
 }
 
 // TimerRequest sets the timer of one side of a conversation. Without After and Cron it cancels the timer.

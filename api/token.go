@@ -16,7 +16,7 @@ const (
 	RoleSend    Role = "send"    // enqueues
 	RoleListen  Role = "listen"  // receives, settles and peeks
 	RoleRead    Role = "read"    // views everything and changes nothing
-	RoleOperate Role = "operate" // reads; signals, retries, reruns and cancels jobs, which deletes their dead letters; resubmits dead letters
+	RoleOperate Role = "operate" // reads; signals, retries, reruns and cancels jobs, which deletes their dead letters; resubmits dead letters; repairs and pauses queues
 	RoleDeploy  Role = "deploy"  // deploys, promotes and rolls back plugins, and sees their versions but no messages
 	RoleManage  Role = "manage"  // does everything
 )
@@ -35,7 +35,7 @@ const (
 	PermissionListen  Permission = "listen"  // receive, settle and renew
 	PermissionPeek    Permission = "peek"    // read a queue's messages without locking them
 	PermissionRead    Permission = "read"    // any other view
-	PermissionOperate Permission = "operate" // signal, retry, rerun or cancel a job, or resubmit a dead letter
+	PermissionOperate Permission = "operate" // signal, retry, rerun or cancel a job, resubmit a dead letter, repair or pause a queue, or pause or run a schedule
 	PermissionDeploy  Permission = "deploy"  // deploy, promote or roll back a plugin; see Principal.CheckDeploy
 	PermissionManage  Permission = "manage"  // any other change
 )
@@ -94,6 +94,9 @@ func (p Principal) InScope(path string) bool {
 	entity := broker.ParsePath(path).Entity
 	return entity != "" && slices.ContainsFunc(p.Scopes, func(scope string) bool { return covers(scope, entity) })
 }
+
+// MatchesQueue reports whether a pattern such as tenant-* selects a queue, as it would in a scope. "" selects all.
+func MatchesQueue(pattern, queue string) bool { return pattern == "" || covers(pattern, queue) }
 
 // covers matches a subscription's two names separately, so that the scope *-dev does not cover a subscription x-dev of any topic.
 func covers(scope, entity string) bool {

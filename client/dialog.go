@@ -24,8 +24,11 @@ func (c *Client) EndDialog(ctx context.Context, req api.EndDialogRequest) (api.D
 	if req.Cleanup && req.ErrorCode != 0 {
 		return api.DialogEnded{}, broker.ErrInvalid.With("a cleanup does not notify the far side, so it cannot carry an error: choose one")
 	}
+	if req.Cleanup && req.KeepMessages {
+		return api.DialogEnded{}, broker.ErrInvalid.With("a cleanup drops the conversation's messages, so it cannot keep them: choose one")
+	}
 	side, _ := c.broker.Endpoint(ctx, req.Handle) // End reports what is wrong with the handle
-	if err := c.dialogs.End(ctx, req.Handle, broker.Ending{Code: req.ErrorCode, Text: req.Description, Cleanup: req.Cleanup}, req.Wait); err != nil {
+	if err := c.dialogs.End(ctx, req.Handle, broker.Ending{Code: req.ErrorCode, Text: req.Description, Cleanup: req.Cleanup, KeepMessages: req.KeepMessages}, req.Wait); err != nil {
 		return api.DialogEnded{ConversationHandle: req.Handle}, err
 	}
 	return api.DialogEnded{ConversationHandle: req.Handle, Ended: true, Warning: compensationWarning(&side, &req)}, nil

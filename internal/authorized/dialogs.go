@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"parley/api"
+	"parley/broker"
 	"parley/internal/caller"
 )
 
@@ -43,16 +44,34 @@ func (l *Layer) SendOnDialog(ctx context.Context, handle string, m api.Outgoing)
 	return l.client.SendOnDialog(ctx, handle, caller.Traced(ctx, m))
 }
 
-// EndDialog ends one side. A cleanup leaves the far side waiting, so it needs the role manage.
+// EndDialog ends one side. A cleanup leaves the far side waiting, so it needs the role manage. The role operate may end a stuck conversation
+// with an error, which then deletes no message.
 func (l *Layer) EndDialog(ctx context.Context, req api.EndDialogRequest) (api.DialogEnded, error) {
 	need := api.PermissionSend
 	if req.Cleanup {
 		need = api.PermissionManage
+	} else if caller.Principal(ctx).Role == api.RoleOperate {
+		need, req.KeepMessages = api.PermissionOperate, true
 	}
-	if err := l.checkDialog(ctx, need, req.Handle); err != nil {
+	err := l.checkDialog(ctx, need, req.Handle)
+	if err == nil && need == api.PermissionOperate {
+		err = l.checkRepair(ctx, &req)
+	}
+	if err != nil {
 		return api.DialogEnded{}, err
 	}
 	return l.client.EndDialog(ctx, req)
+}
+
+func (l *Layer) checkRepair(ctx context.Context, req *api.EndDialogRequest) error {
+	if err := broker.CheckEnding(broker.Ending{Code: req.ErrorCode, Text: req.Description}); err != nil {
+		return err
+	}
+	dialog, err := l.Dialog(ctx, req.Handle, 1)
+	if err == nil && (req.ErrorCode == 0 || !dialog.IsStuck()) {
+		return broker.ErrForbidden.With("the role operate may end a conversation only with an error, and only if it is parked or on a queue that is OFF; this needs send or manage")
+	}
+	return err
 }
 
 // SetTimer sets, replaces or cancels the timer of one side.

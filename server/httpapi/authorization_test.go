@@ -31,10 +31,10 @@ var access = []struct {
 	operations string
 }{
 	{"send manage", rejectsForeign, "sendToQueue sendToTopic sendBatchToQueue sendBatchToTopic sendCloudEventsToQueue sendCloudEventsToTopic sendJoined " +
-		"call beginDialog sendOnDialog endDialog setTimer cancelTimer"},
+		"call beginDialog sendOnDialog setTimer cancelTimer"},
 	{"listen manage", rejectsForeign, "receive complete abandon deadLetter defer release renew postpone settleBatch removeWorker receiveTasks replyToTask"},
 	{"send manage", rejectsForeign, "startJob startAndSignalJob cancelMessage"},
-	{"send operate manage", rejectsForeign, "cancelJob signalJob"},
+	{"send operate manage", rejectsForeign, "cancelJob signalJob endDialog"},
 	{"send read operate manage", rejectsForeign, "getJob waitForJob streamJob getJobOutput streamJobOutput"},
 	{"read operate manage", rejectsForeign, "listJobs planRerun"},
 	{"listen manage", rejectsForeign, "completeJob reportProgress appendJobOutput"},
@@ -46,9 +46,9 @@ var access = []struct {
 	{"read operate deploy manage", needsUnscoped, "listPlugins listPluginVersions getPluginTrial"},
 	{"deploy manage", needsUnscoped, "deployPlugin rollBackPlugin promotePlugin setPluginValues"},
 	{"operate manage", rejectsForeign, "retryJob rerunJob resubmit startResubmitJob resumeResubmitJob startBulkResubmit startBulkJobs " +
-		"cancelBulkAction resumeBulkAction"},
-	{"manage", rejectsForeign, "deleteQueue setQueueStatus purge deleteMessage deadLetterMessage editMessage purgeDeadLetters deleteDeadLetter " +
-		"editDeadLetter clearSessionState setSessionValue deleteSessionValue moveDialog pauseSchedule resumeSchedule runSchedule " +
+		"cancelBulkAction resumeBulkAction setQueueStatus deadLetterMessage pauseSchedule resumeSchedule runSchedule"},
+	{"manage", rejectsForeign, "deleteQueue purge deleteMessage editMessage purgeDeadLetters deleteDeadLetter " +
+		"editDeadLetter clearSessionState setSessionValue deleteSessionValue moveDialog " +
 		"setSchedule deleteSchedule startBulkPurge forgetJob forgetDialog supplyStepResult"},
 	{"manage", needsUnscoped, "plan apply removeDefinition replay repair deletePlugin"},
 	{"send listen read operate deploy manage", filters, "whoami"},

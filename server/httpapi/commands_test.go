@@ -21,15 +21,15 @@ import (
 // commandRoles states who may call each use case of parley --remote, besides manage. One that is missing is for manage alone.
 var commandRoles = map[string]string{
 	"send listen read operate deploy": "Namespace Target",
-	"send":                            "SendCopies CheckNDJSON SendNDJSON StartJob CancelScheduled BeginDialog SendOnDialog EndDialog SetTimer",
+	"send":                            "SendCopies CheckNDJSON SendNDJSON StartJob CancelScheduled BeginDialog SendOnDialog SetTimer",
 	"listen":                          "Receive Settle SettleAll Renew RenewWithProgress",
 	"listen read operate":             "PeekEach Message DeadLetter EachDeadLetter",
 	"send read operate":               "Job WatchJob JobOutput FollowJobOutput",
-	"send operate":                    "SignalJob CancelJob",
+	"send operate":                    "SignalJob CancelJob EndDialog",
 	"read operate": "Queues Queue MemoryUsage DeadLetterState DeadLetterGroups SearchDeadLetters ResubmitJobs BulkActions BulkAction JobFailures Jobs " +
 		"ArchivedDialogs Transcript JobCase JobWithSteps SearchJobs PreviewBulkJobs PlanRerun SchedulePage Schedule AllDefinitions Plugin PluginLogs Events Trace Workers " +
 		"EachSession SessionState Topics Topic Rules Rule TestRules Endpoint EachEndpoint Dialog RetainedMessages Definition Hosts Monitor NamespaceIncidents Audit Databases",
-	"operate":             "Resubmit PlanResubmit RunResubmit StartBulkAction ResumeBulkAction CancelBulkAction RetryJob RerunJob",
+	"operate":             "Resubmit PlanResubmit RunResubmit StartBulkAction ResumeBulkAction CancelBulkAction RetryJob RerunJob SetQueueStatus DeadLetterMessage PauseSchedule RunSchedule",
 	"read operate deploy": "Plugins SearchPlugins PluginVersions PluginTrial",
 	"deploy":              "CheckPluginName IsOfTemplate DeployPlugin PromotePlugin RollBackPlugin RolloutStatus SetPluginValues",
 }

@@ -87,7 +87,10 @@ func (h *Handler) dialogRoutes() {
 		id: "sendOnDialog", summary: "Send a message to the far side", need: api.PermissionSend, scope: scopeDialog, status: http.StatusCreated,
 		description: "Receive the replies from this side's queue, with the parameter conversation.", rawBody: anyBody, headers: messageParameters(queueOnlyHeaders...),
 	}, h.sendOnDialog)
-	add(g, "POST"+dialog+"/end", route{id: "endDialog", summary: "End one side", need: api.PermissionSend, scope: scopeDialog}, h.endDialog)
+	add(g, "POST"+dialog+"/end", route{
+		id: "endDialog", summary: "End one side", need: api.PermissionSend, orOperator: true, scope: scopeDialog,
+		description: "The role operate may end a conversation with an error if it is parked or on a queue that is OFF. The waiting messages then become dead letters.",
+	}, h.endDialog)
 	add(g, "PUT"+dialog+"/timer", route{id: "setTimer", summary: "Set or replace a side's timer", need: api.PermissionSend, scope: scopeDialog}, h.setTimer)
 	add(g, "DELETE"+dialog+"/timer", route{id: "cancelTimer", summary: "Cancel a side's timer", need: api.PermissionSend, scope: scopeDialog},
 		func(ctx context.Context, c *call, in *cancelTimerInput) (api.Timer, error) {
@@ -162,7 +165,7 @@ func (h *Handler) endDialog(ctx context.Context, c *call, in *optionalBody[endDi
 	ended, err := h.admin.EndDialog(ctx, api.EndDialogRequest{
 		Handle: c.handle(), ErrorCode: req.ErrorCode, Description: req.Description, Cleanup: req.Cleanup, Wait: api.DefaultGroupWait,
 	})
-	if err == nil && req.Cleanup {
+	if err == nil && (req.Cleanup || c.principal.Role == api.RoleOperate) {
 		c.record()
 	}
 	return ended, adviseLockHolder(err, "settle the message first")

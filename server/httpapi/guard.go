@@ -147,6 +147,8 @@ func (c *call) authorize() error {
 	p, need := c.principal, c.route.need
 	if c.route.orOwner && p.JobOwner() != "" {
 		need = api.PermissionSend
+	} else if c.route.orOperator && p.Role == api.RoleOperate {
+		need = api.PermissionOperate
 	}
 	switch c.route.scope {
 	case scopeSignature, scopeToken:

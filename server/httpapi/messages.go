@@ -62,7 +62,10 @@ func (h *Handler) messageRoutes() {
 		id: "cancelMessage", summary: "Delete a message if it is still scheduled", need: api.PermissionManage, orOwner: true, scope: scopeEntity,
 		description: "With an Idempotency-Key, a repeat within a minute succeeds again.", headers: []*huma.Param{keyHeader},
 	}, h.cancel)
-	add(g, "POST"+message+"/dead-letter", route{id: "deadLetterMessage", summary: "Dead-letter a waiting message", need: api.PermissionManage, scope: scopeDeadLetter},
+	add(g, "POST"+message+"/dead-letter", route{
+		id: "deadLetterMessage", summary: "Dead-letter a waiting message", need: api.PermissionOperate, scope: scopeDeadLetter,
+		description: "The role operate may move only the message that has turned its queue OFF, and not change it.",
+	},
 		func(ctx context.Context, c *call, in *deadLetterInput) (api.MessageRemoved, error) {
 			asked := cmp.Or(in.Body, &deadLetterRequest{})
 			var changed api.Outgoing

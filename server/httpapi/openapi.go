@@ -159,7 +159,7 @@ func documentAccess(op *huma.Operation, rt *route) {
 	}
 	var roles []string
 	for _, role := range api.Roles() {
-		isAlsoAdmitted := rt.orOwner && role == api.RoleSend || rt.scope == scopePlugin && role == api.RoleDeploy
+		isAlsoAdmitted := rt.orOwner && role == api.RoleSend || rt.orOperator && role == api.RoleOperate || rt.scope == scopePlugin && role == api.RoleDeploy
 		if rt.scope == scopeToken || role.Allows(rt.need) || isAlsoAdmitted {
 			roles = append(roles, string(role))
 		}

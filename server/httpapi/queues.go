@@ -47,7 +47,9 @@ func (h *Handler) queueRoutes() {
 	add(g, "GET"+queue, route{id: "getQueue", summary: "Show a queue", need: api.PermissionRead, scope: scopeEntity},
 		func(ctx context.Context, c *call, _ *none) (api.Queue, error) { return h.admin.Queue(ctx, c.entity()) })
 	add(g, "DELETE"+queue, route{id: "deleteQueue", summary: "Delete a queue with its messages", need: api.PermissionManage, scope: scopeEntity}, h.deleteQueue)
-	add(g, "PUT"+queue+"/status", route{id: "setQueueStatus", summary: "Enable or disable a queue", need: api.PermissionManage, scope: scopeEntity},
+	add(g, "PUT"+queue+"/status", route{
+		id: "setQueueStatus", summary: "Enable or disable a queue", need: api.PermissionOperate, scope: scopeEntity, description: "A status that rejects sends needs the role manage.",
+	},
 		func(ctx context.Context, c *call, in *body[statusRequest]) (api.QueueStatus, error) {
 			return h.admin.SetQueueStatus(ctx, c.entity(), in.Body.Status)
 		})

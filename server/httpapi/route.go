@@ -36,6 +36,7 @@ type route struct {
 	method, path, tag        string
 	need                     api.Permission
 	orOwner                  bool // the role send may also call it, on the jobs and messages that it sent
+	orOperator               bool // the role operate may also call it, where the use case allows that
 	scope                    scope
 	status                   int            // on success; default 200
 	waits                    bool           // it may stay open for long: it counts as a stream, and ends when its token is revoked

@@ -29,10 +29,10 @@ type scheduleRequest struct {
 func (h *Handler) scheduleRoutes(g group) {
 	add(g, "GET /v1/schedules", route{id: "listSchedules", summary: "List schedules with their last and next runs", need: api.PermissionRead, scope: scopeHandler}, h.listSchedules)
 	add(g, "GET /v1/schedules/{name}", route{id: "getSchedule", summary: "Show a schedule", need: api.PermissionRead, scope: scopeHandler}, h.getSchedule)
-	add(g, "POST /v1/schedules/{name}/pause", route{id: "pauseSchedule", summary: "Pause a schedule", need: api.PermissionManage, scope: scopeHandler}, h.pauseSchedule(true))
-	add(g, "POST /v1/schedules/{name}/resume", route{id: "resumeSchedule", summary: "Resume a schedule", need: api.PermissionManage, scope: scopeHandler}, h.pauseSchedule(false))
+	add(g, "POST /v1/schedules/{name}/pause", route{id: "pauseSchedule", summary: "Pause a schedule", need: api.PermissionOperate, scope: scopeHandler}, h.pauseSchedule(true))
+	add(g, "POST /v1/schedules/{name}/resume", route{id: "resumeSchedule", summary: "Resume a schedule", need: api.PermissionOperate, scope: scopeHandler}, h.pauseSchedule(false))
 	add(g, "POST /v1/schedules/{name}/run", route{
-		id: "runSchedule", summary: "Run a schedule now", need: api.PermissionManage, scope: scopeHandler,
+		id: "runSchedule", summary: "Run a schedule now", need: api.PermissionOperate, scope: scopeHandler,
 		description: "Each request sends one run, even if the schedule is paused. Its next run stays.",
 	}, func(ctx context.Context, c *call, _ *none) (api.ScheduleRun, error) {
 		return h.admin.RunSchedule(ctx, c.param("name"))

@@ -79,8 +79,8 @@ func (s *site) follow(line string) string {
 	}
 	if out, err := s.command(line, "PARLEY_REMOTE="+s.entrance(), "PARLEY_TOKEN="+s.operator).CombinedOutput(); err == nil {
 		return string(out)
-	} else if !strings.Contains(s.advice, "manage role") {
-		s.Errorf("ROLE: monitor names none, and with operate, parley %s says: %s", line, out)
+	} else if !strings.Contains(s.advice, "manage role") || !namesRole.MatchString(runbookSections(s.TB)[s.section]) {
+		s.Errorf("ROLE: monitor or the runbook names none, and with operate, parley %s says: %s", line, out)
 	}
 	out, err := s.withToken(line)
 	if err != nil {

@@ -31,7 +31,8 @@ func (g commands) create() *cobra.Command {
 		Long: `Create a bearer token for the HTTP API and print it. Only its hash is stored, so it cannot be shown again.
 
 The role send enqueues; listen receives, settles and peeks; read views everything and changes nothing; operate also
-signals, retries, reruns and cancels jobs, and resubmits dead letters; manage does everything. Cancelling a failed job
+signals, retries, reruns and cancels jobs, resubmits dead letters, repairs a queue that is OFF, enables and pauses
+queues, and pauses and runs schedules; manage does everything. Cancelling a failed job
 deletes its dead letter, so with keep_input: off, operate can destroy the only copy of an input.
 
 --entity limits the token to some queues and topics, with their subscriptions and dead-letter queues. Apply and

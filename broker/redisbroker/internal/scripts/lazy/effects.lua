@@ -383,7 +383,7 @@ function apply.E(c, X, h, code, text, cleanup, context)
   if of_workflow and has_lost_error then code, text = '127', 'the service has handled an Error that Redis has lost in a failover' end
   local is_operators_repair = X.outside and not X.receipts and conv.st == 'CO' and code ~= '' -- which is meant to remove the poison message
   conv.keeps_unread = cleanup == 'keep' or of_workflow and not is_operators_repair
-  end_conversation(c, X.now, X.ns, X.direct, h, conv, code, text, cleanup == '1', context)
+  end_conversation(c, X.now, X.ns, X.direct, h, conv, code, text, cleanup == '1', context, cleanup == 'keep')
 end
 function apply.T(c, X, h, due, cron, context)
   local at = first_instant(X.now, due)

@@ -38,7 +38,7 @@ func (a *Admin) RecentAttempts(ctx context.Context, req api.AttemptsRequest) (fo
 }
 
 func (a *Admin) queuesOfAttempts(ctx context.Context, path string) ([]string, error) {
-	if path != "" {
+	if path != "" && !strings.Contains(path, "*") {
 		if err := mayRead(ctx, path); err != nil {
 			return nil, err
 		}
@@ -50,7 +50,7 @@ func (a *Admin) queuesOfAttempts(ctx context.Context, path string) ([]string, er
 		return nil, err
 	}
 	queues, err := a.broker.Queues(ctx)
-	return slices.DeleteFunc(slices.Clone(queues), func(queue string) bool { return !principal(ctx).InScope(queue) }), err
+	return slices.DeleteFunc(slices.Clone(queues), func(queue string) bool { return !principal(ctx).InScope(queue) || !api.MatchesQueue(path, queue) }), err
 }
 
 // attemptSearch collects the newest matches of one queue after another.

@@ -168,7 +168,7 @@ func impliedWords(where string) jobhistory.Words {
 
 // jobQueues returns only, or without it the job queues that the principal may read.
 func (a *Admin) jobQueues(ctx context.Context, only string) (names []string, err error) {
-	if only != "" {
+	if only != "" && !strings.Contains(only, "*") {
 		return []string{only}, mayRead(ctx, only)
 	}
 	if err := mayList(ctx); err != nil {
@@ -176,7 +176,7 @@ func (a *Admin) jobQueues(ctx context.Context, only string) (names []string, err
 	}
 	defined, err := a.broker.Defined(ctx)
 	for i := range defined.Queues {
-		if q := &defined.Queues[i]; q.Jobs.On() && principal(ctx).InScope(q.Name) {
+		if q := &defined.Queues[i]; q.Jobs.On() && principal(ctx).InScope(q.Name) && api.MatchesQueue(only, q.Name) {
 			names = append(names, q.Name)
 		}
 	}

@@ -112,7 +112,7 @@ func (a *Admin) findFailures(ctx context.Context, path, key string) (failures []
 
 func byTime(a, b api.PluginFailure) int { return a.Time.Time().Compare(b.Time.Time()) }
 
-// recentFailures returns the newest failures of a plugin on these queues.
+// recentFailures returns the newest failures of a plugin on these queues, and then the newest of each other cause, so that one flood hides no other.
 func (a *Admin) recentFailures(ctx context.Context, plugin string, queues []string) ([]api.PluginFailure, error) {
 	var logs []string
 	for _, queue := range queues {
@@ -120,20 +120,35 @@ func (a *Admin) recentFailures(ctx context.Context, plugin string, queues []stri
 	}
 	failures := []api.PluginFailure{}
 	for _, logName := range sortedSet(logs) {
-		seen, found := 0, 0
+		seen := 0
 		err := a.broker.Activity().Scan(ctx, logName, "", func(e broker.ActivityEntry) bool {
 			var f api.PluginFailure
-			if seen++; json.Unmarshal(e.Data, &f) == nil && f.Plugin == plugin {
-				failures, found = append(failures, f), found+1
+			if json.Unmarshal(e.Data, &f) == nil && f.Plugin == plugin {
+				failures = append(failures, f)
 			}
-			return found < shownFailures && seen < searchedFailures
+			seen++
+			return seen < searchedFailures
 		})
 		if err != nil {
 			return nil, err
 		}
 	}
 	slices.SortStableFunc(failures, func(a, b api.PluginFailure) int { return byTime(b, a) })
-	return failures[:min(len(failures), shownFailures)], nil
+	shown, latest := []api.PluginFailure{}, map[[3]string]int{}
+	for i, f := range failures {
+		at, isRepeat := latest[f.Cause()]
+		if isRepeat {
+			shown[at].Repeats++
+		}
+		if i >= shownFailures && (isRepeat || len(shown) == 2*shownFailures) {
+			continue
+		}
+		if !isRepeat {
+			latest[f.Cause()] = len(shown)
+		}
+		shown = append(shown, f)
+	}
+	return shown, nil
 }
 
 // addFailures gives the failed attempts of a trace their output.

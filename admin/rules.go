@@ -106,6 +106,7 @@ func evaluateRule(r broker.Rule, m *filter.Message, body []byte, dropFailures bo
 		v.Verdict = "error"
 	}
 	copies, failures := filter.Route([]filter.Rule{rule}, m)
+	v.MakesCopy, v.MakesDeadLetter = len(copies) > 0 && len(failures) == 0, len(failures) > 0 && !dropFailures
 	switch {
 	case len(failures) > 0 && dropFailures:
 		v.Result = "nothing, since it fails: " + failures[0].Failure.Error()

@@ -35,7 +35,7 @@ func (a *Admin) Trace(ctx context.Context, req api.TraceRequest, visible func(qu
 	sees := func(queue string) bool { return principal(ctx).InScope(queue) && (visible == nil || visible(queue)) }
 	t := &trace{
 		Admin: a, id: req.ID, visible: sees,
-		stored: map[messageKey]broker.Message{}, sendSpans: map[string]bool{}, senderSpans: map[string]bool{}, messages: map[messageKey]bool{},
+		stored: map[messageKey][]broker.Message{}, sendSpans: map[string]bool{}, senderSpans: map[string]bool{}, messages: map[messageKey]bool{},
 	}
 	if req.SequenceNumber == 0 {
 		t.only = broker.ParsePath(req.Queue).Entity
@@ -57,10 +57,10 @@ func (a *Admin) Trace(ctx context.Context, req api.TraceRequest, visible func(qu
 			WithHint("; parley trace --help says what is kept")
 	}
 	t.nameServices(ctx)
-	rows, err := t.withJobs(ctx, t.rows())
-	if err != nil {
+	if err := t.findJobs(ctx); err != nil {
 		return nil, err
 	}
+	rows := t.rows()
 	if err := a.addFailures(ctx, rows); err != nil {
 		return nil, err
 	}
@@ -75,12 +75,12 @@ type trace struct {
 	only    string // the queue to search in full; "" for the ends of all
 	partial string // a queue that was not searched in full
 	steps   []broker.Step
-	stored  map[messageKey]broker.Message // the messages that are still in a queue or DLQ
+	stored  map[messageKey][]broker.Message // the messages that are still in a queue or DLQ, by their numbers
 
 	sendSpans   map[string]bool // the spans of sends among steps
 	senderSpans map[string]bool // the spans that sent the messages of attempts among steps
 	messages    map[messageKey]bool
-	ended       map[int]*broker.Step // the last attempt at each message that is no longer stored, by the index of its row
+	jobs        map[messageKey][]api.Job // those that have had the id, newest first
 }
 
 // messageKey identifies a message across resubmits, which change its sequence number.
@@ -209,7 +209,7 @@ func (t *trace) nameServices(ctx context.Context) {
 
 // locate checks whether a message is still in its queue or its DLQ. One of a deleted queue, or of a topic, is nowhere.
 func (t *trace) locate(ctx context.Context, key messageKey, seq int64) error {
-	if _, known := t.stored[key]; known || seq == 0 || looksLikeHandle(key.queue) {
+	if t.hasStored(key, seq) || seq == 0 || looksLikeHandle(key.queue) {
 		return nil
 	}
 	for _, read := range []func(context.Context, string, int64, int) ([]broker.Message, error){t.broker.Peek, t.broker.List} {
@@ -219,12 +219,23 @@ func (t *trace) locate(ctx context.Context, key messageKey, seq int64) error {
 		}
 		if len(found) > 0 && found[0].SequenceNumber == seq {
 			if found[0].MessageID == key.id {
-				t.stored[key] = found[0]
+				t.keep(key, &found[0])
 			}
 			break
 		}
 	}
 	return nil
+}
+
+func (t *trace) hasStored(key messageKey, seq int64) bool {
+	return slices.ContainsFunc(t.stored[key], func(m broker.Message) bool { return m.SequenceNumber == seq })
+}
+
+func (t *trace) keep(key messageKey, m *broker.Message) {
+	if !t.hasStored(key, m.SequenceNumber) {
+		t.stored[key] = append(t.stored[key], *m)
+		slices.SortFunc(t.stored[key], func(a, b broker.Message) int { return cmp.Compare(a.SequenceNumber, b.SequenceNumber) })
+	}
 }
 
 func ifUnreachable(err error) error {
@@ -241,7 +252,7 @@ func (t *trace) locateSent(ctx context.Context, sent broker.SentStep) error {
 	}
 	return ifUnreachable(t.broker.PeekEach(ctx, sent.To, 0, tracePage, func(m *broker.Message) bool {
 		if sentInSpan(m, sent.SpanID) {
-			t.stored[messageKey{sent.To, m.MessageID}] = *m
+			t.keep(messageKey{sent.To, m.MessageID}, m)
 		}
 		return true
 	}))
@@ -308,7 +319,7 @@ func (t *trace) searchFrom(ctx context.Context, queue string, dead bool, from in
 			return false
 		}
 		if m.MessageID == t.id || len(t.id) == 32 && strings.Contains(m.Properties[broker.PropertyTraceparent], t.id) {
-			t.stored[messageKey{queue, m.MessageID}] = *m
+			t.keep(messageKey{queue, m.MessageID}, m)
 			found++
 		}
 		from, seen, bytes = m.SequenceNumber+1, seen+1, bytes+len(m.Body)

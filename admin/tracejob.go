@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"parley/api"
 	"parley/broker"
@@ -30,15 +31,42 @@ func (t *trace) jobRows(ctx context.Context) (rows []api.TraceStep, err error) {
 		} else if err != nil {
 			return nil, err
 		}
-		rows = append(rows, jobRow(q.Name, &found))
+		jobs, err := t.jobsOf(ctx, messageKey{q.Name, t.id})
+		if err != nil {
+			return nil, err
+		} else if len(jobs) == 0 { // only the history has it
+			jobs = []api.Job{found}
+		}
+		for i := range slices.Backward(jobs) {
+			rows = append(rows, jobRow(0, &jobs[i]))
+		}
 	}
 	return rows, nil
 }
 
-func jobRow(queue string, found *api.Job) api.TraceStep {
-	job := found.Stored
+// stateOf returns a job's error, or what it waits for.
+func stateOf(job *broker.Job) string {
+	if job.Status == broker.JobWaiting {
+		return "for " + job.WaitsFor
+	}
+	return job.Error
+}
+
+// JobAttempts returns the attempts at a job that are among the latest in its queue's trail, oldest first. A quick first attempt is there only if it was sampled.
+func (a *Admin) JobAttempts(ctx context.Context, ref api.JobRef) ([]broker.Step, error) {
+	if err := mayRead(ctx, ref.Queue); err != nil {
+		return nil, err
+	}
+	steps, err := a.broker.LatestSteps(ctx, ref.Queue, searchedSteps)
+	steps = slices.DeleteFunc(steps, func(s broker.Step) bool { return s.JobUID != ref.UID || s.MessageID != ref.ID })
+	slices.SortStableFunc(steps, func(a, b broker.Step) int { return a.At.Compare(b.At) })
+	return steps, err
+}
+
+func jobRow(depth int, found *api.Job) api.TraceStep {
+	job, queue := found.Stored, found.Queue
 	return api.TraceStep{
-		Step: "message", Time: api.Time(job.CreatedAt), Queue: queue, ID: job.ID, Status: string(job.Status), Text: job.Error, TraceID: job.TraceID,
+		Depth: depth, JobUID: job.UID, Step: "message", Time: api.Time(job.CreatedAt), Queue: queue, ID: job.ID, Status: string(job.Status), Text: stateOf(job), TraceID: job.TraceID,
 		Summary: fmt.Sprintf("job %s on %s", job.ID, queue), Command: english.Command("job show %s %s", queue, job.ID),
 	}
 }

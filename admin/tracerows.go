@@ -15,7 +15,6 @@ import (
 
 // rows flattens the tree of sends, their messages, the attempts at these, and what those sent.
 func (t *trace) rows() []api.TraceStep {
-	t.ended = map[int]*broker.Step{}
 	tree := traceTree{trace: t, done: map[messageKey]bool{}}
 	slices.SortStableFunc(t.steps, func(a, b broker.Step) int { return a.At.Compare(b.At) })
 	for i := range t.steps {
@@ -61,7 +60,7 @@ func (t *traceTree) sentBy(depth int, span string) {
 		}
 	}
 	for _, key := range t.storedKeys() {
-		if m := t.stored[key]; sentInSpan(&m, span) {
+		if slices.ContainsFunc(t.stored[key], func(m broker.Message) bool { return sentInSpan(&m, span) }) {
 			t.message(depth, key)
 		}
 	}
@@ -91,27 +90,46 @@ func (t *traceTree) message(depth int, key messageKey) {
 		return
 	}
 	t.done[key] = true
-	for _, r := range t.runsOf(key) {
+	runs, jobs := t.runsOf(key), t.jobs[key]
+	showJobsBefore := func(uid string) { // those that have left no attempt and no message
+		for len(jobs) > 0 && (uid == "" || slices.ContainsFunc(jobs[:len(jobs)-1], func(job api.Job) bool { return job.UID == uid })) {
+			if oldest := &jobs[len(jobs)-1]; !slices.ContainsFunc(runs, func(r *run) bool { return r.jobUID == oldest.UID }) {
+				t.all = append(t.all, jobRow(depth, oldest))
+			}
+			jobs = jobs[:len(jobs)-1]
+		}
+	}
+	for _, r := range runs {
+		if r.jobUID != "" {
+			showJobsBefore(r.jobUID)
+		}
 		t.run(depth, key, r)
 	}
+	showJobsBefore("")
 }
 
 func (t *traceTree) run(depth int, key messageKey, r *run) {
 	m := r.stored
-	line := api.TraceStep{Depth: depth, Step: "message", Queue: key.queue, ID: key.id}
+	line := api.TraceStep{Depth: depth, Step: "message", Queue: key.queue, ID: key.id, JobUID: r.jobUID}
 	line.TraceID, line.ConversationHandle = t.senderTrace(key), t.conversationOf(key)
 	line.MessageType, line.ErrorCode = t.typeOf(key)
 	line.Summary = messageSummary(&line)
 	if m == nil {
-		last := r.attempts[len(r.attempts)-1]
-		t.ended[len(t.all)] = last
-		line.Outcome, line.Text = endingOf(last)
+		line.Outcome, line.Text = endingOf(r.attempts[len(r.attempts)-1])
 	} else {
 		line.Number, line.Status, line.Time = m.SequenceNumber, string(m.Status), api.Time(m.EnqueuedAt)
 		line.Text, line.Command = m.LastError, english.Command("message show %s %s", key.queue, m.SequenceNumber)
 		if m.Dead != nil {
 			line.Time, line.Text = api.Time(m.Dead.At), m.Dead.Reason+": "+m.Dead.Description
 			line.Command = english.Command("deadletter resubmit %s %s", key.queue, m.SequenceNumber)
+		}
+	}
+	if at := slices.IndexFunc(t.jobs[key], func(job api.Job) bool { return job.UID == r.jobUID }); at >= 0 {
+		switch job := t.jobs[key][at].Stored; {
+		case m == nil:
+			line.Outcome, line.Text = string(job.Status), stateOf(job)
+		case job.Status == broker.JobWaiting: // its message is only scheduled
+			line.Status, line.Text = string(job.Status), stateOf(job)
 		}
 	}
 	t.all = append(t.all, line)
@@ -128,8 +146,8 @@ func (t *traceTree) run(depth int, key messageKey, r *run) {
 
 // senderTrace returns the trace id in the traceparent of a message, or "" if it has none.
 func (t *trace) senderTrace(key messageKey) string {
-	if m, there := t.stored[key]; there {
-		return api.TraceID(&m)
+	if stored := t.stored[key]; len(stored) > 0 {
+		return api.TraceID(&stored[0])
 	}
 	for i := range t.steps {
 		if s := &t.steps[i]; s.Kind == broker.StepAttempt && s.Queue == key.queue && s.MessageID == key.id {
@@ -146,12 +164,19 @@ func (t *trace) conversationOf(key messageKey) string {
 			return s.Conversation
 		}
 	}
-	return t.stored[key].Conversation
+	return t.firstStored(key).Conversation
+}
+
+func (t *trace) firstStored(key messageKey) (m broker.Message) {
+	if stored := t.stored[key]; len(stored) > 0 {
+		m = stored[0]
+	}
+	return m
 }
 
 // typeOf returns the type of a message unless that is DEFAULT, and the code of an Error.
 func (t *trace) typeOf(key messageKey) (messageType string, errorCode int) {
-	m := t.stored[key]
+	m := t.firstStored(key)
 	if messageType = m.Type; m.Kind == broker.KindError {
 		errorCode, _, _ = sbxml.Parse(m.Body) // 0 if the search has left out its body
 	}

@@ -1,5 +1,7 @@
 package api
 
+import "strings"
+
 // BulkRequest resubmits or purges dead letters, across queues. It never covers messages that fail after it has started.
 type BulkRequest struct {
 	// ID, of 8 to 64 letters and digits, makes the request idempotent: if an action has it, nothing starts. "" generates one.
@@ -27,7 +29,7 @@ type BulkRequest struct {
 // SelectsAll reports whether r has no queue, filter, words or sequence numbers, and so needs All.
 func (r *BulkRequest) SelectsAll() bool {
 	selectsJobs := r.Jobs != nil && (r.Jobs.Words != "" || !r.Jobs.Filter.IsZero())
-	return r.Queue == "" && r.Filter.IsZero() && len(r.SequenceNumbers) == 0 && !selectsJobs
+	return strings.Trim(r.Queue, "*") == "" && r.Filter.IsZero() && len(r.SequenceNumbers) == 0 && !selectsJobs
 }
 
 // The statuses of a BulkAction. A cancelled or interrupted one can be resumed.

@@ -3,6 +3,7 @@ package api
 import (
 	"time"
 
+	"parley/broker"
 	"parley/internal/english"
 )
 
@@ -58,6 +59,13 @@ type PluginFailure struct {
 	Output    []OutputLine `json:"output_lines"`
 	Truncated bool         `json:"is_truncated"` // earlier output is missing
 	AttemptTrace
+
+	Repeats int `json:"earlier_failures,omitempty"` // of the latest of a cause among a plugin's recent failures: at least so many came before it
+}
+
+// Cause is the same for the failures of one version with one error, apart from its numbers and ids.
+func (f *PluginFailure) Cause() [3]string {
+	return [3]string{f.SHA256, f.Reason, broker.ErrorPattern(f.Text)}
 }
 
 // PluginRequest asks for the state and recent history of a plugin.
@@ -79,7 +87,7 @@ type PluginDetail struct {
 	Limits       []LimitUsage        `json:"limit_usage"`
 	Capabilities []string            `json:"capabilities"` // that some host grants; secrets by name only
 	Destinations []PluginDestination `json:"destinations"`
-	Failures     []PluginFailure     `json:"recent_failures"` // the last ten that are kept, newest first, also from before Start
+	Failures     []PluginFailure     `json:"recent_failures"` // the last ten that are kept and the latest of other causes, newest first, also from before Start
 
 	DroppedLines    int64 `json:"dropped_lines"`
 	DroppedFailures int64 `json:"dropped_failures"` // failed attempts whose output was not kept

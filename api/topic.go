@@ -40,6 +40,9 @@ type RuleVerdict struct {
 	Verdict     string `json:"verdict"`     // true, false, unknown or error
 	Explanation string `json:"explanation"` // a line for each part of the filter
 	Result      string `json:"result"`      // what this rule does with the message
+
+	MakesCopy       bool `json:"-"`
+	MakesDeadLetter bool `json:"-"`
 }
 
 // FilterText returns the rule's condition without its action.

@@ -21,13 +21,14 @@ type TraceStep struct {
 	Number   int64  `json:"sequence_number"`
 	Delivery int    `json:"delivery_count"`
 	Outcome  string `json:"outcome"` // of an attempt; of a message that is no longer stored, how it ended: committed, a job's status, unrouted or unknown
-	Status   string `json:"status"`  // of a message that is still stored
+	Status   string `json:"status"`  // of a message that is still stored, or of its job
 	Text     string `json:"text"`
 	Plugin   string `json:"plugin"`
 	TraceID  string `json:"trace_id"`
 	Command  string `json:"command"`
 
 	ConversationHandle string `json:"conversation_handle,omitempty"`
+	JobUID             string `json:"job_uid,omitempty"` // of a job's message; it tells apart the jobs that have had the id
 
 	MessageType string  `json:"message_type,omitempty"` // of a message, an attempt or a handler's send; absent for DEFAULT
 	ErrorCode   int     `json:"error_code,omitempty"`   // of a dialog's Error, or of the END that sent it

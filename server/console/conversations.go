@@ -165,7 +165,7 @@ func retainedKey(m api.RetainedMessage) string {
 
 func endConversation(v *visit) error {
 	code, err := v.number("code")
-	if err = cmp.Or(err, v.admin.AuthorizeDialog(v.ctx, *v.user, api.PermissionManage, v.Param("handle"))); err != nil {
+	if err = cmp.Or(err, v.admin.AuthorizeDialog(v.ctx, *v.user, api.PermissionOperate, v.Param("handle"))); err != nil {
 		return err
 	}
 	endpoint, err := v.admin.Endpoint(v.ctx, v.Param("handle"))
@@ -176,7 +176,7 @@ func endConversation(v *visit) error {
 		return broker.ErrErrorCode
 	}
 	ended, err := v.admin.EndDialog(v.ctx, api.EndDialogRequest{
-		Handle: endpoint.ConversationHandle, ErrorCode: int(code), Description: v.Param("description"), Wait: api.DefaultGroupWait,
+		Handle: endpoint.ConversationHandle, ErrorCode: int(code), Description: v.Param("description"), Wait: api.DefaultGroupWait, KeepMessages: true,
 	})
 	if err != nil {
 		return err
@@ -188,6 +188,9 @@ func endConversation(v *visit) error {
 		notice = fmt.Sprintf("The conversation has ended. %s receives error %d.", endpoint.FarServiceName, code)
 	case broker.StateStartedOutbound:
 		notice = fmt.Sprintf("The conversation has ended. %s gets no error, because nothing was ever sent to it.", endpoint.FarServiceName)
+	}
+	if endpoint.Waiting > 0 {
+		notice += " The messages that waited on this side become dead letters when " + endpoint.Queue + " next delivers."
 	}
 	if ended.Warning != "" {
 		notice += " But " + ended.Warning + "."

@@ -81,17 +81,14 @@ func searchJobs(v *visit) error {
 	return v.render("jobsearch", "jobs", "Jobs", p)
 }
 
-// searchedQueues returns the queue of the search form, or else all job queues in the user's scope.
+// searchedQueues returns the job queues in the user's scope that the search form selects.
 func (v *visit) searchedQueues() (names []string) {
-	if name := v.Param("queue"); name != "" {
-		return []string{name}
-	}
 	s, err := v.snapshot()
 	if err != nil {
 		return nil
 	}
 	for _, q := range v.visibleQueues(s) {
-		if q.Info.Jobs.On() {
+		if q.Info.Jobs.On() && api.MatchesQueue(v.Param("queue"), q.Name) {
 			names = append(names, q.Name)
 		}
 	}

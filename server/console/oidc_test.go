@@ -133,6 +133,7 @@ func TestAPersonsRolesAddUp(t *testing.T) {
 	ada, _ := p.signOn(claims{"groups": []string{"staff", "support", "owners"}})
 	for label, role := range map[string]api.Role{"own-": api.RoleManage, "shop-": api.RoleOperate, "bank-": api.RoleRead} {
 		changes := s.addShop(label).changes()
+		changes["queue/status"].Set("status", "disabled")
 		page := ada.get("queue/job?"+changes["queue/job/retry"].Encode()).want(http.StatusOK, label)
 		if offered := strings.Contains(page.body, `id="retry"`); offered != role.Allows(operator) {
 			t.Errorf("%s: a retry is offered: %t", label, offered)

@@ -97,9 +97,9 @@ func TestAnIncidentHasItsCauseAndThenItsSteps(t *testing.T) {
 	_, err = s.admin.SetQueueStatus(s.ctx, "news", broker.QueueDisabled)
 	s.ok(err)
 	b := s.login(api.RoleRead)
-	b.get("topic?name=news").want(200, "news is disabled", "Repairwith the manage role, run parley queue enable news")
+	b.get("topic?name=news").want(200, "news is disabled", "Repairrun parley queue enable news")
 	for _, page := range []string{"queue?name=shop", "queue?name=shop&tab=messages"} {
-		b.get(page).want(200, "shop is disabled", "InspectVersions and errors of worker", "Repairwith the manage role, run parley queue enable shop")
+		b.get(page).want(200, "shop is disabled", "InspectVersions and errors of worker", "Repairrun parley queue enable shop")
 	}
 	b.get("queue?name=vault").want(200, "no host has a plugin for this queue. InspectHosts and workers")
 	runbook, err := os.ReadFile("../../docs/operations/runbook.md")

@@ -211,13 +211,13 @@ func TestPoisonRecovery(t *testing.T) {
 	for _, remedy := range []string{"conversation/end", "message/deadletter"} {
 		s := withQueues(t)
 		shop := s.addShop("shop-")
-		b := s.login(api.RoleManage)
+		b := s.login(api.RoleOperate, "shop-*")
 		form := b.get("queue?name=shop-stock").want(http.StatusOK, "failed 5 times in a row", "shop-error").form(remedy)
 		form.Set("code", "127")
 		form.Set("description", "cannot be done")
 		form = b.post(remedy, form).want(http.StatusOK, "The message is out of the way").form("queue/status")
 		form.Set("status", "active")
-		b.post("queue/status", form).want(http.StatusOK, "shop-stock is ON", "The queue is empty")
+		b.post("queue/status", form).want(http.StatusOK, "shop-stock is ON")
 		b.get("events?queue="+shop.stock).want(http.StatusOK, "active again by token:user1")
 	}
 }

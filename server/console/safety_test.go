@@ -270,7 +270,7 @@ func TestAnOperatorSeesOnlyItsOwnControls(t *testing.T) {
 			forms[action] = true
 		}
 	}, s.addShop("shop-").pages()...)
-	want := strings.Fields("deadletters/resubmit jobs/bulk logout queue/job/cancel queue/job/rerun queue/job/retry")
+	want := strings.Fields("conversation/end deadletters/resubmit jobs/bulk logout message/deadletter queue/job/cancel queue/job/rerun queue/job/retry queue/status schedule/pause")
 	if d := cmp.Diff(want, slices.Sorted(maps.Keys(forms))); d != "" {
 		t.Error(d)
 	}

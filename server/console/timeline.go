@@ -35,6 +35,8 @@ type timelineRow struct {
 
 	IsGap, IsFailure, IsUnfolded, OfChild bool
 
+	Runs *jobview.StepRuns // nil unless all attempts at its step are known
+
 	Note     string  // why an unfolded child has no rows
 	X, Width float64 // of its bar, in percent; no width: no bar
 }
@@ -46,8 +48,13 @@ type childFailure struct {
 	IsCause bool // the job's own error repeats it
 }
 
-// Took is the time from the start of an entry to its end, or 0 if it lacks either.
-func (r timelineRow) Took() time.Duration {
+// Waited is the part of a step's Span in which no attempt ran. It needs Runs.
+func (r timelineRow) Waited() time.Duration {
+	return max(r.Span()-r.Runs.Ran, 0).Round(time.Millisecond)
+}
+
+// Span is the time from the start of an entry to its end, or 0 if it lacks either.
+func (r timelineRow) Span() time.Duration {
 	if r.StartedTime.Time().IsZero() || r.FinishedTime.Time().IsZero() {
 		return 0
 	}
@@ -117,13 +124,17 @@ func (v *visit) timelineOf(job *api.Job) (t timeline, err error) {
 		}
 		rows = jobview.Shorten(job.Steps, rows, failure, latest)
 	}
-	workerWaits := jobview.WorkerWaits(job)
+	attempts, _ := v.admin.JobAttempts(v.ctx, job.JobRef) // without them, a row says only when its step ended
+	workerWaits, runs := jobview.WorkerWaits(job), jobview.Runs(job.Steps, attempts)
 	for _, row := range rows {
 		if since, hasWaited := workerWaits[row.Index]; hasWaited && !row.IsGap && v.Param("children") == "" {
 			t.Timeline = append(t.Timeline, workerWaitRow(row, since))
 			delete(workerWaits, row.Index) // a failing child repeats the index of its fold
 		}
 		r := newTimelineRow(row, failure)
+		if known, isKnown := runs[row.Index]; isKnown && !row.IsGap && !row.IsFolded {
+			r.Runs, r.Attempts = &known, known.Attempts
+		}
 		var own []timelineRow
 		if r.IsUnfolded = r.Child != nil && (r.IsFailure || r.Child.ID == v.Param("unfold")); r.IsUnfolded {
 			own, r.Note = v.rowsOfChild(*r.Child)

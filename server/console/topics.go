@@ -56,7 +56,8 @@ type subscriptionRow struct {
 	*queueRow
 	Short    string
 	Verdicts []api.RuleVerdict
-	Matches  bool
+
+	GetsCopy, GetsDeadLetter bool
 }
 
 func showTopic(v *visit) error {
@@ -93,7 +94,8 @@ func (v *visit) testRules(rows []subscriptionRow) error {
 	m, err := v.outgoing()
 	for i := 0; i < len(rows) && err == nil; i++ {
 		rows[i].Verdicts, err = v.admin.TestRules(v.ctx, rows[i].Name, m)
-		rows[i].Matches = slices.ContainsFunc(rows[i].Verdicts, func(r api.RuleVerdict) bool { return r.Verdict == "true" })
+		rows[i].GetsCopy = slices.ContainsFunc(rows[i].Verdicts, func(r api.RuleVerdict) bool { return r.MakesCopy })
+		rows[i].GetsDeadLetter = slices.ContainsFunc(rows[i].Verdicts, func(r api.RuleVerdict) bool { return r.MakesDeadLetter })
 	}
 	return err
 }

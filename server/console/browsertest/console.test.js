@@ -208,17 +208,26 @@ for (const prefix of ["", "/ops/parley"]) {
   });
 }
 
-test("poison recovery", async () => {
+test("poison recovery with the role operate", async (t) => {
+  const managersPage = page;
+  page = await logIn("operate");
+  t.after(async () => {
+    await page.context().close();
+    page = managersPage;
+  });
   await page.goto("/");
   await link("Recover").click();
   await shows("failed 5 times in a row");
   await shows('{"part":"shaft-2"}');
+  await checkPage("off-operator");
   await page.getByLabel("Error description").fill("shaft-2 is obsolete");
   await button("End with error").click();
   await shows("The message is out of the way");
   await button("Turn ON").click();
   await shows("inventory is ON.");
   assert.equal(stack.queue("inventory").status, "active");
+  await eventually("the waiting message as a dead letter", () => stack.queue("inventory").counts.dead_letter === 1);
+  stack.parley("deadletter", "purge", "inventory", "--yes");
   const [error] = stack.parley("receive", "workstations", "--wait", "20s");
   assert.match(Buffer.from(error.body_base64, "base64").toString().replaceAll("\0", ""), /127.*shaft-2 is obsolete/);
 });
@@ -365,7 +374,22 @@ test("a workflow is retried at its failed step, and gets a signal", async (t) =>
   await body.fill("{by");
   assert.equal(await body.evaluate((input) => input.checkValidity()), false);
   await body.fill('{"by": "finance"}');
+  await shows(/After 1 failure: .*the ledger is closed/);
+  await page.getByRole("row", { name: /book.*2 attempts.*ran .*waited /s }).waitFor();
   await checkPage("workflow-waiting");
+  const [waiting, trace] = [page.url(), await link(/^Trace$/, page.getByRole("main")).getAttribute("href")];
+  await page.goto(trace);
+  await page.getByRole("row", { name: /o-1 on checkouts waiting/ }).waitFor();
+  assert.equal(await link(/^job$/).getAttribute("href"), waiting.replace(stack.url, ""));
+  assert.equal(await page.getByRole("row", { name: /o-1 on checkouts/ }).count(), 1);
+  await shows("trace_paths: on");
+  await checkPage("workflow-trace");
+  await page.setViewportSize({ width: 390, height: 800 });
+  const bar = await page.locator("#trace td.bars").last().boundingBox();
+  assert.ok(bar.x + bar.width <= 390, `a bar ends at ${bar.x + bar.width} px`);
+  await page.setViewportSize({ width: 1280, height: 800 });
+  await page.goto(waiting);
+  await body.fill('{"by": "finance"}');
   await button("Send signal").click();
   await page.locator("#result").getByText("finance").waitFor();
 });
@@ -513,7 +537,7 @@ test("an e-mail address finds a failed order that has left Redis, which is read,
 
 test("a conversation that was ended with error 127 is read in the archive", async () => {
   const url = stack.historyUrl ?? (await stack.serveHistory());
-  const [{ conversation_handle: near }] = stack.parley("dialog", "begin", "--from", "//shop/Workstation", "--to", "//shop/Claims");
+  const [{ conversation_handle: near, conversation_id: conversationID }] = stack.parley("dialog", "begin", "--from", "//shop/Workstation", "--to", "//shop/Claims");
   stack.parley("dialog", "send", near, "--body", '{"claim":7}');
   const [{ conversation_handle: handle }] = stack.parley("dialog", "receive", "claims");
   stack.parley("dialog", "send", handle, "--body", MARKUP);
@@ -539,6 +563,10 @@ test("a conversation that was ended with error 127 is read in the archive", asyn
   const download = await page.request.get(new URL(await link("Download").getAttribute("href"), page.url()).href);
   assert.equal(await download.text(), '{"claim":7}');
   await checkPage("transcript");
+  await link("Archive of claims").click();
+  await page.getByLabel("Conversation handle or id").fill(conversationID);
+  await button("Open").click();
+  await shows("Received: DEFAULT");
   await page.context().close();
   page = firstPage;
 });

@@ -3,6 +3,7 @@ package archive
 import (
 	"cmp"
 	"context"
+	"errors"
 	"regexp"
 	"slices"
 	"strings"
@@ -144,7 +145,23 @@ type Transcript struct {
 }
 
 // Read returns the messages that follow cursor, in the order in which they were enqueued. store is nil for a queue without a database.
+// handle may be the conversation's id, which selects the target's side if the queue has had both.
 func (a *Archive) Read(ctx context.Context, store dialogarchive.Store, queue, handle, cursor string, limit int) (Transcript, error) {
+	if !record.IsHandle(handle) || handle != record.ConversationID(handle) {
+		return a.readSide(ctx, store, queue, handle, cursor, limit)
+	}
+	entry, err := a.dir.QueueEntry(ctx, queue)
+	if err != nil {
+		return Transcript{}, err
+	}
+	found, err := a.readSide(ctx, store, queue, record.Handle(entry.Number, handle, record.Target), cursor, limit)
+	if errors.Is(err, broker.ErrUnknownConversation) {
+		return a.readSide(ctx, store, queue, record.Handle(entry.Number, handle, record.Initiator), cursor, limit)
+	}
+	return found, err
+}
+
+func (a *Archive) readSide(ctx context.Context, store dialogarchive.Store, queue, handle, cursor string, limit int) (Transcript, error) {
 	unknown := broker.ErrUnknownConversation.With("the archive of queue %q has no conversation with the handle %q", queue, handle).
 		WithHint(": parley dialog archive QUEUE lists those that have ended there")
 	if !messageCursor.MatchString(cursor) {

@@ -2,6 +2,7 @@ package view
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"parley/api"
@@ -49,6 +50,8 @@ type Waterfall struct {
 	Start    time.Time
 	Duration time.Duration
 	TraceID  string
+
+	HasCallWithoutPath bool
 }
 
 // NewWaterfall lays out the first steps.
@@ -61,7 +64,8 @@ func NewWaterfall(steps []api.TraceStep) (p Waterfall) {
 			row.start, row.end = at.Add(-s.Duration), at
 			p.Start, end = earlier(p.Start, row.start.Add(-row.Waited)), slices.MaxFunc([]time.Time{end, at}, time.Time.Compare)
 		}
-		hasFailed := s.Step == broker.StepAttempt && tones[s.Outcome] == "bad" // its trace is exported at any sampling ratio
+		p.HasCallWithoutPath = p.HasCallWithoutPath || s.Step == "http" && strings.Count(s.Summary, "/") <= 2 // those of its scheme
+		hasFailed := s.Step == broker.StepAttempt && tones[s.Outcome] == "bad"                                // its trace is exported at any sampling ratio
 		if p.Rows = append(p.Rows, row); p.TraceID == "" || hasFailed && s.TraceID != "" {
 			p.TraceID = s.TraceID
 		}

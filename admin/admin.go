@@ -7,6 +7,8 @@
 package admin
 
 import (
+	"context"
+
 	"parley/broker"
 	"parley/broker/redisbroker"
 	"parley/client"
@@ -15,6 +17,9 @@ import (
 
 // Admin operates one namespace. It is safe for concurrent use.
 type Admin struct {
+	// LoadForTest is set by the host whose API this Admin serves. Without it there are no test runs.
+	LoadForTest func(ctx context.Context, plugin, version string, run func(*TestVersion) error) error
+
 	client *client.Client
 	broker *redisbroker.Broker
 	tokens cached[tokenIndex]

@@ -28,7 +28,7 @@ func (a *Admin) PlanDeletePlugin(ctx context.Context, plugin string) (api.Plugin
 	const inTokens = "its name in tokens, and the tokens that name nothing else"
 	if d.Own == nil {
 		plan.Destroys = append(plan.Destroys, inTokens)
-		plan.Remains = []string{"its queue", "its logs and statistics, until they expire", "the modules that workflows hold"}
+		plan.Remains = []string{"its queue", "its logs, statistics and usage, until they expire", "the modules that workflows hold"}
 		return plan, nil
 	}
 	q, err := a.broker.Queue(ctx, plugin)
@@ -43,6 +43,7 @@ func (a *Admin) PlanDeletePlugin(ctx context.Context, plugin string) (api.Plugin
 		"what it has sent to other queues or written to a database",
 		"a module that another plugin has deployed too, and an earlier one against which that is compressed",
 		"its name in the namespace's events, traffic history and list of removed definitions",
+		fmt.Sprintf("its usage, for %d days, to which a later plugin of its name adds", broker.UsageDays),
 		"exported traces and logs, and each host's cache of modules until that expires",
 		"webhooks that name it and tokens with a pattern that matches it, which a later plugin of its name gets",
 		"sends to it that other queues could not deliver, as their transfer dead letters",

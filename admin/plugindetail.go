@@ -43,7 +43,10 @@ func (a *Admin) Plugin(ctx context.Context, req api.PluginRequest) (api.PluginDe
 		monitors = append(monitors, h.MonitorReport)
 	}
 	d, queues := history.Detail(monitors), history.Queues
-	d.Plugin, d.Hosts, d.Values = req.Plugin, []api.PluginHost{}, valuesOf(&entry.Deployment)
+	d.Plugin, d.Hosts = req.Plugin, []api.PluginHost{}
+	if d.Values, err = a.valuesOf(ctx, &entry.Deployment); err != nil {
+		return api.PluginDetail{}, err
+	}
 	for i, version := range hosts.versions() {
 		h := &hosts[i]
 		d.Hosts = append(d.Hosts, api.PluginHost{

@@ -151,6 +151,10 @@ func (hosts pluginHosts) withIdle(d *broker.Deployment, readReports func() ([]ho
 		if slices.ContainsFunc(hosts, func(h pluginHost) bool { return h.name == t.Host }) {
 			continue
 		}
+		plan, hasPlan := t.Plans[d.Own.Plan]
+		if hasPlan {
+			t.MaxReaders, t.Limits = plan.MaxReaders, plan.Limits
+		}
 		m := broker.MonitorReport{
 			Queue: d.Plugin, Plugin: d.Plugin, Digest: ifStarted(d.Digest), OnTrial: ifStarted(d.OnTrial()), Stamp: d.Own.Stamp,
 			State: string(host.Inactive), MaxReaders: t.MaxReaders, MemoryLimit: t.Limits.Memory, Limits: t.Limits,
@@ -161,6 +165,8 @@ func (hosts pluginHosts) withIdle(d *broker.Deployment, readReports func() ([]ho
 			m.Paused, m.Recess = true, "its deletion is unfinished; run "+english.Command("plugin delete %s", d.Plugin)
 		case d.Digest == "":
 			m.Paused, m.Recess = true, "it waits for its first deploy"
+		case d.Own.Plan != "" && !hasPlan:
+			m.Paused, m.Recess = true, "its plan "+d.Own.Plan+" is not in the host's config file; add it to the template's plans"
 		case t.LacksRoom:
 			m.WaitsFor = bottleneck.Memory
 		}

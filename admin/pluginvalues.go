@@ -26,7 +26,7 @@ const (
 	maxOwnValueBytes = 32 << 10
 )
 
-// SetPluginValues changes the config values and secrets of a template's plugin, and waits until no attempt has the old ones. It creates a plugin that
+// SetPluginValues changes the plan, config values and secrets of a template's plugin, and waits until no attempt has the old ones. It creates a plugin that
 // does not exist yet, so that its first version can start with them. A request without a change only reads.
 func (a *Admin) SetPluginValues(ctx context.Context, req api.PluginValuesRequest) (api.PluginValues, error) {
 	if err := cmp.Or(mayDeploy(ctx, req.Plugin), checkValues(&req)); err != nil {
@@ -38,10 +38,15 @@ func (a *Admin) SetPluginValues(ctx context.Context, req api.PluginValuesRequest
 		return api.PluginValues{}, err
 	case template.Name == "":
 		return api.PluginValues{}, broker.ErrInvalid.With("%.80q is not the name of a template's plugin; any other has its config and secrets in the hosts' config file", req.Plugin)
-	case !hasValue(req.Config) && !hasValue(req.Secrets) && d.Own == nil:
+	case !hasValue(req.Config) && !hasValue(req.Secrets) && d.Own == nil && (req.Plan == nil || *req.Plan == ""):
 		return api.PluginValues{}, broker.ErrUnknownEntity.With("there is no plugin %s; a deploy or a first value creates it", req.Plugin)
+	case req.Plan != nil:
+		if err := a.checkPlan(ctx, &req, template); err != nil {
+			return api.PluginValues{}, err
+		}
 	case len(req.Config)+len(req.Secrets) == 0:
-		return *valuesOf(&d), nil
+		values, err := a.valuesOf(ctx, &d)
+		return *values, err
 	}
 	secrets, err := a.sealSecrets(ctx, &req)
 	if err != nil {
@@ -50,16 +55,35 @@ func (a *Admin) SetPluginValues(ctx context.Context, req api.PluginValuesRequest
 	var warnings []string
 	d, _, err = a.changeOrCreate(ctx, d, func(d broker.Deployment) (broker.Deployment, error) {
 		warnings = valueWarnings(&req, d.Own)
-		d.Own = &broker.OwnValues{Stamp: rand.Text(), Config: patched(d.Own.Config, req.Config), Secrets: patched(d.Own.Secrets, secrets)}
+		d.Own = &broker.OwnValues{
+			Stamp: rand.Text(), Plan: *cmp.Or(req.Plan, &d.Own.Plan), Config: patched(d.Own.Config, req.Config), Secrets: patched(d.Own.Secrets, secrets),
+		}
 		return d, checkValueSizes(d.Own)
 	})
 	if err != nil {
 		return api.PluginValues{}, err
 	}
-	result := valuesOf(&d)
+	result, readErr := a.valuesOf(ctx, &d)
 	result.Warnings = warnings
 	result.Incomplete, err = a.awaitValues(ctx, &req)
-	return *result, err
+	return *result, cmp.Or(err, readErr)
+}
+
+// checkPlan keeps a customer from choosing its own plan, and a plugin from getting one with which a host would not load it.
+func (a *Admin) checkPlan(ctx context.Context, req *api.PluginValuesRequest, template broker.PluginTemplate) error {
+	if mayDeploy(ctx, template.Name) != nil { // only a pattern that covers all its plugins matches the * in that name
+		return broker.ErrForbidden.With("token %q cannot change a plan, since it does not cover all of %s", principal(ctx).Name, template.Name)
+	}
+	if _, isDefined := template.Plans[*req.Plan]; !isDefined { // the broker rejects any but ""
+		return nil
+	}
+	reports, err := a.hostReports(ctx)
+	for _, served := range hostsettings.TemplatesFor(reports, req.Plugin) {
+		if _, found := served.Plans[*req.Plan]; !found {
+			return broker.ErrInvalid.With("host %s would not run plugin %s, since its config file lacks the plan %s; reload it with one that has it", served.Host, req.Plugin, *req.Plan)
+		}
+	}
+	return err
 }
 
 // valueWarnings are no errors, so that a repeated removal succeeds, and since a secret may really end with a space.
@@ -180,9 +204,21 @@ func (a *Admin) awaitValues(ctx context.Context, req *api.PluginValuesRequest) (
 }
 
 // valuesOf returns nil unless d is that of a template's plugin.
-func valuesOf(d *broker.Deployment) *api.PluginValues {
+func (a *Admin) valuesOf(ctx context.Context, d *broker.Deployment) (*api.PluginValues, error) {
 	if d.Own == nil {
-		return nil
+		return nil, nil
 	}
-	return &api.PluginValues{Plugin: d.Plugin, Config: patched(d.Own.Config, nil), Secrets: sortedSet(slices.Collect(maps.Keys(d.Own.Secrets)))}
+	template, _ := a.broker.TemplatePlugins().TemplateFor(d.Plugin)
+	values := &api.PluginValues{
+		Plugin: d.Plugin, Plan: d.Own.Plan, Plans: template.PlanNames(), Config: patched(d.Own.Config, nil), Secrets: sortedSet(slices.Collect(maps.Keys(d.Own.Secrets))),
+	}
+	reports, err := a.hostReports(ctx)
+	secrets := map[string]string{}
+	for _, served := range hostsettings.TemplatesFor(reports, d.Plugin) {
+		maps.Copy(secrets, served.Webhooks)
+	}
+	for _, name := range slices.Sorted(maps.Keys(secrets)) {
+		values.Webhooks = append(values.Webhooks, api.PluginWebhook{Path: "/hooks/" + d.Plugin + "/" + name, Secret: secrets[name], IsOn: d.Own.Secrets[secrets[name]] != nil})
+	}
+	return values, err
 }

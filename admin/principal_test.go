@@ -80,11 +80,11 @@ func TestEveryUseCaseAuthorizes(t *testing.T) {
 	lists := strings.Fields("QueueNames Queues QueuesAfter Topics TopicsAfter Schedules Hosts Workers Monitor NamespaceIncidents Plugins SearchPlugins ChoosePlugins Events EventCursor History Trace BulkActions")
 	// Any other use case counts as a write, so a new one that checks only for reading fails.
 	reads := append(strings.Fields(`AllDefinitions Audit BulkAction Databases MemoryUsage ServerMemory DeadLetter DeadLetterGroups DeadLetterState DeadLetters Definition
-		Definitions Dialog EachDeadLetter EachEndpoint EndpointPage FailedReloads FindEndpoints HostDifferences Job JobAttempts JobCase JobFailures JobOutput Jobs JobWithSteps MessageFailures Plugin PluginLogs PluginModule PluginTrial PluginVersions QueueWaits Queue ResubmitJobs RetainedMessages
+		Definitions Dialog EachDeadLetter EachEndpoint EndpointPage FailedReloads FindEndpoints HostDifferences Job JobAttempts JobCase JobFailures JobOutput Jobs JobWithSteps MessageFailures Plugin PluginLogs PluginModule PluginTrial PluginUsage PluginVersions QueueWaits Queue ResubmitJobs RetainedMessages
 		ArchivedDialogs Transcript Rule Rules ScanDeadLetters Schedule SchedulePage SearchDeadLetters SearchJobs PlanRerun PreviewBulkJobs RecentAttempts SessionState Sessions TestRules Topic`), lists...)
 	operations := append(strings.Fields(`CancelJob RetryJob RerunJob SignalJob Resubmit PlanResubmit RunResubmit
 		StartBulkAction CancelBulkAction ResumeBulkAction RecordChange SetQueueStatus DeadLetterMessage PauseSchedule RunSchedule`), reads...)
-	deploys := strings.Fields("CheckPluginName IsOfTemplate DeployPlugin PromotePlugin RollBackPlugin RolloutStatus PluginTrial PluginVersions Plugins SearchPlugins SetPluginValues")
+	deploys := strings.Fields("CheckPluginName IsOfTemplate DeployPlugin PromotePlugin RollBackPlugin RolloutStatus PluginTrial PluginVersions Plugins SearchPlugins SetPluginValues TryPlugin")
 	for method, useCase := range reflect.ValueOf(a).Methods() {
 		if name := method.Name; name == "Client" || name == "WithHistory" || name == "EndLogin" || strings.HasPrefix(name, "Authorize") || strings.Contains(name, "Authenticate") {
 			continue

@@ -130,7 +130,8 @@ func (a *Admin) attempt(ctx context.Context, m *broker.Message, module []byte, o
 	}
 	var stopped *api.StoppedCall
 	if !run.live {
-		invocation.HTTP, invocation.SQL = stopAtFirstCall(&stopped, options.Secrets.Redact), sqlStop{&stopped}
+		invocation.HTTP, invocation.SQL = stopAtFirstCall(&stopped, options.Secrets.Redact, "replay stopped at the call %s %s; a live replay sends it"),
+			sqlStop{&stopped, "replay stopped at the first SQL statement; a live replay runs it and rolls it back"}
 	}
 	var ran host.Result
 	if run.database == nil {
@@ -174,13 +175,13 @@ func NewReplay(w *cases.Want, digest string) (api.Replay, error) {
 // maxShownBody is how much of a stopped call's body is returned.
 const maxShownBody = 4 << 10
 
-// stopAtFirstCall fails the handler's HTTP call and records it in stopped. redact removes the plugin's secrets.
-func stopAtFirstCall(stopped **api.StoppedCall, redact func(text string, truncated bool) string) host.HTTPInterceptor {
+// stopAtFirstCall fails the handler's HTTP call and records it in stopped. redact removes the plugin's secrets. failure takes the method and the URL.
+func stopAtFirstCall(stopped **api.StoppedCall, redact func(text string, truncated bool) string, failure string) host.HTTPInterceptor {
 	return func(req *host.HTTPRequest, _ host.HTTPTransport) (host.HTTPTransport, error) {
 		body := redact(string(req.Body[:min(len(req.Body), maxShownBody)]), len(req.Body) > maxShownBody)
 		call := api.StoppedCall{Method: req.Method, URL: redact(req.URL.Redacted(), false), Body: body}
 		*stopped = &call
-		return nil, fmt.Errorf("replay stopped at the call %s %s; a live replay sends it", call.Method, call.URL)
+		return nil, fmt.Errorf(failure, call.Method, call.URL)
 	}
 }
 
@@ -198,3 +199,6 @@ func (a *Admin) replayUnit(ctx context.Context, m *broker.Message) (*broker.Unit
 	}
 	return unit, nil
 }
+
+// Text returns the result as a plugin test states it.
+func (r *Replayed) Text() ([]byte, error) { return cases.Text(&r.Case) }

@@ -11,13 +11,16 @@ import (
 )
 
 // sqlStop fails the handler's first statement, and records it without its parameters.
-type sqlStop struct{ stopped **api.StoppedCall }
+type sqlStop struct {
+	stopped **api.StoppedCall
+	failure string
+}
 
 // Query implements host.SQL.
 func (s sqlStop) Query(_ context.Context, statement *host.SQLStatement) (*host.SQLResult, error) {
 	text := statement.Redact(statement.Text)
 	*s.stopped = &api.StoppedCall{Method: "SQL", Body: text[:min(len(text), maxShownBody)]}
-	return nil, errors.New("replay stopped at the first SQL statement; a live replay runs it and rolls it back")
+	return nil, errors.New(s.failure)
 }
 
 // runInTransaction runs a dead letter's attempt as a host would. With commit, a successful one commits its SQL, and its effects then end with

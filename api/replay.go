@@ -1,6 +1,6 @@
 package api
 
-// Replay is the result of running a dead letter through a plugin version.
+// Replay is the result of running a dead letter, a job or a test message through a plugin version.
 type Replay struct {
 	Digest      string            `json:"sha256"`
 	Outcome     string            `json:"outcome"`
@@ -19,6 +19,26 @@ type Replay struct {
 	NotRecorded []string `json:"not_recorded,omitempty"` // what the replay therefore lacks
 
 	ResultBase64 []byte `json:"result_base64,omitempty"` // a result that is not UTF-8
+
+	WaitsFor string     `json:"waits_for,omitempty"` // of a test run's workflow
+	Calls    []SentCall `json:"calls,omitempty"`     // of a test run with live HTTP
+}
+
+// SentCall is an HTTP call that a test run has made.
+type SentCall struct {
+	Method string `json:"method"`
+	Host   string `json:"host"`
+	Status int    `json:"status"`          // 0 without a response
+	Error  string `json:"error,omitempty"` // why there is none, such as timeout
+}
+
+// TryRequest runs a message through a stored version of a plugin, and commits nothing.
+type TryRequest struct {
+	Plugin   string
+	Version  string // a prefix of its SHA-256; "": the version on trial, or else the running one
+	Message  Outgoing
+	State    map[string]string // of the message's session or job
+	LiveHTTP bool              // send the handler's calls, instead of stopping it at the first
 }
 
 // StoppedCall is the call at which a replay stopped.

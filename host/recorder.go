@@ -7,7 +7,7 @@ import (
 )
 
 // Recorder keeps the statistics, log and failures of one plugin for operators. Its methods are called on the paths of delivery, from many
-// goroutines at once: they never block, and must not retain their arguments.
+// goroutines at once: they never block, and must not retain their arguments. One that is a CommitListener is also told of each commit.
 type Recorder interface {
 	// Ended is called with the result of every attempt, before it is settled.
 	Ended(inv *Invocation, res *Result)

@@ -16,6 +16,7 @@ type reporter struct {
 	observer    Observer       // may be nil, like failures and recorder
 	failures    Failures
 	recorder    Recorder
+	commits     CommitListener // the recorder, if it is one
 	count       *counters
 	log         *pluginLog
 	outcomes    *outcomeLog
@@ -58,6 +59,9 @@ func (r *reporter) settled(rd broker.Reader, f *finished, res *broker.SettleResu
 	}
 	switch res.Consequence {
 	case broker.Committed:
+		if r.commits != nil {
+			r.commits.Committed(&f.settlement)
+		}
 		if f.onCommit != nil {
 			f.onCommit.Committed(&f.settlement)
 		}

@@ -59,8 +59,9 @@ func (h *Host) newMonitor(p *PluginConfig, before *monitor) *monitor {
 	if h.cfg.Recorder != nil {
 		recorder = h.cfg.Recorder(p.Name, p.Queue)
 	}
+	commits, _ := recorder.(CommitListener)
 	m.reporter = reporter{
-		name: p.Name, queue: p.Queue, plugin: &m.plugin, observer: h.cfg.Observer, failures: h.cfg.Failures, recorder: recorder,
+		name: p.Name, queue: p.Queue, plugin: &m.plugin, observer: h.cfg.Observer, failures: h.cfg.Failures, recorder: recorder, commits: commits,
 		count: m.count, log: m.log, outcomes: h.outcomes, backoffs: m.backoffs, clock: &h.clock, dueAt: h.maintenance.dueAt,
 	}
 	m.reporter.isTopUnexplained.Store(p.Top > 1 && p.BatchWait == nil)

@@ -27,7 +27,7 @@ func (s *Server) listenAPI(context.Context) (err error) {
 	f := s.opt.Config
 	a := &f.Host.API
 	if a.Listen == "" {
-		if len(f.Webhooks) > 0 {
+		if len(f.Webhooks) > 0 || slices.ContainsFunc(f.PluginTemplates, func(t config.PluginTemplate) bool { return len(t.Webhooks) > 0 }) {
 			s.log.Warn(noWebhooks)
 		}
 		return nil
@@ -59,9 +59,10 @@ func (s *Server) newAPI(ctx context.Context) error {
 	a := &s.opt.Config.Host.API
 	opt := httpapi.Options{
 		Admin: admin.New(s.client).WithHistory(s.databases...), Webhooks: webhooks, Observer: s.telemetry, Logger: s.log, IdempotencyWindow: time.Duration(stated(a.IdempotencyWindow)),
-		LogStorage: s.logStorage(),
-		Limits:     httpapi.Limits{MaxBody: int64(stated(a.MaxBody)), MaxRequests: stated(a.MaxRequests), MaxStreams: stated(a.MaxStreams)},
+		LogStorage: s.logStorage(), PluginWebhook: s.findPluginWebhook,
+		Limits: httpapi.Limits{MaxBody: int64(stated(a.MaxBody)), MaxRequests: stated(a.MaxRequests), MaxStreams: stated(a.MaxStreams)},
 	}
+	opt.Admin.LoadForTest = s.newTestRuns().load
 	if err := s.mountConsole(&opt); err != nil {
 		return err
 	}
@@ -104,21 +105,27 @@ func (s *Server) webhooks(ctx context.Context, f *config.File) ([]httpapi.Webhoo
 		} else if err != nil && !hasHandler {
 			return nil, err
 		}
-		all[i] = httpapi.Webhook{Name: w.Name, Queue: w.Queue, Deduplicate: w.Deduplicate, KeepHeaders: w.KeepHeaders, Status: stated(w.Status), Signing: httpapi.Signing{
-			Provider: w.Provider, Tolerance: time.Duration(stated(w.Tolerance)),
-			SignatureHeader: w.SignatureHeader, Algorithm: w.Algorithm, IDHeader: w.IDHeader, EventHeader: w.EventHeader,
-		}}
-		all[i].Events, all[i].EventField = w.OnlyEvents(), w.EventField
-		all[i].Type, all[i].TypeFromEvent = w.Type, bool(w.TypeFromEvent)
-		if w.Signal != nil {
-			all[i].Signal = &httpapi.WebhookSignal{Name: w.Signal.Name, Job: w.Signal.Job, Wait: time.Duration(stated(w.Signal.Wait))}
-		}
+		all[i] = webhookOf(&w)
 		all[i].MayLackQueue = isOfTemplate
 		if all[i].Signing.Secrets, err = s.readWebhookSecrets(f, i); err != nil {
 			return nil, err
 		}
 	}
 	return all, nil
+}
+
+// webhookOf returns w without its secrets.
+func webhookOf(w *config.Webhook) httpapi.Webhook {
+	hook := httpapi.Webhook{Name: w.Name, Queue: w.Queue, Deduplicate: w.Deduplicate, KeepHeaders: w.KeepHeaders, Status: stated(w.Status), Signing: httpapi.Signing{
+		Provider: w.Provider, Tolerance: time.Duration(stated(w.Tolerance)),
+		SignatureHeader: w.SignatureHeader, Algorithm: w.Algorithm, IDHeader: w.IDHeader, EventHeader: w.EventHeader,
+	}}
+	hook.Events, hook.EventField = w.OnlyEvents(), w.EventField
+	hook.Type, hook.TypeFromEvent = w.Type, bool(w.TypeFromEvent)
+	if w.Signal != nil {
+		hook.Signal = &httpapi.WebhookSignal{Name: w.Signal.Name, Job: w.Signal.Job, Wait: time.Duration(stated(w.Signal.Wait))}
+	}
+	return hook
 }
 
 func (s *Server) readWebhookSecrets(f *config.File, i int) (secrets []string, err error) {

@@ -21,7 +21,10 @@ func (s *Server) place(f *config.File) {
 	var templates []placement.Template
 	for i := range f.PluginTemplates {
 		t := &f.PluginTemplates[i]
-		templates = append(templates, placement.Template{Name: t.Name, MaxReaders: *cmp.Or(t.MaxReaders, new(host.DefaultMaxReaders))})
+		templates = append(templates, placement.Template{Name: t.Name, MaxReadersOf: func(plugin string) int {
+			planned, _ := t.OnPlan(s.broker.TemplatePlugins().PlanOf(plugin))
+			return *cmp.Or(planned.MaxReaders, new(host.DefaultMaxReaders))
+		}})
 	}
 	s.placement.Serve(queues, templates)
 }

@@ -39,6 +39,7 @@ type pluginFeature struct {
 	name       string
 	entry      string // keys of the plugin's entry; URL is that of the rig's service
 	host, rest string // keys of the section host, and of the file
+	ofTemplate string // keys that only a template has
 	isGo       bool   // it runs testdata/tenant
 	check      func(x *kindRig)
 }
@@ -46,7 +47,7 @@ type pluginFeature struct {
 func (x *kindRig) yaml(entry string) string {
 	plugin := `queues: [{name: results}, {name: t-a, max_delivery_count: 1}], plugins: [{name: t-a, queue: t-a, %s}]`
 	if x.isTemplate {
-		plugin = `queues: [{name: results}], plugin_templates: [{name: "t-*", queue: {max_delivery_count: 1}, %s}]`
+		plugin = `queues: [{name: results}], plugin_templates: [{name: "t-*", queue: {max_delivery_count: 1}, ` + x.feature.ofTemplate + `%s}]`
 	}
 	return fmt.Sprintf("{name: f, host: {cache: CACHE, %s}, "+plugin+", %s}", x.feature.host, strings.ReplaceAll(entry, "URL", x.service.URL), x.feature.rest)
 }
@@ -117,6 +118,61 @@ var pluginFeatures = []pluginFeature{{
 		x.awaitCommit()
 	},
 }, {
+	name: "a plugin's own webhook", host: `api: {listen: "127.0.0.1:0"}`,
+	ofTemplate: `secret_key: "env:FIRST", webhooks: [{name: h, provider: hmac, secret: TOKEN}], `,
+	check: func(x *kindRig) {
+		if !x.isTemplate { // it has those of the file
+			x.awaitAnswer(http.StatusNotFound, "t-a", "secret")
+			return
+		}
+		x.setSecret("t-a", "secret")
+		x.awaitAnswer(http.StatusCreated, "t-a", "secret")
+		x.awaitCommit()
+	},
+}, {
+	name: "plans", entry: "max_queue_readers: 3", ofTemplate: "plans: {pro: {max_queue_readers: 5}}, ",
+	check: func(x *kindRig) {
+		err := x.trySetPlan(api.Principal{Role: api.RoleManage}, "t-a", "pro")
+		if !x.isTemplate {
+			wantError(x.t, err, "not the name of a template's plugin")
+			return
+		}
+		x.run("t-a", "")
+		x.require(err == nil && x.monitor("t-a").MaxReaders == 5, err)
+	},
+}, {
+	name: "test runs",
+	check: func(x *kindRig) {
+		x.require(x.request(module("2"), api.DeployRequest{Stage: true}).Incomplete == "", "an incomplete trial")
+		got := x.try(withBody(""))
+		x.require(got.Digest == sha256Of(module("2")) && got.Outcome == "committed" && x.monitor("t-a").Units == 0, got)
+	},
+}, {
+	name: "test runs and signatures", host: "require_signature: on, trusted_keys: [key.pub]",
+	check: func(x *kindRig) {
+		x.require(x.try(withBody("")).Outcome == "committed", "no commit")
+		store := x.admin.Client().Broker()
+		digest, err := store.StoreModule(x.t.Context(), []byte(module("unsigned")))
+		x.must(err)
+		was, err := store.Deployment(x.t.Context(), "t-a")
+		x.must(err)
+		to := was
+		to.History = append(slices.Clone(was.History), broker.DeployedVersion{Digest: digest})
+		_, err = store.ChangeDeployment(x.t.Context(), was, to)
+		x.must(err)
+		_, err = x.tester().TryPlugin(x.t.Context(), api.TryRequest{Plugin: "t-a", Version: digest})
+		wantError(x.t, err, "parley plugin sign")
+	},
+}, {
+	name: "usage", isGo: true, host: "outbound: {allow_networks: [127.0.0.0/8]}", entry: `capabilities: ["http:URL"]`,
+	check: func(x *kindRig) {
+		x.run("t-a", "fetch "+x.service.URL)
+		x.run("t-a", "nonsense")
+		x.awaitUsage("t-a", func(u api.PluginUsage) bool {
+			return u.Attempts == 2 && u.Failed == 1 && u.Messages == 1 && u.HTTPCalls == 1 && u.Fuel > 0
+		})
+	},
+}, {
 	name: "schedules",
 	check: func(x *kindRig) {
 		_, _, err := x.admin.SetSchedule(x.t.Context(), broker.RuntimeSchedule{Name: "s", Cron: "0 0 1 1 *", Queue: "t-a"})
@@ -179,6 +235,7 @@ var pluginFeatures = []pluginFeature{{
 }, {
 	name: "export",
 	check: func(x *kindRig) {
+		x.run("t-a", "")
 		x.stop()
 		x.send("t-a", broker.Outgoing{})
 		var file bytes.Buffer
@@ -187,12 +244,17 @@ var pluginFeatures = []pluginFeature{{
 		x.redis = redistest.Start(x.t)
 		_, err = admin.Import(x.t.Context(), client.Options{URL: x.redis.URL()}, bytes.NewReader(file.Bytes()), admin.ImportOptions{})
 		x.must(err)
+		x.connect(x.redis.URL())
 		x.reloadRig = x.addHost("b", x.yaml(""))
 		x.awaitCommit()
+		x.awaitUsage("t-a", func(u api.PluginUsage) bool { return u.Messages == 2 })
 	},
 }}
 
-const copiedByDescribe = "package deploy gives both kinds the whole entry, and reads this key in one place"
+const (
+	copiedByDescribe = "package deploy gives both kinds the whole entry, and reads this key in one place"
+	onlyOfTemplates  = "it bounds or protects what only a template has, and the tests of templates have it"
+)
 
 // keysWithoutAFeature says why no row of pluginFeatures has a key of a plugin's entry.
 var keysWithoutAFeature = map[string]string{
@@ -200,12 +262,14 @@ var keysWithoutAFeature = map[string]string{
 	"top": copiedByDescribe, "batch_wait": copiedByDescribe, "instances": copiedByDescribe, "max_invocations": copiedByDescribe, "max_unanswered": copiedByDescribe,
 	"args": copiedByDescribe, "env": copiedByDescribe, "trace_paths": copiedByDescribe,
 	"service_name": "TestTheSpansOfATemplatesPluginHaveItsWaitAndNoSecret has an exporter for it",
+
+	"max_plugins": onlyOfTemplates, "module_bytes": onlyOfTemplates, "previous_secret_key": onlyOfTemplates, "may_reach_plugins": onlyOfTemplates,
 }
 
 func TestEveryKeyOfAPluginHasAFeatureOrAReason(t *testing.T) {
-	for field := range reflect.TypeFor[config.Plugin]().Fields() {
+	for _, field := range reflect.VisibleFields(reflect.TypeFor[config.PluginTemplate]()) {
 		key := field.Tag.Get("yaml")
-		hasRow := slices.ContainsFunc(pluginFeatures, func(f pluginFeature) bool { return strings.Contains(" "+f.entry, " "+key+": ") })
+		hasRow := slices.ContainsFunc(pluginFeatures, func(f pluginFeature) bool { return strings.Contains(" "+f.ofTemplate+f.entry, " "+key+": ") })
 		if key != "" && hasRow == (keysWithoutAFeature[key] != "") {
 			t.Errorf("%s needs either a row of pluginFeatures, or a reason", key)
 		}

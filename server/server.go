@@ -65,6 +65,7 @@ type Server struct {
 	templateHost    *templates.Host
 	fencedDatabases []int // indexes of those that a template has been granted; guarded by reloading
 	resealNow       chan struct{}
+	hookSecrets     hookSecrets
 
 	life    context.Context // of what Open leaves running, such as compilation
 	endLife context.CancelFunc

@@ -39,6 +39,9 @@ func (b *Broker) Deployment(ctx context.Context, plugin string) (broker.Deployme
 
 // ChangeDeployment implements broker.Deployments.
 func (b *Broker) ChangeDeployment(ctx context.Context, was, to broker.Deployment) (broker.Deployment, error) {
+	if was.Own != nil && to.Own != nil && was.Own.Plan != to.Own.Plan {
+		return b.TemplatePlugins().ChangePlan(ctx, was, to)
+	}
 	return b.deployments.ChangeDeployment(ctx, was, to)
 }
 

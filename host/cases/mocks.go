@@ -35,7 +35,9 @@ func (j *workflowJob) mockChildren(requests []broker.Effect, timeline []api.JobS
 		}
 		name := timeline[slices.IndexFunc(timeline, func(s api.JobStep) bool { return s.Child != nil && s.Child.ID == id })].Name
 		mock, found := j.mock(func(m Mock) bool { return m.Child == name })
-		if !found {
+		if j.isTestRun {
+			mock.Pending = true
+		} else if !found {
 			return fmt.Errorf("the workflow starts the child %q, which has no mock; add mocks: [{child: %s, result: ...}] to the case", name, name)
 		}
 		j.children[id] = mock

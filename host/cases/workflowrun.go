@@ -30,7 +30,8 @@ type workflowJob struct {
 	mocks  []Mock
 	run    func(context.Context, *host.Invocation) (host.Result, error) // in the current step of the case
 
-	onlyJobs bool // the case says jobs: true
+	onlyJobs  bool // the case says jobs: true
+	isTestRun bool // nothing is retried, since its calls may be real, and its children never end
 
 	broker   *jobBroker     // nil until a handler turns out to be a workflow
 	message  broker.Message // as the case states it
@@ -85,7 +86,7 @@ func (j *workflowJob) play(ctx context.Context, s *Step) (Want, error) {
 		}
 	}
 	if err == nil {
-		err = j.runUntil(ctx, j.world.now, true)
+		err = j.runUntil(ctx, j.world.now, !j.isTestRun)
 	}
 	return j.describe(), err
 }
@@ -240,7 +241,7 @@ func (j *workflowJob) settle(ctx context.Context, s broker.Settlement) error {
 	switch isRetried := s.Verdict == broker.VerdictRollback || s.Verdict == broker.VerdictPostpone; {
 	case isRetried && consequence == broker.DeadLettered:
 		j.stopped = &broker.Settlement{Verdict: broker.VerdictDeadLetter, Reason: j.job.Reason, Description: s.FailReason + ": " + s.FailText}
-	case !isRetried, j.postponements >= broker.DefaultMaxDelivery:
+	case !isRetried, j.isTestRun, j.postponements >= broker.DefaultMaxDelivery:
 		j.stopped = &s
 	}
 	return err

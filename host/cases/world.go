@@ -31,6 +31,9 @@ type world struct {
 	conversations map[string]*conversation
 	refuse        map[string]string // of the step
 	unit          *broker.Unit      // of the step
+
+	uid            string // of a test run's message, so that its idempotency keys are no other's; "" in a case
+	maxMessageSize int    // of a test run's queue; 0 in a case
 }
 
 // conversation is one side of a conversation that appeared in a case.
@@ -130,8 +133,9 @@ func (w *world) arrive(m *Message) broker.Message {
 	w.sequence = max(w.sequence, b.SequenceNumber)
 	b.MessageID = first(b.MessageID, fmt.Sprintf("m-%d", b.SequenceNumber))
 	b.EnqueuedAt = first(b.EnqueuedAt, w.now)
+	b.StoredUID = w.uid
 	if w.jobs {
-		b.JobUID = b.MessageID
+		b.JobUID = first(w.uid, b.MessageID)
 	}
 	if b.Conversation == "" {
 		return b
@@ -239,7 +243,7 @@ func (w *world) CheckEffect(_ context.Context, unit *broker.Unit, e *broker.Effe
 	if err := w.refused(nameOf(e), about(e)); err != nil {
 		return err
 	}
-	limit := broker.DefaultQueue(w.queue, true).MaxMessageSize
+	limit := max(broker.DefaultMaxMessageSize, w.maxMessageSize)
 	switch e.Kind {
 	case broker.EffectSendTo:
 		if err := broker.CheckPlainType(e.Message.Type); err != nil {

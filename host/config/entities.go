@@ -71,14 +71,14 @@ func (f *File) dropHostKeys() {
 			warnings = append(warnings, fmt.Sprintf("%s:%d: the key %s is not applied, because a host reads it only from its own config file; %s", f.name, f.line(k.key), k.key, k.remedy))
 		}
 	}
+	f.remoteDeliverySizes = f.deliverySizes()
 	for i, t := range f.PluginTemplates {
-		f.PluginTemplates[i] = PluginTemplate{Plugin: Plugin{Name: t.Name}, Queue: t.Queue, MaxPlugins: t.MaxPlugins, ModuleBytes: t.ModuleBytes}
+		f.PluginTemplates[i] = PluginTemplate{Plugin: Plugin{Name: t.Name}, Queue: t.Queue, MaxPlugins: t.MaxPlugins, ModuleBytes: t.ModuleBytes, Plans: t.appliedPlans()}
 		if !reflect.DeepEqual(t, f.PluginTemplates[i]) {
-			warnings = append(warnings, fmt.Sprintf("%s:%d: only queue, max_plugins and module_bytes of a template are applied, because a host reads the rest "+
+			warnings = append(warnings, fmt.Sprintf("%s:%d: only queue, max_plugins and module_bytes of a template and its plans are applied, because a host reads the rest "+
 				"from its own config file; to change that, edit that file", f.name, f.line(templatesKey, i)))
 		}
 	}
-	f.remoteDeliverySizes = f.deliverySizes()
 	f.Host, f.Plugins, f.Webhooks, f.Databases, f.remoteWarnings = Host{}, nil, nil, nil, warnings
 }
 

@@ -29,6 +29,9 @@ func (f *File) digest(types []broker.MessageType) string {
 	for i := range f.PluginTemplates {
 		t := &f.PluginTemplates[i]
 		stated = append(stated, t.Name, t.Queue, t.MaxPlugins, t.ModuleBytes)
+		if len(t.Plans) > 0 {
+			stated = append(stated, t.appliedPlans())
+		}
 	}
 	hash := sha256.New()
 	if err := json.MarshalWrite(hash, stated, json.Deterministic(true), json.OmitZeroStructFields(true)); err != nil {

@@ -115,6 +115,8 @@ func (d *decoder) override(base, over *yaml.Node, key string) (*yaml.Node, error
 	switch {
 	case base.Tag == "!!null":
 		return over, nil
+	case over.Tag == "!!null" && d.merging == "":
+		return nil, d.wrong(over, "%s is empty, but a plan cannot remove what its template has; leave the key out, or give it a value", key)
 	case over.Tag == "!!null" || hasNamedEntries && len(over.Content) == 0: // it could mean "keep" or "remove"
 		return nil, d.wrong(over, "%s is empty, but an environment cannot remove what the top level has; leave the key out, or move its value to the environments that need it", key)
 	case hasNamedEntries:

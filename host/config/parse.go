@@ -66,7 +66,10 @@ func (f *File) decode() error {
 	}
 	d := &decoder{name: f.name}
 	err := d.document(f.root, f)
-	return cmp.Or(err, d.blank)
+	if err := cmp.Or(err, d.blank); err != nil {
+		return err
+	}
+	return f.mergePlans(d)
 }
 
 // RegistryScheme begins the source of a plugin that is in a registry.

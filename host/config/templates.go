@@ -23,6 +23,16 @@ type PluginTemplate struct {
 	SecretKey         *Secret `yaml:"secret_key"`   // encrypts the plugins' own secrets; nil: they can have none
 	PreviousSecretKey *Secret `yaml:"previous_secret_key"`
 	MayReachPlugins   Switch  `yaml:"may_reach_plugins"` // see indirectWay
+
+	Plans    map[string]Plan   `yaml:"plans"`
+	Webhooks []TemplateWebhook `yaml:"webhooks"`
+}
+
+// TemplateWebhook is a webhook that each plugin of a template has. It has no queue, and its secrets are the names of the plugin's own.
+type TemplateWebhook struct {
+	Webhook
+	Secret         string `yaml:"secret"`
+	PreviousSecret string `yaml:"previous_secret"`
 }
 
 const templatesKey = "plugin_templates"
@@ -52,16 +62,27 @@ func (t *PluginTemplate) boundedQueue(name string) Queue {
 
 func (t *PluginTemplate) definition() broker.PluginTemplate {
 	q := t.boundedQueue("")
-	return broker.PluginTemplate{
+	d := broker.PluginTemplate{
 		Name: t.Name, Queue: q.settings(false),
 		MaxPlugins: *cmp.Or(t.MaxPlugins, new(defaultMaxPlugins)), ModuleBytes: int(*cmp.Or(t.ModuleBytes, new(Size(defaultModuleBytes)))),
 	}
+	for name, plan := range t.Plans {
+		if d.Plans == nil {
+			d.Plans = map[string]broker.PluginPlan{}
+		}
+		own := (&PluginTemplate{Queue: plan.Queue, ModuleBytes: plan.ModuleBytes}).definition()
+		d.Plans[name] = broker.PluginPlan{ModuleBytes: own.ModuleBytes, Queue: own.Queue, HasStatedSize: plan.Queue.MaxMessageSize != nil}
+	}
+	return d
 }
 
 // ForPlugin returns f as if its only plugin and queue were the one of that name from template i. Errors in it have the template's lines.
-func (f *File) ForPlugin(i int, name string) *File {
-	t, one := &f.PluginTemplates[i], *f
-	p := t.Plugin
+func (f *File) ForPlugin(i int, name string) *File { return f.ForPlan(i, name, "") }
+
+// ForPlan is ForPlugin for a plugin on a plan, which the template must have.
+func (f *File) ForPlan(i int, name, plan string) *File {
+	t, _ := f.PluginTemplates[i].OnPlan(plan)
+	p, one := t.Plugin, *f
 	p.Name, p.Queue, p.Template = name, name, t.Name
 	p.Limits.Memory, p.Limits.Time = cmp.Or(p.Limits.Memory, new(Size(defaultMemory))), cmp.Or(p.Limits.Time, new(Duration(defaultTime)))
 	for _, own := range []guest.Capability{guest.State, guest.Clock, guest.Random, guest.ToQueue + guest.Capability(name), guest.ToSignal + guest.Capability(name)} {
@@ -74,16 +95,28 @@ func (f *File) ForPlugin(i int, name string) *File {
 		listOf := func(n *yaml.Node) *yaml.Node {
 			return &yaml.Node{Kind: yaml.SequenceNode, Line: n.Line, Content: []*yaml.Node{n}}
 		}
+		if own := f.planNode(i, plan); own != nil {
+			entry = &yaml.Node{Kind: yaml.MappingNode, Line: own.Line, Content: slices.Concat(own.Content, unaliased(entry).Content)}
+		}
 		one.root = new(*unaliased(f.root))
-		first := []*yaml.Node{{Value: "plugins"}, listOf(entry), {Value: "queues"}, listOf(cmp.Or(child(entry, "queue"), entry))}
+		first := []*yaml.Node{
+			{Value: "plugins"}, listOf(entry), {Value: "queues"}, listOf(cmp.Or(child(entry, "queue"), entry)), {Value: "webhooks"}, cmp.Or(child(entry, "webhooks"), entry),
+		}
 		one.root.Content = append(first, one.root.Content...) // child takes the first of two equal keys
 	}
 	return &one
 }
 
-// anyPlugin is ForPlugin with a name that stands for all of template i.
-func (f *File) anyPlugin(i int) *File {
-	return f.ForPlugin(i, strings.TrimSuffix(f.PluginTemplates[i].Name, "*")+"NAME")
+// anyPlugin is ForPlan with a name that stands for all of template i, and with that plugin's webhooks in place of the file's.
+func (f *File) anyPlugin(i int, plan string) *File {
+	t := &f.PluginTemplates[i]
+	one := f.ForPlan(i, strings.TrimSuffix(t.Name, "*")+"NAME", plan)
+	one.Webhooks = nil
+	for _, w := range t.Webhooks {
+		w.Queue, w.Webhook.Secret = one.Queues[0].Name, &Secret{} // templateWebhook checks both
+		one.Webhooks = append(one.Webhooks, w.Webhook)
+	}
+	return one
 }
 
 // templateReachedBy returns a template that has a name in common with a name or a prefix followed by *, or "".
@@ -113,12 +146,16 @@ func (c *checker) templates() {
 		if c.err != nil {
 			return
 		}
-		one := &checker{f: c.f.anyPlugin(i)}
-		one.queues()
-		one.plugins()
-		one.databaseGrant(0)
-		one.outbound()
-		c.err = one.err
+		for _, plan := range append([]string{""}, slices.Sorted(maps.Keys(all[i].Plans))...) {
+			c.templateQueue(i, plan)
+			one := &checker{f: c.f.anyPlugin(i, plan), err: c.err}
+			one.queues()
+			one.plugins()
+			one.webhooks()
+			one.databaseGrant(0)
+			one.outbound()
+			c.err = one.err
+		}
 		c.refuse(broker.CheckDefinitions(&broker.Definitions{PluginTemplates: []broker.PluginTemplate{all[i].definition()}}), templatesKey, i)
 	}
 	for i := range all {
@@ -150,12 +187,41 @@ func (c *checker) templateKeys(i int) {
 		c.bad("a template has no source; parley plugin deploy gives each of its plugins a module", templatesKey, i, "source")
 	case t.Push != nil:
 		c.bad("a template cannot have push, since its plugins run modules; use an entry of plugins", templatesKey, i, "push")
-	case t.Queue.Name != "":
-		c.bad("a template's queue has no name, since each plugin gets a queue of its own name; remove it", templatesKey, i, "queue", "name")
-	case t.Queue.ArchiveDatabase != "" || orZero(t.Queue.Jobs).History != nil:
-		c.bad("a template's queue cannot keep its history or archive in a database, where a later plugin of the same name would find it; remove that key", templatesKey, i, "queue")
 	case t.PreviousSecretKey != nil && t.SecretKey == nil:
 		c.bad("previous_secret_key needs secret_key", templatesKey, i, "previous_secret_key")
+	}
+	for j := range t.Webhooks {
+		c.templateWebhook(t, &t.Webhooks[j], templatesKey, i, "webhooks", j)
+	}
+}
+
+func (c *checker) templateQueue(i int, plan string) {
+	at := []any{templatesKey, i, "queue"}
+	if plan != "" {
+		at = []any{templatesKey, i, "plans", plan, "queue"}
+	}
+	switch t, _ := c.f.PluginTemplates[i].OnPlan(plan); {
+	case t.Queue.Name != "":
+		c.bad("a template's queue has no name, since each plugin gets a queue of its own name; remove it", append(at, "name")...)
+	case t.Queue.ArchiveDatabase != "" || orZero(t.Queue.Jobs).History != nil:
+		c.bad("a template's queue cannot keep its history or archive in a database, where a later plugin of the same name would find it; remove that key", at...)
+	}
+}
+
+// templateWebhook checks what differs from an entry of webhooks. It quotes no secret's name, which may be the secret by mistake.
+func (c *checker) templateWebhook(t *PluginTemplate, w *TemplateWebhook, at ...any) {
+	isOwn := func(name string) bool {
+		_, isShared := t.Secrets[name]
+		return !isShared && CheckCapability(string(guest.SecretOf)+name) == nil
+	}
+	switch {
+	case w.Queue != "":
+		c.bad("a template's webhook has no queue, since it feeds that of each plugin; remove it", append(at, "queue")...)
+	case !isOwn(w.Secret) || w.PreviousSecret != "" && !isOwn(w.PreviousSecret):
+		c.bad("secret and previous_secret of a template's webhook name a secret that each plugin gets from parley plugin set, and none that the template shares; "+
+			"write a name such as GITHUB_HOOK", at...)
+	case t.SecretKey == nil:
+		c.bad("a template with webhooks needs secret_key, which encrypts each plugin's secret", at...)
 	}
 }
 

@@ -2,12 +2,14 @@ package config
 
 import (
 	"fmt"
+	"reflect"
 	"strings"
 	"testing"
 )
 
 func TestTemplateMistakesNameTheLineAndTheRemedy(t *testing.T) {
 	const start = "plugin_templates:\n  - name: t-*\n    "
+	const keyed = start + "secret_key: env:K\n    "
 	for text, want := range map[string]string{
 		"plugin_templates: [{}]":                          "f.yaml:1: plugin template: name is missing",
 		"plugin_templates: [{name: t}]":                   "followed by *",
@@ -38,6 +40,22 @@ func TestTemplateMistakesNameTheLineAndTheRemedy(t *testing.T) {
 		start + "capabilities: [queue_enable]":            "cannot grant",
 		start + "capabilities: [conversation_end]":        "cannot grant",
 		start + "capabilities: ['database:d']":            "is not defined",
+
+		start + "plans: {'a b': {}}":                                                           "the name of a plan",
+		start + "plans: {pro: {capabilities: []}}":                                             `unknown key "capabilities"`,
+		start + "plans:\n      pro: {limits: {memory: 1}}":                                     "f.yaml:4: memory must be",
+		start + "plans:\n      pro: {queue: {lock_duration: 1ms}}":                             "f.yaml:4: lock_duration must be",
+		start + "plans: {pro: {queue: {jobs: {}}}}":                                            "cannot turn jobs",
+		start + "plans: {pro: {queue: {forward_to: q}}}":                                       "forward",
+		start + "plans: {pro: {queue: {archive_database: d}}}":                                 "a later plugin",
+		start + "module_bytes: 1MiB\n    plans: {pro: {module_bytes: }}":                       "a plan cannot remove",
+		start + "webhooks: [{name: h, provider: hmac, secret: S}]":                             "needs secret_key",
+		keyed + "webhooks: [{name: h, provider: hmac}]":                                        "write a name such as",
+		keyed + "webhooks: [{name: h, provider: hmac, secret: 'env:S'}]":                       "write a name such as",
+		keyed + "webhooks: [{name: h, provider: hmac, secret: S, queue: q}]":                   "has no queue",
+		keyed + "webhooks: [{name: h, provider: hub, secret: S}]":                              "f.yaml:4: provider must be",
+		keyed + "webhooks: [{name: h, provider: hmac, secret: S, signal: {name: s, job: id}}]": "needs a queue with the setting jobs",
+		keyed + "webhooks: [{name: h, provider: hmac, secret: S}]\n    secrets: {S: 'env:S'}":  "none that the template shares",
 
 		start + "capabilities: ['queue:u-a']\n  - name: u-*":                                     `the template "u-*"`,
 		start + "capabilities: ['database:d']\ndatabases: [{name: d, url: 'env:D', outbox: on}]": "outbox_queues",
@@ -91,5 +109,31 @@ func TestARemoteDocumentKeepsOnlyTheDefinitionOfATemplate(t *testing.T) {
 	f, err := ParseEntities("request", []byte(`plugin_templates: [{name: "t-*", max_plugins: 3, secret_key: "file:/etc/key"}]`))
 	if err != nil || f.PluginTemplates[0].SecretKey != nil || *f.PluginTemplates[0].MaxPlugins != 3 || len(f.Warnings()) != 1 {
 		t.Errorf("got %+v, %v", f, err)
+	}
+}
+
+func TestAPlanIsMergedKeyByKey(t *testing.T) {
+	const text = `plugin_templates: [{name: "t-*", limits: {time: 5s, memory: 16MiB}, queue: {max_size: 1MiB, jobs: {retention: 2h}}, secret_key: "env:K",
+  plans: {free: , pro: {limits: {time: 9s}, queue: {jobs: {max_finished_bytes: 2MiB}}}}, webhooks: [{name: h, provider: hmac, secret: S}]}]`
+	f, err := Parse("f.yaml", []byte(text))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defs, _ := f.Definitions(nil)
+	for plan, want := range map[string]string{"": "5s 16MiB 1 2h0m0s 8", "free": "5s 16MiB 1 2h0m0s 8", "pro": "9s 16MiB 1 2h0m0s 2"} {
+		planned, _ := defs.PluginTemplates[0].OnPlan(plan)
+		limits, q := f.ForPlan(0, "t-a", plan).Plugins[0].Limits, planned.Queue
+		if got := fmt.Sprint(*limits.Time, *limits.Memory, q.MaxSize>>20, q.Jobs.Retention, q.Jobs.MaxFinishedBytes>>20); got != want {
+			t.Errorf("the plan %q has %s, want %s", plan, got, want)
+		}
+	}
+	remote, err := ParseEntities("request", []byte(text))
+	if err != nil {
+		t.Fatal(err)
+	}
+	applied, _ := remote.Definitions(nil)
+	if own := remote.PluginTemplates[0]; own.Plans["pro"].Limits != (Limits{}) || own.Webhooks != nil || applied.Origin.Digest != defs.Origin.Digest ||
+		applied.Origin.DeliverySizes["t-*"] == 0 || !reflect.DeepEqual(applied.PluginTemplates, defs.PluginTemplates) {
+		t.Errorf("a remote document has %+v", applied)
 	}
 }

@@ -9,14 +9,19 @@ import (
 // defaultMaxBody is that of package httpapi, whose tests compare the two.
 const defaultMaxBody = 4 << 20
 
-// deliverySizes returns the size of the largest delivery, by each queue or topic that a webhook feeds.
+// deliverySizes returns the size of the largest delivery, by each queue, topic or template that a webhook feeds.
 func (f *File) deliverySizes() map[string]int {
 	if f.remoteDeliverySizes != nil {
 		return f.remoteDeliverySizes
 	}
-	sizes := map[string]int{}
+	sizes, size := map[string]int{}, int(cmp.Or(orZero(f.Host.API.MaxBody), defaultMaxBody))+broker.MaxHeaderSize
 	for _, w := range f.Webhooks {
-		sizes[w.Queue] = int(cmp.Or(orZero(f.Host.API.MaxBody), defaultMaxBody)) + broker.MaxHeaderSize
+		sizes[w.Queue] = size
+	}
+	for i := range f.PluginTemplates {
+		if t := &f.PluginTemplates[i]; len(t.Webhooks) > 0 {
+			sizes[t.Name] = size
+		}
 	}
 	return sizes
 }

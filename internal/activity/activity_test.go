@@ -25,6 +25,10 @@ type memoryStore struct {
 	trouble func(context.Context) error // nil: none
 	logs    map[string][]broker.ActivityEntry
 	points  map[string]broker.PluginPoint
+
+	usage      broker.PluginUsage // of all plugins
+	lastBatch  int64
+	losesReply bool // of AddUsage
 }
 
 func (s *memoryStore) check(ctx context.Context) error {

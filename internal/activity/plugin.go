@@ -27,6 +27,7 @@ type plugin struct {
 	recorder    *Recorder
 	name, queue string
 	written     written // belongs to the writer
+	usage       usage
 
 	mu      sync.Mutex // guards the fields below
 	queued  bool       // the writer knows that something is pending
@@ -133,6 +134,7 @@ func (p *plugin) Ended(inv *host.Invocation, res *host.Result) {
 		return
 	}
 	failed := s.Verdict == broker.VerdictRollback || broker.FailsMessage(s)
+	p.usage.addAttempt(res, failed)
 	u := &res.Usage
 	used := Peaks{
 		limitTime: int64(res.Elapsed), limitMemory: u.Memory, limitFuel: int64(res.Fuel), limitHostCalls: int64(u.HostCalls),
@@ -211,8 +213,11 @@ func (p *plugin) JobFailed(u *broker.Unit, digest string) {
 	tallyIn(&p.pending.types, messageType).FailedJobs++
 }
 
+// circuitOpen is the ErrorType of a call that a circuit breaker kept from being sent.
+const circuitOpen = "circuit_open"
+
 func (s *Stats) called(c *host.HTTPCall) {
-	if c.ErrorType == "circuit_open" {
+	if c.ErrorType == circuitOpen {
 		return
 	}
 	d, took := s.destination(originOf(c)), c.End.Sub(c.Start)
@@ -227,6 +232,10 @@ func (s *Stats) called(c *host.HTTPCall) {
 // Refused implements host.Recorder.
 func (p *plugin) Refused(inv *host.Invocation, res *host.Result, why error) {
 	own := broker.OwnFailures(&res.Settlement)
+	if res.Settlement.Verdict == broker.VerdictCommit && !broker.FailsMessage(&res.Settlement) { // else Ended has counted it
+		p.usage.failed.Add(1)
+		p.usage.list()
+	}
 	p.lock()
 	p.countMessages(inv, nil, func(t *tally, index int) {
 		if own[index] == nil { // else Ended has counted it

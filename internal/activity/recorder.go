@@ -50,7 +50,8 @@ type Recorder struct {
 	opt    Options
 	wake   chan struct{} // holds one
 	cancel context.CancelFunc
-	done   chan struct{}
+	loops  sync.WaitGroup
+	meter  meter
 
 	writing sync.Mutex // held by writeAll
 
@@ -83,8 +84,9 @@ func Start(o Options) *Recorder {
 		o.Unstored = func(int) {}
 	}
 	ctx, cancel := context.WithCancel(context.Background())
-	r := &Recorder{opt: o, wake: make(chan struct{}, 1), cancel: cancel, done: make(chan struct{})}
-	go r.run(ctx)
+	r := &Recorder{opt: o, wake: make(chan struct{}, 1), cancel: cancel, meter: meter{writer: rand.Text()}}
+	r.loops.Go(func() { r.run(ctx) })
+	r.loops.Go(func() { r.runMeter(ctx) })
 	return r
 }
 
@@ -96,11 +98,19 @@ func (r *Recorder) newPlugin(name, queue string) *plugin {
 	if r.opt.IsSmall != nil && r.opt.IsSmall(name) {
 		storage = max(storage/smallShare, min(storage, leastStorage))
 	}
-	return &plugin{recorder: r, name: name, queue: queue, written: written{storage: storage, writer: rand.Text()[:12]}}
+	return &plugin{recorder: r, name: name, queue: queue, written: written{storage: storage, writer: rand.Text()[:12]}, usage: usage{meter: &r.meter, plugin: name}}
+}
+
+// Warn adds a line to the log of a template's plugin, loaded or not. It writes at once, so that no later plugin of that name gets the line.
+func (r *Recorder) Warn(ctx context.Context, name, text string) {
+	var taken pending
+	taken.addLine(hostLine("warn", text, api.AttemptRef{Host: r.opt.Host, Queue: name}), nil)
+	_ = r.writeLines(ctx, r.newPlugin(name, name), &taken) // as in writeAll
 }
 
 // Flush writes what is pending of a plugin that has stopped, and drops what cannot be written. A later one of its name would get that.
 func (r *Recorder) Flush(ctx context.Context, name string) {
+	_ = r.writeUsage(ctx) // so that it is complete when a deletion returns; the meter repeats a failed write
 	r.writing.Lock()
 	defer r.writing.Unlock()
 	var own []*plugin
@@ -120,7 +130,10 @@ func (r *Recorder) Flush(ctx context.Context, name string) {
 // Close writes what is pending, until ctx ends. Call it after the host has stopped.
 func (r *Recorder) Close(ctx context.Context) {
 	r.cancel()
-	<-r.done
+	r.loops.Wait()
+	if err := r.writeUsage(ctx); err != nil {
+		r.opt.Log.Warn("the plugins' last usage may not be recorded", slog.Any("error", err))
+	}
 	r.writeAll(ctx, true)
 }
 
@@ -135,7 +148,6 @@ func (r *Recorder) enqueue(p *plugin) {
 }
 
 func (r *Recorder) run(ctx context.Context) {
-	defer close(r.done)
 	for {
 		select {
 		case <-r.wake:

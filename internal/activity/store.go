@@ -25,6 +25,8 @@ type Store interface {
 	PutPoints(ctx context.Context, plugin, writer string, points []broker.PluginPoint) error
 	// Points returns the parts of all writers.
 	Points(ctx context.Context, plugin string, r broker.HistoryResolution, start time.Time) ([]broker.PluginPoint, error)
+	// AddUsage adds a writer's batch to today's usage, unless it has had that number or a greater one.
+	AddUsage(ctx context.Context, writer string, number int64, batch []broker.PluginUsage) error
 }
 
 // StoredLine is a line of a plugin's log. Of the lines that one attempt at several messages has in one write, the first lists those messages.

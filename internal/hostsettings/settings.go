@@ -97,8 +97,17 @@ func Of(f *config.File) Report {
 		p := f.PluginTemplates[i].Plugin
 		grants := p.Capabilities
 		p.Capabilities = nil
-		r.Sections[pluginPrefix+p.Name] = sectionOf(p)
-		r.Sections[pluginPrefix+p.Name].grant(grants)
+		section := sectionOf(p)
+		section.grant(grants)
+		for name, plan := range f.PluginTemplates[i].Plans {
+			section["plans."+name] = "defined"
+			section.add("plans."+name, reflect.ValueOf(config.Plan{Limits: plan.Limits, MaxReaders: plan.MaxReaders}))
+		}
+		for _, w := range f.PluginTemplates[i].Webhooks {
+			section.add("webhooks."+w.Name, reflect.ValueOf(w))
+			section.add("webhooks."+w.Name, reflect.ValueOf(w.Webhook))
+		}
+		r.Sections[pluginPrefix+p.Name] = section
 	}
 	checksums := map[string]string{}
 	for _, p := range f.Plugins {

@@ -81,6 +81,7 @@ var timeOfDay = map[string]string{
 	"host/deploy/step.go":                                "how long this host has had a plugin in its state, and the backoff between its starts",
 	"broker/redisbroker/internal/maintain/plugins.go":    "how long ago this host saw a plugin's queue in use",
 	"host/deploy/stampcheck.go":                          "how long ago this host read a plugin's values",
+	"server/pluginwebhooks.go":                           "how long ago this host read a plugin's webhook secrets, and logged a rejection",
 	"host/deploy/follow.go":                              "how long a plugin has waited to be loaded",
 	"host/deploy/change.go":                              "how long the start of a plugin has taken",
 	"host/deploy/load.go":                                "how long a version takes to compile and start",

@@ -41,6 +41,8 @@ type Store interface {
 type Template struct {
 	Name       string
 	MaxReaders int
+	// MaxReadersOf, if set, returns that of one plugin, whose plan may override it.
+	MaxReadersOf func(plugin string) int
 }
 
 // Placement is one host's view. Until it has joined, it ranks first for every queue. It is safe for concurrent use.
@@ -167,6 +169,9 @@ func (p *Placement) Proves(ctx context.Context, plugin string) bool {
 func (p *Placement) templateOf(plugin string) Template {
 	for _, t := range p.templates {
 		if (broker.PluginTemplate{Name: t.Name}).Matches(plugin) {
+			if t.MaxReadersOf != nil {
+				t.MaxReaders = t.MaxReadersOf(plugin)
+			}
 			return t
 		}
 	}

@@ -53,7 +53,10 @@ func (t *Template) Equal(other *Template) bool {
 // Plugin returns a config file with one plugin of the template, and its secrets. The plugin's own values override the template's. After an error,
 // the secrets are incomplete.
 func (t *Template) Plugin(name string, own *broker.OwnValues) (f *config.File, secrets map[string]string, err error) {
-	f, secrets = t.File.ForPlugin(t.Index, name), merged(t.Secrets, nil)
+	f, secrets = t.File.ForPlan(t.Index, name, own.Plan), merged(t.Secrets, nil)
+	if _, hasPlan := t.Entry().OnPlan(own.Plan); !hasPlan {
+		return f, secrets, fmt.Errorf("its plan %s is not in this config file; add it to the template's plans", own.Plan)
+	}
 	entry := &f.Plugins[0]
 	entry.Config, entry.Secrets = merged(entry.Config, own.Config), merged(entry.Secrets, nil)
 	for secret, sealed := range own.Secrets {

@@ -27,6 +27,7 @@ var textFields = map[string]string{
 	"/deadletters/resubmit": "rate",
 	"/deadletters/purge":    "confirm",
 	"/conversation/end":     "code description",
+	"/plugin/try":           "body type session version properties",
 }
 
 // listsOf has the page whose form or filter leads to a page, with the same parameters.

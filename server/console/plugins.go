@@ -26,6 +26,7 @@ type pluginPage struct {
 	Workers, Instances int // of all hosts
 	MaxWorkers         int // of all hosts together; each reports the same limit, unless their config files differ
 	Memory             int64
+	Usage              []api.PluginUsage
 }
 
 func showPlugin(v *visit) error {
@@ -39,8 +40,8 @@ func showPlugin(v *visit) error {
 		return err
 	}
 	p := pluginPage{Tab: cmp.Or(v.Param("tab"), "activity")}
-	if p.Tab != "activity" && p.Tab != "hosts" {
-		return broker.ErrInvalid.With("tab must be activity or hosts")
+	if p.Tab != "activity" && p.Tab != "hosts" && p.Tab != "usage" {
+		return broker.ErrInvalid.With("tab must be activity, hosts or usage")
 	}
 	if name != "" && len(found.Plugins) > 0 {
 		p.pluginRow = newPluginRow(&found.Plugins[0], s.workByPlugin()[name])
@@ -57,6 +58,12 @@ func showPlugin(v *visit) error {
 	}
 	if p.Detail, err = v.admin.Plugin(v.ctx, api.PluginRequest{Plugin: name, Span: span}); err != nil {
 		return err
+	}
+	if p.Tab == "usage" {
+		usage, err := v.admin.PluginUsage(v.ctx, api.UsageRequest{Plugin: name, From: v.Param("from"), To: v.Param("to")})
+		if p.Usage = usage.Days; err != nil {
+			return err
+		}
 	}
 	if p.ShownVersions = p.History; v.Param("versions") != "all" {
 		p.ShownVersions = versionsInUse(p.History)

@@ -126,6 +126,8 @@ func (shop shop) changes() map[string]url.Values {
 		"schedule/run":         {"name": {shop.schedule}},
 		"plugin/promote":       {"name": {shop.plugin}},
 		"plugin/rollback":      {"name": {shop.plugin}},
+		"plugin/plan":          {"name": {shop.plugin}, "plan": {"pro"}},
+		"plugin/try":           {"name": {shop.plugin}},
 	}
 }
 

@@ -41,7 +41,8 @@ var access = []struct {
 	{"listen read operate manage", rejectsForeign, "peek listHistories getMessage listDeadLetters getDeadLetter"},
 	{"read operate manage", rejectsForeign, "getQueue getTopic listRules testRules groupDeadLetters listResubmitJobs listSessions getSessionState getDialog listRetained listArchive getTranscript getSchedule getBulkAction"},
 	{"read operate manage", filters, "listQueues listTopics listDialogs listSchedules listHosts listWorkers getTrace listEvents streamEvents searchDeadLetters searchJobs previewBulkJobs listBulkActions"},
-	{"read operate manage", rejectsForeign, "getPlugin listPluginLogs streamPluginLogs"},
+	{"read operate manage", rejectsForeign, "getPlugin listPluginLogs streamPluginLogs listUsage"},
+	{"deploy manage", rejectsForeign, "tryPlugin"},
 	{"read operate manage", needsUnscoped, "listDefinitions listDatabases getMemory audit"},
 	{"read operate deploy manage", needsUnscoped, "listPlugins listPluginVersions getPluginTrial"},
 	{"deploy manage", needsUnscoped, "deployPlugin rollBackPlugin promotePlugin setPluginValues"},
@@ -67,6 +68,7 @@ var completions = map[string]struct{ query, body string }{
 	"setSchedule":       {body: `{"cron":"@daily","queue":"shop"}`},
 	"settleBatch":       {body: `{"items":[{"lock_token":"none","action":"complete"}]}`},
 	"setPluginValues":   {body: `{}`},
+	"listUsage":         {query: "?plugin=p"},
 	"editMessage":       {body: `{}`},
 	"editDeadLetter":    {body: `{}`},
 	"deadLetterMessage": {body: `{}`},
@@ -87,7 +89,7 @@ func (x *rig) operations() map[string]operation {
 	all := map[string]operation{}
 	for path, item := range spec.Paths {
 		for method, op := range item {
-			if op.line = strings.ToUpper(method) + " " + path; path != "/hooks/{name}" {
+			if op.line = strings.ToUpper(method) + " " + path; !strings.HasPrefix(path, "/hooks/") {
 				all[op.ID] = op
 			}
 		}

@@ -27,6 +27,9 @@ type call struct {
 	// decoded, if set, returns the memory for decoding the body. The response calls it first, so that a slow reader holds none.
 	decoded func()
 
+	pluginWebhook *PluginWebhook // that a delivery is for, once it is found
+	answerAt      time.Time      // the response is held back until then
+
 	rejection   rejection // of a webhook delivery
 	respondWith int       // overrides the route's status
 	status      int       // as written

@@ -27,11 +27,11 @@ var commandRoles = map[string]string{
 	"send read operate":               "Job WatchJob JobOutput FollowJobOutput",
 	"send operate":                    "SignalJob CancelJob EndDialog",
 	"read operate": "Queues Queue MemoryUsage DeadLetterState DeadLetterGroups SearchDeadLetters ResubmitJobs BulkActions BulkAction JobFailures Jobs " +
-		"ArchivedDialogs Transcript JobCase JobWithSteps SearchJobs PreviewBulkJobs PlanRerun SchedulePage Schedule AllDefinitions Plugin PluginLogs Events Trace Workers " +
+		"ArchivedDialogs Transcript JobCase JobWithSteps SearchJobs PreviewBulkJobs PlanRerun SchedulePage Schedule AllDefinitions Plugin PluginLogs PluginUsage Events Trace Workers " +
 		"EachSession SessionState Topics Topic Rules Rule TestRules Endpoint EachEndpoint Dialog RetainedMessages Definition Hosts Monitor NamespaceIncidents Audit Databases",
 	"operate":             "Resubmit PlanResubmit RunResubmit StartBulkAction ResumeBulkAction CancelBulkAction RetryJob RerunJob SetQueueStatus DeadLetterMessage PauseSchedule RunSchedule",
 	"read operate deploy": "Plugins SearchPlugins PluginVersions PluginTrial",
-	"deploy":              "CheckPluginName IsOfTemplate DeployPlugin PromotePlugin RollBackPlugin RolloutStatus SetPluginValues",
+	"deploy":              "CheckPluginName IsOfTemplate DeployPlugin PromotePlugin RollBackPlugin RolloutStatus SetPluginValues TryPlugin",
 }
 
 // commandArgument returns a value whose names are all name, and whose numbers are all n. A callback passes its arguments to seen.

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"parley/admin"
 	"parley/api"
@@ -63,6 +64,9 @@ func (h *Handler) serve(rt *route, w http.ResponseWriter, r *http.Request, next 
 		next(c)
 	} else if err := c.guard(next); err != nil {
 		c.reject(err)
+	}
+	if !c.answerAt.IsZero() { // it holds no slot now, and net/http has buffered the response
+		time.Sleep(time.Until(c.answerAt))
 	}
 	if c.undelivered != nil && !c.flush() {
 		c.undelivered()

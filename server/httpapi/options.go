@@ -2,6 +2,7 @@ package httpapi
 
 import (
 	"cmp"
+	"context"
 	"log/slog"
 	"net/http"
 	"time"
@@ -52,6 +53,9 @@ type Options struct {
 
 	// LogStorage is host.log_storage in bytes. Half of it bounds the stack traces of a queue's workers; 0 keeps none.
 	LogStorage int64
+
+	// PluginWebhook, if set, finds the webhooks at POST /hooks/PLUGIN/NAME. It returns nil if no template for that plugin has one of that name.
+	PluginWebhook func(ctx context.Context, plugin, name string) (*PluginWebhook, error)
 }
 
 // Limits protects a host from its clients. A zero field has its default.

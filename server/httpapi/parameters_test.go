@@ -43,7 +43,7 @@ var unprobed = regexp.MustCompile(`^(deployPlugin|rollBackPlugin|promotePlugin|r
 	`|\.message_id$` + // TestEveryRouteWithANumberChecksTheID has it
 	`|^listWorkers\.` + // TestWorkersAreListedWithTheirQueues has them
 	`|^(getPlugin|listPluginLogs|streamPluginLogs)\.` + // pluginactivity_test.go has them
-	`|^(setPluginValues|deletePlugin)\.` + // templates_test.go has them
+	`|^(setPluginValues|deletePlugin|listUsage)\.` + // templates_test.go has them
 	`|^getTrace\.sequence_number$` + // it needs a long queue
 	`|^testRules\.(Parley-(Message-Type|Delay|Scheduled-Time)|trace|baggage)`) // the verdict is that of a real send, whose rules do not see these
 

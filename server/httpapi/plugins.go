@@ -60,9 +60,10 @@ func (h *Handler) pluginRoutes() {
 	incomplete := map[int]string{http.StatusAccepted: "The change is stored, and no host rejects it, but not every host runs the version yet"}
 	add(g, "GET /v1/plugins", route{id: "listPlugins", summary: "List plugins", need: api.PermissionRead, scope: scopePlugin}, h.listPlugins)
 	add(g, "PATCH"+plugin+"/values", route{
-		id: "setPluginValues", summary: "Set or remove the config values and secrets of a template's plugin", need: api.PermissionDeploy, scope: scopePlugin, waits: true,
-		description: "A name with null is removed, and one that is left out stays, so {} only reads. No response has a secret's value. A first value creates the plugin.",
-		also:        map[int]string{http.StatusAccepted: "The values are stored, but a host still has attempts with the old ones"},
+		id: "setPluginValues", summary: "Set or remove the plan, config values and secrets of a template's plugin", need: api.PermissionDeploy, scope: scopePlugin, waits: true,
+		description: "A name with null is removed, and one that is left out stays, so {} only reads. No response has a secret's value. A first value creates the plugin. " +
+			"Only a token that covers the whole template may change the plan.",
+		also: map[int]string{http.StatusAccepted: "The values are stored, but a host still has attempts with the old ones"},
 	}, h.setPluginValues)
 	add(g, "DELETE"+plugin, route{
 		id: "deletePlugin", summary: "Delete a plugin", need: api.PermissionManage, scope: scopeHandler, waits: true,
@@ -114,6 +115,9 @@ func (h *Handler) listPlugins(ctx context.Context, _ *call, in *pluginsInput) (p
 func (h *Handler) setPluginValues(ctx context.Context, c *call, in *valuesInput) (values api.PluginValues, err error) {
 	req := in.Body
 	req.Plugin = c.param("plugin")
+	if string(jsonMember(c.body, "plan")) == "null" { // as for the other values
+		req.Plan = new("")
+	}
 	if req.Wait, err = waitOf(in.Wait, api.DefaultRolloutWait); err != nil {
 		return values, err
 	}

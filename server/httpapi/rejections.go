@@ -73,7 +73,9 @@ func (c *call) reportRejection(p *problem, err error) {
 	}
 	r := c.rejection
 	key := rejectionKey{reason: cmp.Or(r.reason, p.Code), limit: unverifiedLines}
-	if hook := c.h.webhook(c.param("name")); hook != nil { // other names would make the series unbounded
+	if c.pluginWebhook != nil {
+		key.webhook = c.pluginWebhook.Template + "/" + c.pluginWebhook.Name
+	} else if hook := c.h.webhook(c.param("name")); hook != nil && c.param("plugin") == "" { // other names would make the series unbounded
 		key.webhook = hook.Name
 	}
 	if observer, ok := c.h.options.Observer.(rejectionObserver); ok {

@@ -4,8 +4,10 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"parley/api"
+	"parley/broker"
 	"parley/server/httpapi"
 )
 
@@ -84,4 +86,32 @@ func TestPluginsAreSearchedAndPaged(t *testing.T) {
 		t.Errorf("the last page is %s", second.text)
 	}
 	x.equal("no match", x.want(200, "GET /v1/plugins?search=x", "").get("items"), "[]")
+}
+
+func TestAPlanIsSetAndRemovedOverHTTP(t *testing.T) {
+	t.Parallel()
+	x := newRig(t, httpapi.Options{})
+	x.want(200, "POST /v1/apply", `{name: tenants, plugin_templates: [{name: "t-*", plans: {pro: {queue: {max_size: 64MiB}}}}]}`)
+	const values = "PATCH /v1/plugins/t-a/values"
+	for _, removal := range []string{`{"plan":null}`, `{"plan":""}`} {
+		x.as(x.newDeployToken("all"+fmt.Sprint(len(removal)), "t-*")).want(200, values, `{"plan":"pro"}`)
+		x.as(x.newDeployToken("own"+fmt.Sprint(len(removal)), "t-a")).rejects(403, "Forbidden", "cannot change a plan", values, removal)
+		x.equal("its plan", x.want(200, "GET /v1/plugins", "").column("plan"), "pro")
+		if r := x.want(200, values, removal); strings.Contains(r.text, `"plan":`) {
+			t.Errorf("%s: got %s", removal, r.text)
+		}
+	}
+}
+
+func TestUsageIsSelectedAndPaged(t *testing.T) {
+	t.Parallel()
+	x := newTemplateRig(t)
+	must(t, x.client.Broker().Activity().AddUsage(t.Context(), "w", 1, []broker.PluginUsage{{Plugin: "t-b", Messages: 2}, {Plugin: "t-a", Messages: 1}}))
+	yesterday := time.Now().UTC().AddDate(0, 0, -1).Format(time.DateOnly)
+	list := "GET /v1/usage?from=" + yesterday
+	first := x.want(200, list+"&limit=1", "")
+	x.equal("the pages", first.column("messages")+" "+x.want(200, list+"&cursor="+first.get("next_cursor"), "").column("messages"), "1 2")
+	x.equal("one plugin", x.want(200, list+"&plugin=t-b", "").column("plugin"), "t-b")
+	x.equal("a customer's own", x.as(x.newToken("own", api.RoleRead, "t-a")).want(200, list, "").column("plugin"), "t-a")
+	x.rejects(422, "InvalidValue", "the earlier one first", list+"&to=2020-01-01", "")
 }

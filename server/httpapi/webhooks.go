@@ -7,6 +7,7 @@ import (
 	"errors"
 	"log/slog"
 	"net/http"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -55,6 +56,19 @@ type endpoint struct {
 	verifier atomic.Pointer[webhook.Verifier]
 }
 
+func newEndpoint(w Webhook, verifier *webhook.Verifier) *endpoint {
+	switch {
+	case w.Deduplicate != "":
+	case verifier.HasIDs():
+		w.Deduplicate = "id"
+	case w.Signal != nil:
+		w.Deduplicate = "body"
+	}
+	e := &endpoint{Webhook: w}
+	e.verifier.Store(verifier)
+	return e
+}
+
 const configuredStatus = "The delivery is stored, and the webhook's config sets this status"
 
 var otherDeliveryStatuses = map[int]string{http.StatusOK: configuredStatus + "; or the webhook does not take its event", http.StatusAccepted: configuredStatus, http.StatusNoContent: configuredStatus}
@@ -67,15 +81,7 @@ func (h *Handler) PrepareWebhooks(webhooks []Webhook) (serve func(), err error) 
 		if err != nil {
 			return nil, err
 		}
-		switch w.Deduplicate {
-		case "id", "body", "off":
-		case "":
-			if w.Deduplicate = "off"; verifier.HasIDs() {
-				w.Deduplicate = "id"
-			} else if w.Signal != nil {
-				w.Deduplicate = "body"
-			}
-		default:
+		if !slices.Contains([]string{"", "id", "body", "off"}, w.Deduplicate) {
 			return nil, invalid("webhook %s: deduplicate must be id, body or off, got %q", w.Name, w.Deduplicate)
 		}
 		if _, other := otherDeliveryStatuses[w.Status]; !other && w.Status != 0 && w.Status != http.StatusCreated {
@@ -87,8 +93,7 @@ func (h *Handler) PrepareWebhooks(webhooks []Webhook) (serve func(), err error) 
 		if endpoints[w.Name] != nil {
 			return nil, invalid("webhook %s is defined twice", w.Name)
 		}
-		endpoints[w.Name] = &endpoint{Webhook: w}
-		endpoints[w.Name].verifier.Store(verifier)
+		endpoints[w.Name] = newEndpoint(w, verifier)
 	}
 	return func() { h.webhooks.Store(&endpoints) }, nil
 }
@@ -129,6 +134,10 @@ func (h *Handler) webhookRoutes() {
 		id: "deliverWebhook", summary: "Deliver a signed webhook", scope: scopeSignature, status: http.StatusCreated, rawBody: anyBody, also: otherDeliveryStatuses,
 		description: "Served for each entry of webhooks in the host's config file. The provider's signature takes the place of a token.",
 	}, h.deliver)
+	add(group{h, "webhooks"}, "POST /hooks/{plugin}/{name}", route{
+		id: "deliverPluginWebhook", summary: "Deliver a signed webhook to a template's plugin", scope: scopeSignature, status: http.StatusCreated, rawBody: anyBody,
+		also: otherDeliveryStatuses, description: "The plugin's own secret verifies it. An unknown plugin, an unset secret and a wrong signature all get the same 401.",
+	}, h.deliverToPlugin)
 }
 
 func (h *Handler) deliver(ctx context.Context, c *call, _ *none) (api.Receipt, error) {
@@ -136,6 +145,10 @@ func (h *Handler) deliver(ctx context.Context, c *call, _ *none) (api.Receipt, e
 	if hook == nil {
 		return api.Receipt{}, errNoWebhook
 	}
+	return h.deliverTo(ctx, c, hook)
+}
+
+func (h *Handler) deliverTo(ctx context.Context, c *call, hook *endpoint) (api.Receipt, error) {
 	delivery, err := hook.verifier.Load().Verify(c.r.Header, c.body, time.Now())
 	if err != nil {
 		if invalid, ok := errors.AsType[*webhook.Error](err); ok {

@@ -1,6 +1,7 @@
 package httpapi_test
 
 import (
+	"context"
 	"crypto/rand"
 	"fmt"
 	"net/url"
@@ -10,7 +11,9 @@ import (
 	"strings"
 	"testing"
 
+	"parley/admin"
 	"parley/api"
+	"parley/broker"
 	"parley/internal/testkit/tier"
 	"parley/server/console"
 	"parley/server/httpapi"
@@ -50,6 +53,8 @@ var writes = []struct{ reach, api, body, console string }{
 	{across, "POST /v1/schedules/leaking/run", "", "/schedule/run?name=leaking"},
 	{"", "POST /v1/plugins/p/promote", "", "/plugin/promote?name=p"},
 	{"", "POST /v1/plugins/p/rollback", "", "/plugin/rollback?name=p"},
+	{"", "PATCH /v1/plugins/t-absent/values", `{"plan":""}`, "/plugin/plan?name=t-absent&plan="},
+	{"", "POST /v1/plugins/p/try", "", "/plugin/try?name=p"},
 }
 
 const inside, across = "shop* shop*,bank*", "shop*,bank*"
@@ -89,7 +94,10 @@ func TestEveryWriteAgreesForEveryRoleAndScope(t *testing.T) {
 	x.deadLetter("shop-later", "a", "Bad")
 	x.deadLetter("shop-later", "a", "Bad")
 	x.want(200, "POST /v1/apply", `{name: more, queues: [{name: shop-later, forward_to: bank}], schedules: [{name: leaking, cron: "0 2 * * *", queue: shop-relay}]}`)
-	x.want(200, "POST /v1/apply", `{name: jobs, queues: [{name: shop-reports, jobs: {}}]}`)
+	x.want(200, "POST /v1/apply", `{name: jobs, queues: [{name: shop-reports, jobs: {}}], plugin_templates: [{name: "t-*"}]}`)
+	x.admin.LoadForTest = func(context.Context, string, string, func(*admin.TestVersion) error) error {
+		return broker.ErrUnknownEntity
+	}
 	handler, err := console.New(console.Options{Admin: x.admin})
 	must(t, err)
 	t.Cleanup(handler.Close)

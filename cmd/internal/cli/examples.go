@@ -63,6 +63,8 @@ var commandExamples = map[string][]string{
 	"plugin build":       {"parley plugin build ./plugins/orders --out orders.wasm"},
 	"plugin deploy":      {"parley plugin deploy orders --file orders.wasm", "parley plugin deploy orders --dir ./plugins/orders --canary 10%"},
 	"plugin set":         {"parley plugin set tenant-acme --config region=eu --secret API_KEY=file:acme.key", "parley plugin set tenant-acme --remove-secret API_KEY"},
+	"plugin try":         {"parley plugin try tenant-acme --body-file order.json --remote https://parley.example.com"},
+	"plugin usage":       {"parley plugin usage", "parley plugin usage tenant-acme --from 2027-01-01 --to 2027-01-31"},
 	"plugin promote":     {"parley plugin promote orders"},
 	"plugin trial":       {"parley plugin trial orders"},
 	"plugin test":        {"parley plugin test ./plugins/orders", "parley plugin test orders.wasm --cases ./plugins/orders/cases --run refund"},

@@ -14,14 +14,16 @@ import (
 const tenantKey = "0123456789abcdef0123456789abcdef"
 
 // newTemplateHost starts a host whose file has only a template.
-func newTemplateHost(t *testing.T) (*remoteHost, *process) {
+func newTemplateHost(t *testing.T) (*remoteHost, *process) { return newTemplateHostWith(t, "") }
+
+func newTemplateHostWith(t *testing.T, keys string) (*remoteHost, *process) {
 	port, err := redistest.FreePort()
 	if err != nil {
 		t.Fatal(err)
 	}
 	d := &deployment{cli: newCLI(t), dir: t.TempDir()}
-	const yaml = `{name: f, host: {cache: cache, api: {listen: "127.0.0.1:%d"}}, plugin_templates: [{name: "t-*", secret_key: "file:%s"}]}`
-	d.yaml = writeFile(t, "f.yaml", fmt.Sprintf(yaml, port, writeFile(t, "key", tenantKey)))
+	const yaml = `{name: f, host: {cache: cache, api: {listen: "127.0.0.1:%d"}}, plugin_templates: [{name: "t-*", secret_key: "file:%s"%s}]}`
+	d.yaml = writeFile(t, "f.yaml", fmt.Sprintf(yaml, port, writeFile(t, "key", tenantKey), keys))
 	host := d.cli.start("serve", "-f", d.yaml, "--log-level", "debug")
 	host.ready()
 	token := d.must("token", "create", "ci", "--role", "manage").object(t)["token"].(string)
@@ -138,4 +140,19 @@ func TestBuildLeavesOutATemplatesKey(t *testing.T) {
 	if r := newCLI(t).run("build", "-f", file, "--out", t.TempDir()); r.code != 0 || strings.Count(r.err, ".key is not copied") != 2 {
 		t.Errorf("got %+v", r)
 	}
+}
+
+func TestACustomerHasAPlanAWebhookATestRunAndUsage(t *testing.T) {
+	t.Parallel()
+	h, _ := newTemplateHostWith(t, `, plans: {pro: {}}, webhooks: [{name: h, provider: hmac, secret: HOOK}]`)
+	h.module("good", moody(t))
+	h.shows("plugin set t-a --plan pro", "plan pro", "webhook /hooks/t-a/h (off until the secret HOOK is set)")
+	h.shows("plugin list", "t-a t-* pro ")
+	h.fails(2, "plugin set t-a --plan pro --remove-plan", "give one")
+	h.with("KEY", "hunter22").shows("plugin set t-a --remove-plan --secret HOOK=env:KEY", "plan none\nwebhook /hooks/t-a/h\n")
+	h.shows("plugin deploy t-a --file " + filepath.Join(h.dir, "good.wasm"))
+	h.shows("plugin try t-a --session s --state k=v --body=", "outcome: committed", "k: v")
+	h.shows("events --type api_change", "TryPlugin")
+	redistest.Eventually(t, "the usage", func() bool { return strings.Contains(h.shows("plugin usage t-a"), " t-a 1 0 0 ") })
+	h.refused(2, []string{"plugin", "try", "t-a", "--body", "x"}, "--remote")
 }

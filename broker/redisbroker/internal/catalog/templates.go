@@ -52,3 +52,6 @@ func (r *Rotation) Next(known *Known, count int) []string {
 	}
 	return slices.Clip(rest)
 }
+
+// PlanOf returns the plan of a template's plugin, or "".
+func (d *Known) PlanOf(plugin string) string { return d.queues.of(plugin).Plan }

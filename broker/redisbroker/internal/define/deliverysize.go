@@ -113,6 +113,13 @@ func (p *plan) withDeliverySize(d broker.Definition) broker.Definition {
 		return sized
 	case broker.PluginTemplate:
 		sized.Queue.MaxMessageSize = cmp.Or(p.deliveries.sizes[sized.Name], sized.Queue.MaxMessageSize)
+		sized.Plans = maps.Clone(sized.Plans)
+		for name, plan := range sized.Plans {
+			if size := p.deliveries.arriving[sized.Name]; size > 0 && !plan.HasStatedSize {
+				plan.Queue.MaxMessageSize = max(min(size, plan.Queue.MaxSize), broker.DefaultMaxMessageSize)
+				sized.Plans[name] = plan
+			}
+		}
 		return sized
 	}
 	return d

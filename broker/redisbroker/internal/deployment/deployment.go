@@ -220,7 +220,11 @@ func (ds *Deployments) event(ctx context.Context, was, to *broker.Deployment) []
 	switch {
 	case was.Digest != to.Digest:
 	case to.Own != nil && !to.Own.Deleting && (was.Own == nil || was.Own.Stamp != to.Own.Stamp):
-		return []any{"type", "plugin_configured", "queue", "", "plugin", record.Escape(to.Plugin), "client", by}
+		fields := []any{"type", "plugin_configured", "queue", "", "plugin", record.Escape(to.Plugin), "client", by}
+		if to.Own.Plan != "" {
+			fields = append(fields, "plan", to.Own.Plan)
+		}
+		return fields
 	case to.GivenUp != nil && was.GivenUp == nil:
 		g := to.GivenUp
 		fields := []any{

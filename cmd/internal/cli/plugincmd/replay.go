@@ -13,7 +13,6 @@ import (
 	"parley/cmd/internal/cli/cmdutil"
 	"parley/cmd/internal/cli/term"
 	"parley/host"
-	"parley/host/cases"
 	"parley/host/config"
 	"parley/host/deploy"
 	"parley/host/guest"
@@ -139,7 +138,7 @@ func (r *replay) run(cmd *cobra.Command, link *cmdutil.Link, args []string) erro
 	if result.Outcome == "" {
 		return err
 	}
-	return cmp.Or(r.print(cmd, &result), err)
+	return cmp.Or(printReplay(cmd, r.settings, &result, "--live"), err)
 }
 
 // runUnconfigured gives the module what its manifest asks for.
@@ -164,7 +163,7 @@ func (r *replay) runUnconfigured(cmd *cobra.Command, link *cmdutil.Link, req api
 	if result.Outcome == "" {
 		return err
 	}
-	return cmp.Or(r.print(cmd, &result), err)
+	return cmp.Or(printReplay(cmd, r.settings, &result, "--live"), err)
 }
 
 // version is the module that is meant, with its options.
@@ -231,12 +230,13 @@ func liveClient(c *cmdutil.Connection, f *config.File, i int) (*outbound.Client,
 	return outbound.NewClient(outbound.Options{Network: network, Unavailable: f.Plugins[i].UnavailableStatuses}), err
 }
 
-// print shows the result in the form of a plugin test's expectation, so that it can be copied into one.
-func (r *replay) print(cmd *cobra.Command, result *admin.Replayed) error {
-	if r.settings.JSON() {
+// printReplay shows the result in the form of a plugin test's expectation, so that it can be copied into one. liveFlag lets the handler go on
+// past a call.
+func printReplay(cmd *cobra.Command, settings *cmdutil.Settings, result *admin.Replayed, liveFlag string) error {
+	if settings.JSON() {
 		return term.WriteJSON(cmd.OutOrStdout(), result.Replay)
 	}
-	text, err := cases.Text(&result.Case)
+	text, err := result.Text()
 	if err != nil {
 		return err
 	}
@@ -246,8 +246,11 @@ func (r *replay) print(cmd *cobra.Command, result *admin.Replayed) error {
 	} else if call != nil {
 		head += fmt.Sprintf("# not sent: %s %q\n# body: %q\n", call.Method, call.URL, call.Body)
 	}
-	if result.StoppedCall != nil {
-		head += "# to continue past it, pass --live\n"
+	if result.StoppedCall != nil && liveFlag != "" {
+		head += "# to continue past it, pass " + liveFlag + "\n"
+	}
+	for _, call := range result.Calls {
+		head += fmt.Sprintf("# sent: %s %q: %s\n", call.Method, call.Host, cmp.Or(call.Error, fmt.Sprint(call.Status)))
 	}
 	for _, gap := range result.NotRecorded {
 		head += "# not recorded: " + gap + "\n"

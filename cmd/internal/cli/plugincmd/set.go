@@ -18,8 +18,8 @@ import (
 	"parley/host/config"
 )
 
-const setHelp = `Set or remove the config values and secrets of a plugin that belongs to a template, without a deploy. Without a flag, show
-its config values and the names of its secrets. A secret cannot be read back.
+const setHelp = `Set or remove the plan, config values and secrets of a plugin that belongs to a template, without a deploy. Without a flag,
+show its plan, config values, webhooks and the names of its secrets. A secret cannot be read back.
 
 A secret's value is never an argument. --secret NAME reads it from standard input, --secret NAME=file:PATH from a file,
 and --secret NAME=env:VARIABLE from a variable. A byte order mark and trailing newlines are dropped from the first two.
@@ -38,10 +38,12 @@ type valueFlags struct{ config, secrets, removedConfig, removedSecrets []string 
 
 func (g commands) set() *cobra.Command {
 	var f valueFlags
+	var plan string
+	var removesPlan bool
 	req := api.PluginValuesRequest{Wait: api.DefaultRolloutWait}
 	cmd := &cobra.Command{
-		Use:   "set PLUGIN [--config KEY=VALUE] [--secret NAME[=file:PATH|env:VARIABLE]] [--remove-config KEY] [--remove-secret NAME]",
-		Short: "Set, remove or show the config values and secrets of a template's plugin",
+		Use:   "set PLUGIN [--plan PLAN | --remove-plan] [--config KEY=VALUE] [--secret NAME[=file:PATH|env:VARIABLE]] [--remove-config KEY] [--remove-secret NAME]",
+		Short: "Set, remove or show the plan, config values and secrets of a template's plugin",
 		Long:  setHelp,
 		Args: func(cmd *cobra.Command, args []string) error {
 			if len(args) > 1 {
@@ -51,6 +53,12 @@ func (g commands) set() *cobra.Command {
 		},
 		PreRunE: func(cmd *cobra.Command, args []string) (err error) {
 			req.Plugin = args[0]
+			if plan != "" && removesPlan {
+				return cmdutil.Usagef("both --plan and --remove-plan are given: give one")
+			}
+			if plan != "" || removesPlan {
+				req.Plan = &plan
+			}
 			if req.Config, err = f.configChanges(g.Out); err == nil {
 				req.Secrets, err = g.secretChanges(cmd, &f)
 			}
@@ -71,12 +79,14 @@ func (g commands) set() *cobra.Command {
 		}),
 	}
 	flags := cmd.Flags()
+	flags.StringVar(&plan, "plan", "", "one of its template's plans; needs a token that covers the whole template")
+	flags.BoolVar(&removesPlan, "remove-plan", false, "return to the template's own limits and queue settings")
 	flags.StringArrayVar(&f.config, "config", nil, "a config value, as KEY=VALUE; may be repeated")
 	flags.StringArrayVar(&f.secrets, "secret", nil, "a secret: NAME for standard input, NAME=file:PATH or NAME=env:VARIABLE; may be repeated")
 	flags.StringArrayVar(&f.removedConfig, "remove-config", nil, "config value to remove; may be repeated")
 	flags.StringArrayVar(&f.removedSecrets, "remove-secret", nil, "secret to remove; may be repeated")
 	flags.Var(cmdutil.DurationFlag{To: &req.Wait}, "wait", "how long to wait until no attempt has the old values")
-	withoutVariables(cmd, "config", "secret", "remove-config", "remove-secret")
+	withoutVariables(cmd, "plan", "remove-plan", "config", "secret", "remove-config", "remove-secret")
 	return cmd
 }
 
@@ -176,6 +186,15 @@ func trimSecret(text []byte, source string) (string, error) {
 func valuePairs(v *api.PluginValues) (pairs []any) {
 	if v == nil {
 		return nil
+	}
+	if len(v.Plans) > 0 {
+		pairs = append(pairs, "plan", cmp.Or(v.Plan, "none"))
+	}
+	for _, w := range v.Webhooks {
+		if !w.IsOn {
+			w.Path += " (off until the secret " + w.Secret + " is set)"
+		}
+		pairs = append(pairs, "webhook", w.Path)
 	}
 	for _, key := range slices.Sorted(maps.Keys(v.Config)) {
 		pairs = append(pairs, "config", key+"="+v.Config[key])

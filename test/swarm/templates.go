@@ -48,6 +48,9 @@ func (p *plan) addTemplate(sections map[string][]any, at site) {
 		"name": "tenant-*", "queue": queue, "capabilities": []string{"queue:" + answers}, "secret_key": "file:" + at.keyFile,
 		"instances": pick(d, "pooled", "warm"), "max_queue_readers": d.between(1, 4),
 	}
+	if p.has["plans"] {
+		p.addPlans(template)
+	}
 	sections["plugin_templates"] = []any{template}
 	if p.has["crowd"] {
 		p.addCrowd(sections)
@@ -72,6 +75,7 @@ func (w *world) startTenants(actors *sync.WaitGroup) {
 
 func (w *world) runTenant(name string) {
 	d, secretBytes := newDice(w.seed, name), 10
+	plans := newDice(w.seed, "plans of "+name)
 	w.deployTenant(name, 0)
 	for i := 0; i < 12 && w.sleep(millis(d.between(0, activeMillis/6))); i++ {
 		switch {
@@ -84,6 +88,9 @@ func (w *world) runTenant(name string) {
 			w.strandSends(name, i)
 			w.deleteTenant(name)
 			w.deployTenant(name, 0)
+		}
+		if w.has["plans"] && plans.chance(35) {
+			w.changePlan(name, pick(plans, "", "free", "pro"))
 		}
 		w.askTenant(name, strconv.Itoa(i), millis(pick(d, 0, 0, 300)))
 	}
@@ -165,8 +172,10 @@ func (w *world) checkTenants() []string {
 		}
 		w.askTenant(name, "last", 0)
 	}
-	if problems := w.eventually(w.checkAnswers); len(problems) > 0 {
-		return problems
+	for _, check := range []func() ([]string, error){w.checkAnswers, w.checkPlans, w.checkUsage} {
+		if problems := w.eventually(check); len(problems) > 0 {
+			return problems
+		}
 	}
 	for _, name := range tenants {
 		w.deleteTenant(name)

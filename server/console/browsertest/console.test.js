@@ -370,12 +370,12 @@ test("a workflow is retried at its failed step, and gets a signal", async (t) =>
   await page.goto(job);
   await button("Retry this step").click();
   await shows("<xss>Asking the ledger: booked");
+  await shows(/After 1 failure: .*the ledger is closed/s);
+  await page.getByRole("row", { name: /book.*2 attempts.*ran .*waited /s }).waitFor();
   const body = page.getByLabel("Body of the signal approved");
   await body.fill("{by");
   assert.equal(await body.evaluate((input) => input.checkValidity()), false);
   await body.fill('{"by": "finance"}');
-  await shows(/After 1 failure: .*the ledger is closed/);
-  await page.getByRole("row", { name: /book.*2 attempts.*ran .*waited /s }).waitFor();
   await checkPage("workflow-waiting");
   const [waiting, trace] = [page.url(), await link(/^Trace$/, page.getByRole("main")).getAttribute("href")];
   await page.goto(trace);

@@ -8,7 +8,7 @@ import (
 // DecodedStrings returns the texts of a body that its bytes do not show: all of it if it is UTF-16, and the strings that JSON has escaped,
 // so that "José" finds "Jos\u00e9".
 func DecodedStrings(body []byte) (found []string) {
-	if text, _ := UTF16(body); text != "" {
+	if text, _ := DecodeUTF16(body); text != "" {
 		found, body = []string{text}, []byte(text)
 	}
 	if bytes.IndexByte(body, '\\') < 0 {

@@ -6,8 +6,8 @@ import (
 	"unicode/utf16"
 )
 
-// UTF16 decodes a body that begins with a byte order mark, or with a Latin letter of two bytes, as SQL Server's nvarchar does.
-func UTF16(body []byte) (text string, hasMark bool) {
+// DecodeUTF16 decodes a body that begins with a byte order mark, or with a Latin letter of two bytes, as SQL Server's nvarchar does.
+func DecodeUTF16(body []byte) (text string, hasMark bool) {
 	var order binary.ByteOrder = binary.LittleEndian
 	hasMark = bytes.HasPrefix(body, []byte{0xff, 0xfe}) || bytes.HasPrefix(body, []byte{0xfe, 0xff})
 	switch {

@@ -100,7 +100,7 @@ type failureGroup struct {
 func groupFailures(newestFirst []api.PluginFailure) (groups []failureGroup) {
 	places := map[[3]string]int{}
 	for _, f := range newestFirst {
-		cause := [3]string{f.SHA256, f.Reason, broker.ErrorPattern(f.Text)}
+		cause := f.Cause()
 		if i, isKnown := places[cause]; isKnown {
 			groups[i].Earlier = append(groups[i].Earlier, f)
 		} else {

@@ -71,7 +71,7 @@ plugins: [{name: stock, queue: stock, PUSH}, {name: mail, queue: mail, PUSH}, {n
 		out, err := s.command(strings.ReplaceAll(line, "HANDLE", handle), "PARLEY_REMOTE="+s.entrance(), "PARLEY_TOKEN="+s.operator).CombinedOutput()
 		return string(out), err
 	}
-	for _, line := range []string{"dialog end HANDLE", "dialog end HANDLE --cleanup --force", "queue purge stock --yes", "queue disable front", "message delete mail 1"} {
+	for _, line := range []string{"dialog end HANDLE", "dialog end HANDLE --cleanup --force", "queue purge stock --yes", "queue disable front", "message delete mail 1 --yes"} {
 		if out, _ := operate(line); !strings.Contains(out, "Forbidden") {
 			t.Errorf("parley %s: %s", line, out)
 		}

@@ -246,6 +246,7 @@ export interface PluginFailure {
   delivery_count?: number;
   dropped_telemetry?: number;
   duration_seconds?: number;
+  earlier_failures?: number;
   host: string;
   is_truncated: boolean;
   load_seconds?: number;

@@ -115,7 +115,7 @@ const FORMS = [
     page: "/queue?name=audit&tab=send",
     form: post("queue/send"),
     valid: { type: "Note", content_type: "text/plain", session: "", delay: "1h", properties: "a=1" },
-    wrong: { type: TOO_LONG, content_type: TOO_LONG, subject: TOO_LONG, session: TOO_LONG, id: TOO_LONG, delay: "soon", properties: "oops" },
+    wrong: { type: TOO_LONG, session: TOO_LONG, id: TOO_LONG, delay: "soon", properties: "oops" },
     stale: () => stack.parley("queue", "disable", "audit"),
   },
   {

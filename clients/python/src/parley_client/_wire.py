@@ -240,6 +240,7 @@ PluginFailure = TypedDict("PluginFailure", {
     "delivery_count": NotRequired['int'],
     "dropped_telemetry": NotRequired['int'],
     "duration_seconds": NotRequired['float'],
+    "earlier_failures": NotRequired['int'],
     "host": 'str',
     "is_truncated": 'bool',
     "load_seconds": NotRequired['float'],

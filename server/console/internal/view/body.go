@@ -71,7 +71,7 @@ func NewBody(body []byte, wanted string) Body {
 
 // asText decodes UTF-8, or UTF-16 with a byte order mark, which Service Broker uses for XML.
 func asText(body []byte) (string, bool) {
-	if text, hasMark := wordmatch.UTF16(body); hasMark && len(body)%2 == 0 {
+	if text, hasMark := wordmatch.DecodeUTF16(body); hasMark && len(body)%2 == 0 {
 		return text, true
 	}
 	return string(body), utf8.Valid(body) && !bytes.ContainsRune(body, 0)

@@ -59,7 +59,7 @@ var eventTexts = map[string]func(eventFields) string{
 	},
 	"token_revoked": func(f eventFields) string { return "token " + f.text("name") + " revoked" + f.by() },
 	"plugin_deployed": func(f eventFields) string {
-		return "plugin " + f.text("plugin") + " runs version " + f.digest("digest") + f.by() + ", before " + f.digest("before")
+		return "plugin " + f.text("plugin") + " runs version " + f.digest("digest") + f.ofRelease("release") + f.by() + ", before " + f.digest("before") + f.ofRelease("before_release")
 	},
 	"plugin_configured": func(f eventFields) string {
 		return "the config values or secrets of plugin " + f.text("plugin") + " changed" + f.by()
@@ -298,3 +298,10 @@ func EventText(e *broker.Event) string {
 
 // EventTypes returns the types of all events, sorted.
 func EventTypes() []string { return slices.Sorted(maps.Keys(eventTexts)) }
+
+func (f eventFields) ofRelease(key string) string {
+	if !f.has(key) {
+		return ""
+	}
+	return " of release " + f.text(key)
+}

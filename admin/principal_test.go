@@ -66,6 +66,12 @@ func argument(typ reflect.Type, queue string, seen func([]reflect.Value)) reflec
 				f.SetString(queue)
 			}
 		}
+		switch req := v.Addr().Interface().(type) {
+		case *api.ReleaseRequest:
+			req.Plugins = []api.ReleasePlugin{{Plugin: queue}}
+		case *api.ReleaseRollbackRequest:
+			req.Plugins = []string{queue}
+		}
 	}
 	return v
 }
@@ -84,7 +90,7 @@ func TestEveryUseCaseAuthorizes(t *testing.T) {
 		ArchivedDialogs Transcript Rule Rules ScanDeadLetters Schedule SchedulePage SearchDeadLetters SearchJobs PlanRerun PreviewBulkJobs RecentAttempts SessionState Sessions TestRules Topic`), lists...)
 	operations := append(strings.Fields(`CancelJob RetryJob RerunJob SignalJob Resubmit PlanResubmit RunResubmit
 		StartBulkAction CancelBulkAction ResumeBulkAction RecordChange SetQueueStatus DeadLetterMessage PauseSchedule RunSchedule`), reads...)
-	deploys := strings.Fields("CheckPluginName IsOfTemplate DeployPlugin PromotePlugin RollBackPlugin RolloutStatus PluginTrial PluginVersions Plugins SearchPlugins SetPluginValues TryPlugin")
+	deploys := strings.Fields("CheckPluginName IsOfTemplate DeployPlugin PromotePlugin RollBackPlugin PlanRelease SwitchRelease RollBackRelease RolloutStatus PluginTrial PluginVersions Plugins SearchPlugins SetPluginValues TryPlugin")
 	for method, useCase := range reflect.ValueOf(a).Methods() {
 		if name := method.Name; name == "Client" || name == "WithHistory" || name == "EndLogin" || strings.HasPrefix(name, "Authorize") || strings.Contains(name, "Authenticate") {
 			continue

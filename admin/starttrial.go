@@ -26,9 +26,12 @@ func (d *rollout) startTrial(ctx context.Context, current broker.Deployment, sto
 		return result, err
 	}
 	err = store(ctx, current, func(current broker.Deployment) broker.Deployment {
-		if d.req.Shadow {
+		switch {
+		case d.req.KeepTimedTrial && hasOtherTimedTrial(&current, digest): // awaitTrial reports it
+			return current
+		case d.req.Shadow:
 			current = current.TryShadow(d.version)
-		} else {
+		default:
 			current = current.Try(d.version, d.req.Canary)
 		}
 		current.TrialDeadline = deadline

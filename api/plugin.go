@@ -49,6 +49,7 @@ type PluginVersion struct {
 	Commit   string `json:"commit"`      // "" if unknown
 	Note     string `json:"note"`
 
+	Release    string `json:"release,omitempty"`     // the id of the release that deployed it
 	PromotedBy string `json:"promoted_by,omitempty"` // Client is then who began its trial
 }
 
@@ -78,7 +79,7 @@ func NewPluginVersion(d *broker.Deployment, v *broker.DeployedVersion) PluginVer
 	case d.Shadow:
 		status = "shadow"
 	}
-	return PluginVersion{d.Plugin, v.Digest, status, Time(v.Time), v.Client, v.Bytes, v.From, v.Before, 0, v.Commit, v.Note, promotedBy}
+	return PluginVersion{d.Plugin, v.Digest, status, Time(v.Time), v.Client, v.Bytes, v.From, v.Before, 0, v.Commit, v.Note, v.Release, promotedBy}
 }
 
 // Plugin is a plugin with its deployed version and its hosts.

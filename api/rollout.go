@@ -31,6 +31,10 @@ type DeployRequest struct {
 
 	// SkipTrialIfStable reports a canary or shadow that is already the stable version as unchanged, instead of with broker.ErrNoTrial.
 	SkipTrialIfStable bool
+	// KeepTimedTrial fails with broker.ErrDeployedMeanwhile instead of replacing another version's trial that has a deadline, as a pipeline's has.
+	KeepTimedTrial bool
+	// DryRun only checks the module and its capabilities. The result's Deployed has no more than the change of those.
+	DryRun bool
 }
 
 // IsTrial reports whether the version is to run beside the stable one.
@@ -78,6 +82,7 @@ type RolloutProgress struct {
 
 // Statuses of Deployed, Trial and PluginVersion.
 const (
+	RolloutPlanned    = "planned"
 	RolloutDeployed   = "deployed"
 	RolloutUnchanged  = "unchanged"
 	RolloutRolledBack = "rolled_back"

@@ -26,6 +26,10 @@ func (f *File) Relocated(paths map[string]string) ([]byte, error) {
 			}
 		}
 	}
+	return encode(root)
+}
+
+func encode(root *yaml.Node) ([]byte, error) {
 	var text bytes.Buffer
 	encoder := yaml.NewEncoder(&text)
 	encoder.SetIndent(2)

@@ -21,12 +21,12 @@ func TestPluginPagesExplainTheirFigures(t *testing.T) {
 	digest, err := s.broker.StoreModule(s.ctx, []byte("module"))
 	s.ok(err)
 	was := broker.Deployment{Plugin: "p"}
-	_, err = s.broker.ChangeDeployment(s.ctx, was, was.Deploy(broker.DeployedVersion{Digest: digest, Commit: "0123456789abcdef-dirty", Note: "Fix rounding"}))
+	_, err = s.broker.ChangeDeployment(s.ctx, was, was.Deploy(broker.DeployedVersion{Digest: digest, Commit: "0123456789abcdef-dirty", Note: "Fix rounding", Release: "20270108-180709.123"}))
 	s.ok(err)
 	b := s.login(api.RoleManage)
 	b.get("plugins").want(200, "since each host began to serve the plugin", "does not exist; create it with parley apply")
 	b.get("plugin?name=p").want(200, "2 of 4") // the maximum is that of all hosts together
-	b.get("plugin?name=p").want(200, "0123456789ab-dirty", "Fix rounding")
+	b.get("plugin?name=p").want(200, "0123456789ab-dirty", "Fix rounding", "release 20270108-180709.123")
 }
 
 func TestThePluginPageBeginsWithItsVersionsAndGroupsItsErrors(t *testing.T) {

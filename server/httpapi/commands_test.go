@@ -31,7 +31,7 @@ var commandRoles = map[string]string{
 		"EachSession SessionState Topics Topic Rules Rule TestRules Endpoint EachEndpoint Dialog RetainedMessages Definition Hosts Monitor NamespaceIncidents Audit Databases",
 	"operate":             "Resubmit PlanResubmit RunResubmit StartBulkAction ResumeBulkAction CancelBulkAction RetryJob RerunJob SetQueueStatus DeadLetterMessage PauseSchedule RunSchedule",
 	"read operate deploy": "Plugins SearchPlugins PluginVersions PluginTrial",
-	"deploy":              "CheckPluginName IsOfTemplate DeployPlugin PromotePlugin RollBackPlugin RolloutStatus SetPluginValues TryPlugin",
+	"deploy":              "CheckPluginName IsOfTemplate DeployPlugin PromotePlugin RollBackPlugin PlanRelease SwitchRelease RollBackRelease RolloutStatus SetPluginValues TryPlugin",
 }
 
 // commandArgument returns a value whose names are all name, and whose numbers are all n. A callback passes its arguments to seen.
@@ -62,6 +62,14 @@ func commandArgument(typ reflect.Type, name string, n int64, seen func([]reflect
 			if isNumber || slices.Contains([]string{"Path", "Name", "Queue", "ID", "Plugin", "JobRef", "Stored", "Input", "Handle", "From", "To"}, field.Name) {
 				value.Set(commandArgument(field.Type, name, n, seen))
 			}
+		}
+		switch req := v.Addr().Interface().(type) {
+		case *remote.Project:
+			req.Release.Plugins = []api.ReleasePlugin{{Plugin: name}}
+		case *api.ReleaseRequest:
+			req.Plugins = []api.ReleasePlugin{{Plugin: name}}
+		case *api.ReleaseRollbackRequest:
+			req.Plugins = []string{name}
 		}
 	}
 	return v

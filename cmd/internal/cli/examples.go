@@ -16,6 +16,8 @@ var commandExamples = map[string][]string{
 	"sdk":            {"parley sdk", "parley sdk shop --lang node"},
 	"dev":            {"parley dev", "parley dev orders --clock", "parley dev -f shop.yaml --data .parley"},
 	"apply":          {"parley apply -f shop.yaml --dry-run", "parley apply -f shop.yaml --prune --yes"},
+	"deploy":         {"parley deploy -f parley.yaml --dry-run", "parley deploy -f dist/parley.yaml --env production --canary 10% --promote"},
+	"rollback":       {"parley rollback -f parley.yaml", "parley rollback 20270108-180709.123 -f parley.yaml"},
 	"upgrade-format": {"parley upgrade-format --dry-run -f shop.yaml", "parley upgrade-format --namespace shop --yes"},
 	"build":          {"parley build -f parley.yaml --out dist", "parley build -f dist/parley.yaml --cache /var/cache/parley"},
 	"serve":          {"parley serve -f shop.yaml", "PARLEY_REDIS=redis://redis.shop:6379 parley serve -f shop.yaml --no-apply"},

@@ -115,6 +115,8 @@ var sameEverywhere = strings.Split(`0 apply -f DIR/more.yaml --dry-run
 0 plugin promote shop
 0 plugin rollback shop
 0 plugin history shop
+0 deploy -f DIR/f.yaml --dry-run
+4 rollback -f DIR/f.yaml
 0 plugin list -o json
 0 plugin list --search SHO --max 1
 2 plugin set shop --config a=b

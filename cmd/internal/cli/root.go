@@ -1,6 +1,8 @@
 package cli
 
 import (
+	"slices"
+
 	"github.com/spf13/cobra"
 
 	"parley/client"
@@ -66,7 +68,7 @@ Get started:
 	f.BoolVar(&d.Settings.Wide, "wide", false, "show all columns and full values, regardless of terminal width")
 	f.BoolVar(&d.Settings.UTC, "utc", false, "show times in UTC instead of the local time zone (JSON always has UTC)")
 	addSection(root, "Develop", append(hostcmd.DevelopCommands(d), plugincmd.BuildCommand(d), plugincmd.Command(d))...)
-	addSection(root, "Run", append(hostcmd.RunCommands(d), tokencmd.Command(d), databasecmd.Command(d),
+	addSection(root, "Run", append(slices.Concat(hostcmd.RunCommands(d), plugincmd.ProjectCommands(d)), tokencmd.Command(d), databasecmd.Command(d),
 		namespacecmd.Command(d, monitorcmd.AuditCommand(d)), sampleConfigCommand())...)
 	addSection(root, "Messages", append(messagecmd.Commands(d), jobcmd.Command(d), deadlettercmd.Command(d), deadlettercmd.BulkCommand(d))...)
 	addSection(root, "Queues and topics", append([]*cobra.Command{queuecmd.Command(d), sessioncmd.Command(d)}, topiccmd.Commands(d)...)...)

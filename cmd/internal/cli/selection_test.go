@@ -21,6 +21,8 @@ const someHandle = "00000000-0000-4000-8000-000000000001"
 var changingCommands = [][4]string{
 	{"apply", "", "", "file"}, // a blank file is missing, and a repeated one has a warning that fails --strict
 	{"upgrade-format", "", "", "file"},
+	{"deploy", "", "canary", "file note git-commit wait min-attempts trial-timeout"},
+	{"rollback", "20270108-180709.123", "", "file wait"},
 	{"audit", "q", "", ""},
 	{"namespace import", "backup", "", ""},
 	{"database migrate", "db", "file owner-url db-role", "text-index"},

@@ -28,7 +28,7 @@ const (
 	endTrialTimeout     = 10 * time.Second
 )
 
-// promotionFlags say whether and when plugin deploy promotes its canary.
+// promotionFlags say whether and when a deploy promotes its canary.
 type promotionFlags struct {
 	enabled     bool
 	minAttempts int64
@@ -41,14 +41,14 @@ func (f *promotionFlags) add(flags *pflag.FlagSet) {
 	flags.Var(cmdutil.DurationFlag{To: &f.timeout}, "trial-timeout", "how long a canary or shadow may run without a promotion (default: 10m with --promote, or else no limit)")
 }
 
-func (f *promotionFlags) check(flags *pflag.FlagSet, s *cmdutil.Settings, trial *tryFlags) error {
+func (f *promotionFlags) check(flags *pflag.FlagSet, s *cmdutil.Settings, hasTrial bool, share float64) error {
 	isFlag := func(name string) bool { return flags.Changed(name) && !s.FromEnv[name] }
 	switch {
 	case isFlag("min-attempts") && !f.enabled:
 		return cmdutil.Usagef("--min-attempts needs --promote")
-	case isFlag("trial-timeout") && !trial.isCanary && !trial.shadow:
+	case isFlag("trial-timeout") && !hasTrial:
 		return cmdutil.Usagef("--trial-timeout needs --canary or --shadow")
-	case f.enabled && trial.share == 0:
+	case f.enabled && share == 0:
 		return cmdutil.Usagef("--promote needs --canary with a share of the work, such as --canary 10%%")
 	case f.minAttempts < 1:
 		return cmdutil.Usagef("--min-attempts must be at least 1, got %d", f.minAttempts)

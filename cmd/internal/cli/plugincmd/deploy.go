@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"parley/api"
 	"parley/broker"
@@ -58,7 +59,7 @@ plugin history shows who deployed a version, its --note, and its git commit: tha
 with -dirty if there are uncommitted changes, or else the one that CI names, as in GITHUB_SHA. --git-commit overrides both.
 An untrusted version has only the commit that --git-commit gives.`
 
-// deployFlags are what plugin deploy was asked for.
+// deployFlags are what a deploy was asked for.
 type deployFlags struct {
 	from  moduleFlags
 	trial tryFlags
@@ -78,7 +79,7 @@ func (g commands) deploy() *cobra.Command {
 		Long:  deployHelp,
 		Args:  cmdutil.Exactly("PLUGIN"),
 		PreRunE: func(cmd *cobra.Command, _ []string) error {
-			return cmp.Or(f.trial.check(), f.promotion.check(cmd.Flags(), g.Settings, &f.trial), f.from.check(g.Settings))
+			return cmp.Or(f.trial.check(), f.promotion.check(cmd.Flags(), g.Settings, f.trial.isCanary || f.trial.shadow, f.trial.share), f.from.check(g.Settings))
 		},
 		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, args []string) error {
 			return g.runDeploy(cmd, c, &f, args[0])
@@ -88,14 +89,35 @@ func (g commands) deploy() *cobra.Command {
 	cmd.Flags().StringVar(&f.from.dir, "dir", "", "plugin folder to build and deploy")
 	cmd.Flags().StringVar(&f.from.ref, "from", "", "the module in a registry, oci://HOST/REPOSITORY:TAG")
 	cmd.Flags().BoolVar(&f.from.untrusted, "untrusted", false, "somebody else supplied --dir or --file: run nothing of it, and read nothing outside it (always so for a template's plugin)")
-	g.Settings.RegistryFlags(cmd.Flags())
-	cmd.Flags().BoolVar(&f.allow, "allow", false, "allow capabilities that the running version does not have")
-	cmd.Flags().Var(cmdutil.DurationFlag{To: &f.wait}, "wait", "how long to wait for the hosts to run it")
-	cmd.Flags().StringVar(&f.note, "note", "", "a note for plugin history")
-	cmd.Flags().StringVar(&f.commit, "git-commit", "", "the commit that it was built from (default: HEAD, if git tracks --dir or --file, or else that of the CI run)")
-	f.trial.add(cmd.Flags())
-	f.promotion.add(cmd.Flags())
+	cmd.Flags().BoolVar(&f.trial.shadow, "shadow", false, "run it as a shadow: repeat attempts without effects, and count the differences")
+	f.add(cmd.Flags(), g.Settings)
 	return cmd
+}
+
+// add adds the flags that deploy and plugin deploy share.
+func (f *deployFlags) add(flags *pflag.FlagSet, s *cmdutil.Settings) {
+	s.RegistryFlags(flags)
+	flags.BoolVar(&f.allow, "allow", false, "allow capabilities that the running version does not have")
+	flags.Var(cmdutil.DurationFlag{To: &f.wait}, "wait", "how long to wait for the hosts to run it")
+	flags.StringVar(&f.note, "note", "", "a note for plugin history")
+	flags.StringVar(&f.commit, "git-commit", "", "the commit that it was built from (default: HEAD, if git tracks the source, or else that of the CI run)")
+	flags.Var(shareFlag{&f.trial}, "canary", "run it as a canary on this share of the work, 1% to 99%; 0% stages it without work")
+	f.promotion.add(flags)
+}
+
+// request returns what the flags say of a deploy from source. Call it before the build, which may write files.
+func (f *deployFlags) request(ctx context.Context, out *term.Console, source string) api.DeployRequest {
+	commit := f.commit
+	if commit == "" && f.from.ref == "" && !deploy.InRegistry(source) && !f.from.untrusted {
+		var err error
+		if commit, err = commitOf(ctx, source); err != nil {
+			out.Warn("the version gets no git commit; pass one with --git-commit", "error", err)
+		}
+	}
+	return api.DeployRequest{
+		Allow: f.allow, Canary: f.trial.share, Stage: f.trial.isCanary && f.trial.share == 0, Shadow: f.trial.shadow, Wait: f.wait,
+		Commit: commit, Note: f.note, TrialTimeout: f.promotion.timeout,
+	}
 }
 
 func (g commands) runDeploy(cmd *cobra.Command, c *cmdutil.Link, f *deployFlags, name string) error {
@@ -109,22 +131,12 @@ func (g commands) runDeploy(cmd *cobra.Command, c *cmdutil.Link, f *deployFlags,
 			return err
 		}
 	}
-	commit := f.commit
-	if commit == "" && f.from.ref == "" && !f.from.untrusted {
-		var err error
-		if commit, err = commitOf(ctx, f.from.name()); err != nil { // before the build, which may write files
-			g.Out.Warn("the version gets no git commit; pass one with --git-commit", "error", err)
-		}
-	}
+	req := f.request(ctx, g.Out, f.from.name())
 	code, err := f.from.module(ctx, g.Out, g.Settings.Registries)
 	if err != nil {
 		return err
 	}
-	req := api.DeployRequest{
-		Plugin: name, Module: code, Source: f.from.name(), Signatures: f.from.signatures,
-		Allow: f.allow, Canary: f.trial.share, Shadow: f.trial.shadow, Wait: f.wait, Commit: commit, Note: f.note, TrialTimeout: f.promotion.timeout,
-		Stage: f.trial.isCanary && f.trial.share == 0,
-	}
+	req.Plugin, req.Module, req.Source, req.Signatures = name, code, f.from.name(), f.from.signatures
 	if f.promotion.enabled {
 		return runRollout(g, cmd, name, canaryRun{rolloutsOf(c), g.Out, f.promotion}.deployAndPromote, req)
 	}

@@ -4,7 +4,6 @@ import (
 	"fmt"
 
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
 
 	"parley/api"
 	"parley/broker"
@@ -16,11 +15,6 @@ import (
 type tryFlags struct {
 	share            float64
 	isCanary, shadow bool
-}
-
-func (f *tryFlags) add(flags *pflag.FlagSet) {
-	flags.Var(shareFlag{f}, "canary", "run it as a canary on this share of the work, 1% to 99%; 0% stages it without work")
-	flags.BoolVar(&f.shadow, "shadow", false, "run it as a shadow: repeat attempts without effects, and count the differences")
 }
 
 // check wants one of the two at most.

@@ -19,13 +19,13 @@ func (g commands) history() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			p := g.Out.Rows(cmd, "VERSION", "STATUS", "DEPLOYED", "BY", "BYTES", "JOBS", "MODULE", "COMMIT", "NOTE")
+			p := g.Out.Rows(cmd, "VERSION", "STATUS", "DEPLOYED", "BY", "BYTES", "JOBS", "MODULE", "RELEASE", "COMMIT", "NOTE")
 			for _, v := range versions {
 				by := v.Client
 				if v.PromotedBy != "" && v.PromotedBy != by {
 					by += ", promoted by " + v.PromotedBy
 				}
-				p.Row(v, broker.ShortDigest(v.SHA256), v.Status, v.Deployed.Time(), by, v.Bytes, v.Jobs, v.Module, v.ShortCommit(), v.Note)
+				p.Row(v, broker.ShortDigest(v.SHA256), v.Status, v.Deployed.Time(), by, v.Bytes, v.Jobs, v.Module, v.Release, v.ShortCommit(), v.Note)
 			}
 			return p.End("")
 		}),

@@ -66,6 +66,10 @@ func (w *world) deploy(o operation) {
 		w.reloadSource(o.queue, "A")
 		return
 	}
+	if w.has[projectRelease] {
+		w.release(o)
+		return
+	}
 	var others sync.WaitGroup
 	defer others.Wait()
 	if q := w.messageCanary(); q != nil {

@@ -31,7 +31,7 @@ func TestReadmeHasThePipelineOfItsLanguage(t *testing.T) {
 	for lang, kind := range projectKinds {
 		all, err := projectFiles(lang, kind)
 		readme := string(all["README.md"])
-		if err != nil || !strings.Contains(readme, "\n"+kind.commands.Test+"\n") || strings.Contains(readme, "plugin deploy") != kind.isPlugin {
+		if err != nil || !strings.Contains(readme, "\n"+kind.commands.Test+"\n") || strings.Contains(readme, "parley deploy") != kind.isPlugin {
 			t.Errorf("%s: got %v:\n%s", lang, err, readme)
 		}
 	}

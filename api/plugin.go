@@ -94,6 +94,7 @@ type Plugin struct {
 	Error    string        `json:"last_error"` // why some host cannot handle its messages; "" if all can
 
 	Template string `json:"template,omitempty"` // the name of the template that it belongs to
+	Plan     string `json:"plan,omitempty"`     // of that template
 }
 
 // Trial is a canary or shadow deployment with its counts, which are of messages and workflows.

@@ -297,8 +297,12 @@ plugin_templates:
     previous_secret_key: env:OLD_TENANT_KEY # The key before that one, during a rotation. Default: none.
     # What parley plugin set --plan chooses from. A plan overrides limits, max_queue_readers, module_bytes and queue, key by key. Default: none.
     plans: {pro: {limits: {time: 60s}, max_queue_readers: 16, queue: {max_size: 64MiB}}}
-    # Each plugin has these at POST /hooks/PLUGIN/NAME. An entry has the keys of a webhook without queue, and secret and previous_secret name the plugin's own secrets. Default: none.
-    webhooks: [{name: github, provider: github, secret: GITHUB_HOOK}]
+    # Each plugin has these at POST /hooks/PLUGIN/NAME. An entry has the keys of a webhook without queue, and these two differ.
+    webhooks:
+      - name: github
+        provider: github
+        secret: GITHUB_HOOK        # Required. The name of the plugin's own secret. Setting that turns its webhook on.
+        previous_secret: OLD_HOOK  # The name of another, which is also accepted. Default: none.
 
 # A PostgreSQL database. A plugin with the capability database:NAME commits its SQL and its messages together. See parley docs postgres.
 databases:

@@ -120,6 +120,9 @@ var sameEverywhere = strings.Split(`0 apply -f DIR/more.yaml --dry-run
 0 plugin list -o json
 0 plugin list --search SHO --max 1
 2 plugin set shop --config a=b
+0 plugin usage absent
+2 plugin usage --from 2020-01-01
+2 plugin try shop --state k
 4 plugin show absent
 4 plugin deploy shoq --file DIR/two.wasm
 3 plugin delete shop --yes

@@ -31,7 +31,8 @@ var changingCommands = [][4]string{
 	{"token rotate", "ci", "overlap ttl", ""},
 	{"token revoke", "ci", "", ""},
 	{"plugin deploy", "p", "file dir from canary", "note git-commit wait min-attempts trial-timeout"},
-	{"plugin set", "p", "config secret remove-config remove-secret", "wait"},
+	{"plugin set", "p", "plan config secret remove-config remove-secret", "wait"},
+	{"plugin try", "p", "digest body-file", "id session state " + messageContent},
 	{"plugin rollback", "p", "to", "wait"},
 	{"plugin promote", "p", "", "wait"},
 	{"plugin delete", "p", "", ""},
@@ -90,7 +91,7 @@ const (
 
 // The other commands only read, work on local files, or run a host from its file.
 var (
-	readingVerbs  = strings.Fields("list show search groups export history logs trial test inspect verify get retained archive wait output stuck memory")
+	readingVerbs  = strings.Fields("list show search groups export history logs trial test inspect verify get retained archive wait output stuck memory usage")
 	otherCommands = strings.Split("peek, events, monitor, workers, trace, doctor, console, serve, dev, demo, init, sdk, build, docs, version, sample-config, "+
 		"plugin new, plugin sdk, plugin build, plugin push, plugin pull, plugin sign, plugin signing-key", ", ")
 )

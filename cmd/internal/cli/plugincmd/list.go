@@ -50,6 +50,10 @@ func (g commands) list() *cobra.Command {
 func (g commands) printPlugins(cmd *cobra.Command, plugins []api.Plugin, empty string) error {
 	head := []string{"PLUGIN", "VERSION", "DEPLOYED", "BY", "VERSIONS", "RUNS ON", "TRIAL", "ERROR"}
 	hasTemplates := slices.ContainsFunc(plugins, func(p api.Plugin) bool { return p.Template != "" })
+	hasPlans := slices.ContainsFunc(plugins, func(p api.Plugin) bool { return p.Plan != "" })
+	if hasPlans {
+		head = slices.Insert(head, 1, "PLAN")
+	}
 	if hasTemplates {
 		head = slices.Insert(head, 1, "TEMPLATE")
 	}
@@ -66,6 +70,9 @@ func (g commands) printPlugins(cmd *cobra.Command, plugins []api.Plugin, empty s
 		cells := []any{
 			plugin.Plugin, broker.ShortDigest(plugin.SHA256), plugin.Deployed.Time(), plugin.Client, plugin.Versions,
 			runsOn(plugin.Hosts, plugin.SHA256), plugin.Trial.Text(), cmp.Or(rejection, plugin.Error),
+		}
+		if hasPlans {
+			cells = slices.Insert(cells, 1, any(plugin.Plan))
 		}
 		if hasTemplates {
 			cells = slices.Insert(cells, 1, any(plugin.Template))

@@ -499,3 +499,19 @@ func TestWorkflowsKeepTheirVersionsThroughAReleaseAndItsRollback(t *testing.T) {
 	finish("throughout", first)
 	finish("during", first) // its version was withdrawn, and its journal replays
 }
+
+func TestAReleaseLeavesTheTrialsThatBeganAfterItsPlan(t *testing.T) {
+	t.Parallel()
+	p := newProject(t, newCLI(t))
+	other := p.module("other", projectModule("a", "2"))
+	overtake := sync.OnceFunc(func() { p.run("plugin", "deploy", "a", "--file", other, "--canary", "0%", "--trial-timeout", "1h") })
+	p.through(func(request string) bool {
+		if request == "DeployPlugin" {
+			overtake()
+		}
+		return true
+	}).fails(3, "deploy -o json -f "+p.file("1 1 1"), "another command", "no plugin was switched")
+	if versions, trials := p.state(); versions != "0 0 0" || len(trials) != 1 || trials[0].OnTrial() != sha256Of(projectModule("a", "2")) {
+		t.Errorf("got versions %s, and the trials %+v", versions, trials)
+	}
+}

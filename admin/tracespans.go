@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"slices"
+	"strings"
 	"time"
 
 	"parley/api"
@@ -99,7 +100,8 @@ func (a *Admin) withSpans(ctx context.Context, rows []api.TraceStep) (all []api.
 			}
 		}
 		isIt := func(attempt api.RecentAttempt) bool { // a queue that was created again repeats numbers
-			return attempt.Attempt == row.Delivery && attempt.Time.Time().Sub(row.Time.Time()).Abs() < time.Minute
+			isOfStep := strings.HasPrefix(row.Summary, strings.TrimSuffix(attempt.WorkflowStep, " …")) // steps can share a number, and a long name is cut
+			return isOfStep && attempt.Attempt == row.Delivery && attempt.Time.Time().Sub(row.Time.Time()).Abs() < time.Minute
 		}
 		if i := slices.IndexFunc(found[m], isIt); i >= 0 {
 			all = append(all, spanRows(&all[len(all)-1], &found[m][i])...)

@@ -117,7 +117,7 @@ func TestALaterJobDoesNotEndAnEarlierOneOfItsID(t *testing.T) {
 	_, err := x.admin.Client().CancelJob(t.Context(), api.JobRef{Queue: "q", ID: "j"})
 	noError(t, err)
 	x.send("j", "")
-	awaitTrace(t, x.admin, "j", "message j on q unknown; attempt 1 dead_lettered; job j on q completed")
+	awaitTrace(t, x.admin, "j", "message j on q cancelled; attempt 1 dead_lettered; job j on q completed")
 }
 
 func TestAMessageThatACommitSetsApartHasItsOwnOutcome(t *testing.T) {

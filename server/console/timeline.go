@@ -61,8 +61,11 @@ func (r timelineRow) Span() time.Duration {
 	return max(r.FinishedTime.Time().Sub(r.StartedTime.Time()), 0)
 }
 
-// IsWait reports whether no code ran for the entry.
+// IsWait reports whether no code ran for the entry, or for most of a long step.
 func (r timelineRow) IsWait() bool {
+	if r.Runs != nil && r.Waited() > max(r.Runs.Ran, time.Second) {
+		return true
+	}
 	switch r.Status {
 	case "waiting", "queued", "scheduled", "retrying", jobview.Unfinished:
 		return true

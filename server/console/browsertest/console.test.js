@@ -382,6 +382,7 @@ test("a workflow is retried at its failed step, and gets a signal", async (t) =>
   await page.getByRole("row", { name: /o-1 on checkouts waiting/ }).waitFor();
   assert.equal(await link(/^job$/).getAttribute("href"), waiting.replace(stack.url, ""));
   assert.equal(await page.getByRole("row", { name: /o-1 on checkouts/ }).count(), 1);
+  assert.equal(await page.getByText("status 400").count(), 1); // of book, and not also of charge
   await shows("trace_paths: on");
   await checkPage("workflow-trace");
   await page.setViewportSize({ width: 390, height: 800 });

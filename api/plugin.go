@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -51,6 +52,9 @@ type PluginVersion struct {
 
 	Release    string `json:"release,omitempty"`     // the id of the release that deployed it
 	PromotedBy string `json:"promoted_by,omitempty"` // Client is then who began its trial
+
+	SwitchedBy string `json:"switched_by,omitempty"` // who last returned to it, with a rollback
+	Switched   Time   `json:"switched_time,omitzero"`
 }
 
 // ShortCommit abbreviates the commit for display, and keeps its suffix -dirty.
@@ -79,7 +83,8 @@ func NewPluginVersion(d *broker.Deployment, v *broker.DeployedVersion) PluginVer
 	case d.Shadow:
 		status = "shadow"
 	}
-	return PluginVersion{d.Plugin, v.Digest, status, Time(v.Time), v.Client, v.Bytes, v.From, v.Before, 0, v.Commit, v.Note, v.Release, promotedBy}
+	switched := cmp.Or(v.Switch, &broker.Switch{})
+	return PluginVersion{d.Plugin, v.Digest, status, Time(v.DeployedAt()), v.Client, v.Bytes, v.From, v.Before, 0, v.Commit, v.Note, v.Release, promotedBy, switched.Client, Time(switched.Time)}
 }
 
 // Plugin is a plugin with its deployed version and its hosts.

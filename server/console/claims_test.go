@@ -58,6 +58,7 @@ func TestAFloodOfOneErrorHidesNoOtherCause(t *testing.T) {
 	if s.ok(err); len(d.Failures) != 11 || d.Failures[0].Repeats != 29 || d.Failures[10].Text != "a rare bug" {
 		t.Errorf("the failures are %+v", d.Failures)
 	}
+	s.login(api.RoleRead).get("plugin?name=shop").want(http.StatusOK, "At least 29 earlier failures", "a rare bug", "Traces has the others")
 }
 
 func TestTheRuleTesterNamesADeadLetter(t *testing.T) {

@@ -25,6 +25,9 @@ func (g commands) history() *cobra.Command {
 				if v.PromotedBy != "" && v.PromotedBy != by {
 					by += ", promoted by " + v.PromotedBy
 				}
+				if v.SwitchedBy != "" && v.SwitchedBy != v.Client {
+					by += ", restored by " + v.SwitchedBy
+				}
 				p.Row(v, broker.ShortDigest(v.SHA256), v.Status, v.Deployed.Time(), by, v.Bytes, v.Jobs, v.Module, v.Release, v.ShortCommit(), v.Note)
 			}
 			return p.End("")

@@ -27,6 +27,10 @@ func tryPlugin(v *visit) (err error) {
 }
 
 func setPlan(v *visit) error {
+	// A request without a change only reads. One with a plan would create the plugin again, if it was deleted since the page was shown.
+	if _, err := v.admin.SetPluginValues(v.ctx, api.PluginValuesRequest{Plugin: v.Param("name")}); err != nil {
+		return err
+	}
 	values, err := v.admin.SetPluginValues(v.ctx, api.PluginValuesRequest{Plugin: v.Param("name"), Plan: new(v.Param("plan")), Wait: rolloutWait})
 	if err != nil {
 		return err

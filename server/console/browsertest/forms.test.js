@@ -163,6 +163,15 @@ const FORMS = [
     stale: () => stack.parley("plugin", "rollback", "shop"),
   },
   { in: "plugin", page: "/plugin?name=shop&versions=all", form: "#versions form", stale: () => stack.parley("plugin", "deploy", "shop", "--file", "fails.wasm") },
+  {
+    in: "plugintry",
+    page: "/plugin/try?name=shop",
+    form: post("plugin/try"),
+    valid: { type: "Note", session: "", version: "", properties: "a=1" },
+    wrong: { type: TOO_LONG, session: TOO_LONG, version: "ffffffff", properties: "oops" },
+    stale: () => stack.parley("plugin", "rollback", "shop"),
+    acceptsStale: true,
+  },
 
   { in: "deadletters", page: "/deadletters?by=none&queue=payments", form: filter("q") },
   { in: "queue", page: "/queue?name=refunds&state=ready", form: filter("where") },
@@ -186,8 +195,7 @@ const FORMS = [
   { in: "deadletters", untested: "it stops or restarts a search, and takes no text" },
   { in: "trace", untested: "the same" },
   { in: "plugin", untested: "it changes a plan, takes no text, and is in billing_test.go" },
-  { in: "plugin", untested: "it has only the two days of the usage" },
-  { in: "plugintry", untested: "it changes nothing, and billing_test.go checks that it keeps its text" },
+  { in: "plugin", untested: "it has only dates, and a test of its own below" },
   { in: "login", untested: "no page may repeat a token" },
   { in: "layout", untested: "it logs out" },
   { in: "layout", untested: "it closes a dialog" },
@@ -344,6 +352,12 @@ test("Export takes the ticked dead letters, and Cancel returns to their filter",
   await page.getByRole("button", { name: "Purge selected…" }).click();
   await page.getByRole("link", { name: "Cancel" }).click();
   await page.waitForURL("/deadletters?by=none&queue=payments&reason=Ticked");
+});
+
+test("days of usage that are rejected stay in their form", async () => {
+  const filled = await fill({ form: "#usage form" }, "/plugin?name=shop&tab=usage", { from: "2001-02-03", to: "2001-02-01" });
+  assert.ok((await filled.submit()) >= 400);
+  await assertKept(filled, "a wrong day");
 });
 
 test("a live update leaves typed text alone, even if its form is gone", async () => {

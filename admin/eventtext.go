@@ -62,7 +62,11 @@ var eventTexts = map[string]func(eventFields) string{
 		return "plugin " + f.text("plugin") + " runs version " + f.digest("digest") + f.ofRelease("release") + f.by() + ", before " + f.digest("before") + f.ofRelease("before_release")
 	},
 	"plugin_configured": func(f eventFields) string {
-		return "the config values or secrets of plugin " + f.text("plugin") + " changed" + f.by()
+		text := "the plan, config values or secrets of plugin " + f.text("plugin") + " changed" + f.by()
+		if f.has("plan") {
+			text += "; its plan is " + f.text("plan")
+		}
+		return text
 	},
 	"plugin_deleted": func(f eventFields) string { return "plugin " + f.text("plugin") + " deleted" + f.by() },
 	"plugin_staged": func(f eventFields) string {

@@ -26,6 +26,12 @@ func (a *Admin) RollBackRelease(ctx context.Context, req api.ReleaseRollbackRequ
 				r.Status = api.RolloutTrialEnded
 			}
 		}
+		isOfRelease := func(e pluginEntry) bool {
+			return slices.ContainsFunc(e.History, func(v broker.DeployedVersion) bool { return v.Release == r.ID })
+		}
+		if req.Release != "" && !slices.ContainsFunc(entries, isOfRelease) {
+			return broker.ErrUnknownModule.With("these plugins have no such release as %.40q; parley plugin history shows the ids", r.ID)
+		}
 		if latest > r.ID {
 			return broker.ErrDeployedMeanwhile.With("the latest release is %s, and only that one can be taken back", latest)
 		}

@@ -62,6 +62,9 @@ func (l local) PlanRelease(ctx context.Context, p Project) (plan ProjectPlan, er
 			p.Definitions.Queues[i] = q
 		}
 	}
+	if isManager {
+		plan.Release.Warnings = append(plan.Release.Warnings, l.unlisted(ctx, p.Definitions)...)
+	}
 	p.Definitions.Origin.Prune = false // it would list what the caller has not named
 	changes, err := b.Apply(ctx, p.Definitions, true)
 	var names []string
@@ -79,4 +82,16 @@ func (l local) PlanRelease(ctx context.Context, p Project) (plan ProjectPlan, er
 		return ProjectPlan{}, broker.ErrForbidden.With("this release changes %s, which needs the role manage; use such a token, or run parley apply first", strings.Join(names, ", "))
 	}
 	return plan, err
+}
+
+// unlisted describes the definitions that have left the file. Its errors are the plan's to report.
+func (l local) unlisted(ctx context.Context, defs broker.Definitions) (warnings []string) {
+	defs.Origin.Prune = true
+	changes, _ := l.PreviewApply(ctx, defs)
+	for _, c := range changes {
+		if c.Action == broker.ActionRemove {
+			warnings = append(warnings, c.Kind+" "+c.Name+" has left the file, but stays in force; remove it with parley apply --prune")
+		}
+	}
+	return warnings
 }

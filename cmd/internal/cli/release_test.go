@@ -164,6 +164,8 @@ func TestAReleaseAndItsRollback(t *testing.T) {
 	}
 
 	two := p.release("deploy", "-f", p.file("1 2 2"))
+	wantContains(t, strings.Join(two.Warnings, "\n"), "queue audit has left the file")
+	p.fails(4, "rollback 20200101-000000.000 -f "+first, "no such release")
 	p.fails(3, "rollback "+one.ID+" -f "+first, "the latest release is "+two.ID)
 	for _, status := range []string{"rolled_back", "unchanged"} {
 		if back := p.release("rollback", two.ID, "-f", first); back.Status != status || !strings.Contains(back.Remains[0], "definitions") {

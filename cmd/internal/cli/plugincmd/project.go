@@ -29,7 +29,7 @@ switch all plugins in one step. The file needs a name. One that parley build wro
 
 If a host's file lacks a plugin, grant, secret, config key, webhook or database of this one, the command prints the lines
 to add and exits with 2. If a host rejects a module, it exits with 1. No plugin has switched then. After an interruption,
-run it again. Nothing is pruned.
+run it again. Nothing is pruned; a definition that has left the file is named.
 
 With --canary and --promote, every changed plugin must first pass as a canary, as in plugin deploy. Without --promote, the
 canaries stay: finish with another deploy, or end them with rollback.`,
@@ -46,7 +46,7 @@ canaries stay: finish with another deploy, or end them with rollback.`,
 		}),
 	}
 	cmdutil.FileFlag(cmd, &path)
-	cmd.Flags().BoolVar(&r.dryRun, "dry-run", false, "build and check everything, print the plan, and change nothing")
+	cmd.Flags().BoolVar(&r.dryRun, "dry-run", false, "build, check and print the plan, but start no module and change nothing")
 	r.flags.add(cmd.Flags(), g.Settings)
 	return cmd
 }
@@ -58,8 +58,10 @@ func (g commands) rollBackProject() *cobra.Command {
 		Use:   "rollback [RELEASE] -f FILE",
 		Short: "Take back the code of the latest deploy of a config file, in one step",
 		Long: `Return the plugins that the latest release has changed to their versions before it, in one step. Definitions and data stay.
-If a later deploy is on trial or has failed, only its trials end, unless you name the release. With its id, a repeat
-changes nothing; without it, a repeat goes back one release more.`,
+With its id, a repeat changes nothing; without it, a repeat goes back one release more.
+
+A deploy that fails cleans up after itself, so do not follow it with a rollback. If a later deploy has staged a version,
+only its trials end, unless you name the release.`,
 		Args: cmdutil.Between(0, "RELEASE"),
 		RunE: g.withProject(&path, func(cmd *cobra.Command, c *cmdutil.Link, f *config.File, args []string) error {
 			for _, p := range f.Plugins {

@@ -41,7 +41,7 @@ func (a *Admin) SetPluginValues(ctx context.Context, req api.PluginValuesRequest
 	case !hasValue(req.Config) && !hasValue(req.Secrets) && d.Own == nil && (req.Plan == nil || *req.Plan == ""):
 		return api.PluginValues{}, broker.ErrUnknownEntity.With("there is no plugin %s; a deploy or a first value creates it", req.Plugin)
 	case req.Plan != nil:
-		if err := a.checkPlan(ctx, &req, template); err != nil {
+		if err := a.checkPlan(ctx, &req, template, d.Digest); err != nil {
 			return api.PluginValues{}, err
 		}
 	case len(req.Config)+len(req.Secrets) == 0:
@@ -70,20 +70,35 @@ func (a *Admin) SetPluginValues(ctx context.Context, req api.PluginValuesRequest
 }
 
 // checkPlan keeps a customer from choosing its own plan, and a plugin from getting one with which a host would not load it.
-func (a *Admin) checkPlan(ctx context.Context, req *api.PluginValuesRequest, template broker.PluginTemplate) error {
+func (a *Admin) checkPlan(ctx context.Context, req *api.PluginValuesRequest, template broker.PluginTemplate, digest string) error {
 	if mayDeploy(ctx, template.Name) != nil { // only a pattern that covers all its plugins matches the * in that name
 		return broker.ErrForbidden.With("token %q cannot change a plan, since it does not cover all of %s", principal(ctx).Name, template.Name)
 	}
-	if _, isDefined := template.Plans[*req.Plan]; !isDefined { // the broker rejects any but ""
+	if _, isDefined := template.Plans[*req.Plan]; !isDefined && *req.Plan != "" { // the broker rejects it
 		return nil
 	}
 	reports, err := a.hostReports(ctx)
+	var memory int64
 	for _, served := range hostsettings.TemplatesFor(reports, req.Plugin) {
-		if _, found := served.Plans[*req.Plan]; !found {
+		plan, found := served.Plans[*req.Plan]
+		if *req.Plan == "" {
+			plan = served
+		} else if !found {
 			return broker.ErrInvalid.With("host %s would not run plugin %s, since its config file lacks the plan %s; reload it with one that has it", served.Host, req.Plugin, *req.Plan)
 		}
+		memory = min(cmp.Or(memory, plan.Limits.Memory), plan.Limits.Memory)
 	}
-	return err
+	if err != nil || memory == 0 || digest == "" {
+		return err
+	}
+	code, err := a.broker.Module(ctx, digest)
+	if err != nil {
+		return err
+	}
+	if _, err := guest.Inspect(code, guest.Limits{Memory: memory}); err != nil {
+		return broker.ErrInvalid.With("plugin %s could not start with that plan's memory; deploy a smaller version first, or choose another plan: %v", req.Plugin, err)
+	}
+	return nil
 }
 
 // valueWarnings are no errors, so that a repeated removal succeeds, and since a secret may really end with a space.

@@ -31,27 +31,44 @@ func (a *Admin) PlanRelease(ctx context.Context, req api.ReleaseRequest) (api.Re
 }
 
 // SwitchRelease promotes the versions of all plugins in one step, and waits for the hosts. It changes nothing if any cannot be promoted, or if
-// one that should stay runs another version.
+// one that should stay runs another version. It ends the trials of those that stay.
 func (a *Admin) SwitchRelease(ctx context.Context, req api.ReleaseRequest) (api.Release, error) {
+	var ended []string
 	before, after, err := a.changeTogether(ctx, namesOf(req.Plugins), func(entries []pluginEntry, changed map[string]broker.Deployment) error {
 		now, err := a.broker.BulkState().Now(ctx)
-		for i := 0; i < len(entries) && err == nil; i++ {
+		if err != nil {
+			return err
+		}
+		var switched []*broker.DeployedVersion
+		ended = nil
+		for i := range entries {
 			e, p := &entries[i], &req.Plugins[i]
-			if err = e.checkReleasable(p.SHA256); err != nil || e.stable() == p.SHA256 {
-				continue
+			if err := e.checkReleasable(p.SHA256); err != nil {
+				return err
 			}
-			var to broker.Deployment
-			if to, err = a.released(ctx, e, p); err == nil && !req.DryRun {
-				to.History[0].Release = releaseID(now)
-				changed[e.Plugin] = to
+			switch {
+			case e.stable() != p.SHA256:
+				if changed[e.Plugin], err = a.released(ctx, e, p); err != nil {
+					return err
+				}
+				switched = append(switched, &changed[e.Plugin].History[0])
+			case e.OnTrial() != "": // as after a revert: the file no longer has that version
+				changed[e.Plugin], _ = e.RollBack("") // it only ends the trial
+				ended = append(ended, "ended the trial of version "+broker.ShortDigest(e.OnTrial())+" of plugin "+e.Plugin+", which the file does not have")
 			}
 		}
-		return err
+		for _, v := range switched {
+			v.Release, v.ReleaseSize = releaseID(now), len(switched)
+		}
+		if req.DryRun {
+			clear(changed)
+		}
+		return nil
 	})
 	if err != nil || req.DryRun {
 		return api.Release{}, err
 	}
-	return a.awaitRelease(ctx, api.Release{ID: latestRelease(after)}, before, after, api.RolloutDeployed, req.Wait)
+	return a.awaitRelease(ctx, api.Release{ID: latestRelease(after), Warnings: ended}, before, after, api.RolloutDeployed, req.Wait)
 }
 
 // released returns the deployment with p as its stable version, at the front of a history of its own.

@@ -62,14 +62,14 @@ func (a *Admin) RollBackRelease(ctx context.Context, req api.ReleaseRollbackRequ
 
 // takeBack puts the plugins of a release into changed, each with its version before that. It describes those that have none.
 func takeBack(release string, entries []pluginEntry, changed map[string]broker.Deployment) (remains []string, err error) {
-	canGoBack := false
+	canGoBack, found, size := false, 0, 0
 	for _, e := range entries {
 		i := slices.IndexFunc(e.History, func(v broker.DeployedVersion) bool { return v.Release == release })
 		if i < 0 || release == "" {
 			continue
 		}
 		v := e.History[i]
-		canGoBack = canGoBack || v.Before != ""
+		canGoBack, found, size = canGoBack || v.Before != "", found+1, v.ReleaseSize
 		switch {
 		case v.Before == "":
 			remains = append(remains, "plugin "+e.Plugin+", which has no earlier version")
@@ -89,6 +89,9 @@ func takeBack(release string, entries []pluginEntry, changed map[string]broker.D
 	}
 	if !canGoBack {
 		return nil, broker.ErrUnknownModule.With("these plugins have no such release, or no version before it; see parley plugin history, and use parley plugin rollback --to")
+	}
+	if found < size { // a later deploy of a module takes over its entry in the history
+		return nil, broker.ErrUnknownModule.With("release %s changed %d plugins, but the histories of this file's show only %d; deploy the earlier commit instead", release, size, found)
 	}
 	return remains, nil
 }

@@ -106,6 +106,7 @@ func redactAll(v reflect.Value, secrets *guest.Secrets) {
 			redactAll(field, secrets)
 		}
 	case kind == reflect.Slice || kind == reflect.Map:
+		entries := map[string]reflect.Value{} // of a map, whose keys are strings and may be secrets too
 		for key, element := range v.Seq2() {
 			if kind == reflect.Slice {
 				redactAll(element, secrets)
@@ -114,7 +115,13 @@ func redactAll(v reflect.Value, secrets *guest.Secrets) {
 			own := reflect.New(element.Type()).Elem()
 			own.Set(element)
 			redactAll(own, secrets)
-			v.SetMapIndex(key, own)
+			entries[secrets.Redact(key.String(), false)] = own
+		}
+		if len(entries) > 0 {
+			v.Clear()
+		}
+		for key, element := range entries {
+			v.SetMapIndex(reflect.ValueOf(key).Convert(v.Type().Key()), element)
 		}
 	}
 }

@@ -64,6 +64,8 @@ type DeployedVersion struct {
 	Aborted   bool       `json:"aborted,omitempty"`   // it was a canary, and its trial ended without a promotion
 	Refused   bool       `json:"refused,omitempty"`   // every host rejected it at the time that it was replaced
 
+	ReleaseSize int `json:"release_size,omitempty"` // how many plugins that release changed
+
 	Switch *Switch `json:"switch,omitempty"` // nil unless a rollback has returned to it since it was deployed
 
 	// Unstarted means that no host has started it for work yet. Only from such a version does a starting host fall back to the one before.

@@ -127,7 +127,7 @@ func (d Deployment) TryShadow(v DeployedVersion) Deployment {
 // withTried keeps the predecessor and the release of a version that has run before, since rollbacks still lead through it.
 func (d Deployment) withTried(v DeployedVersion) Deployment {
 	same, _ := d.Version(v.Digest)
-	v.Before, v.Release = same.Before, same.Release
+	v.Before, v.Release, v.ReleaseSize = same.Before, same.Release, same.ReleaseSize
 	return d.with(v)
 }
 
@@ -149,7 +149,7 @@ func (d Deployment) Promote() (Deployment, error) {
 		return d, ErrNoTrial.With("plugin %s has no canary and no shadow", d.Plugin)
 	}
 	v.Time, v.Promotion = time.Time{}, &Promotion{} // the broker fills them in
-	v.Release = ""
+	v.Release, v.ReleaseSize = "", 0
 	return d.Deploy(v), nil
 }
 

@@ -148,3 +148,12 @@ func TestAPlanInUseStaysAndAHostWithoutItSaysSo(t *testing.T) {
 	x.setPlan("t-a", "")
 	x.awaitDrained("t-a")
 }
+
+func TestAPlanWithTooLittleMemoryForTheModuleIsRejected(t *testing.T) {
+	t.Parallel()
+	x := newTemplateRig(t, `{host: {cache: CACHE}, plugin_templates: [{name: "t-*", plans: {tiny: {limits: {memory: 1MiB}}}}]}`)
+	x.deploy("t-a", tenantModule(t))
+	if err := x.trySetPlan(api.Principal{Role: api.RoleManage}, "t-a", "tiny"); err == nil || !strings.Contains(err.Error(), "could not start") {
+		t.Errorf("got %v", err)
+	}
+}

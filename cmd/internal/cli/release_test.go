@@ -517,3 +517,28 @@ func TestAReleaseLeavesTheTrialsThatBeganAfterItsPlan(t *testing.T) {
 		t.Errorf("got versions %s, and the trials %+v", versions, trials)
 	}
 }
+
+func TestARollbackIsRejectedIfAPluginHasLostItsRelease(t *testing.T) {
+	t.Parallel()
+	p := newProject(t, newCLI(t))
+	for _, versions := range []string{"1 1 0", "2 2 0", "3 3 0"} {
+		p.release("deploy", "-f", p.file(versions))
+	}
+	p.must("plugin", "deploy", "a", "--file", p.module("again", projectModule("a", "2")))
+	p.must("plugin", "rollback", "a")
+	p.release("rollback", "-f", p.yaml)
+	p.fails(4, "rollback -f "+p.yaml, "changed 2 plugins")
+	p.want("2 2 0")
+}
+
+func TestDeployingTheStableCodeEndsItsCanariesAndMakesNoRelease(t *testing.T) {
+	t.Parallel()
+	p := newProject(t, newCLI(t))
+	p.release("deploy", "-f", p.file("1 1 0"))
+	p.release("deploy", "-f", p.file("2 2 0"), "--canary", "50%")
+	reverted := p.release("deploy", "-f", p.file("1 1 0", addedQueue...))
+	p.want("1 1 0")
+	if _, trials := p.state(); len(trials) > 0 || reverted.ID != "" || !strings.Contains(strings.Join(reverted.Warnings, ""), "ended the trial") {
+		t.Errorf("got %+v, and the trials %+v", reverted, trials)
+	}
+}

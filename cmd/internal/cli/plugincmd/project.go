@@ -29,7 +29,8 @@ switch all plugins in one step. The file needs a name. One that parley build wro
 
 If a host's file lacks a plugin, grant, secret, config key, webhook or database of this one, the command prints the lines
 to add and exits with 2. If a host rejects a module, it exits with 1. No plugin has switched then. After an interruption,
-run it again. Nothing is pruned; a definition that has left the file is named.
+run it again. Nothing is pruned; a definition that has left the file is named. A plugin's first version is validated,
+but starts only with the switch.
 
 With --canary and --promote, every changed plugin must first pass as a canary, as in plugin deploy. Without --promote, the
 canaries stay: finish with another deploy, or end them with rollback.`,

@@ -78,8 +78,10 @@ func (r *releaseRun) run(cmd *cobra.Command) error {
 	for i, planned := range plan.Release.Plugins {
 		result.Plugins[i].Added, result.Plugins[i].Dropped, result.Plugins[i].Module = planned.Added, planned.Dropped, r.modules[i].Source
 	}
-	if result.Definitions = plan.Release.Definitions; result.Definitions != nil {
-		result.Status = api.RolloutDeployed
+	result.Definitions = plan.Release.Definitions
+	if result.Definitions != nil && result.Status != api.RolloutDeployed { // the id would be that of earlier code
+		result.Status, result.ID = api.RolloutDeployed, ""
+		result.Warnings = append(result.Warnings, "no code has changed, so this is no release that parley rollback could take back")
 	}
 	result.Warnings = append(plan.Release.Warnings, result.Warnings...)
 	return r.g.printRelease(cmd, &result, err)
@@ -161,7 +163,7 @@ func (r *releaseRun) explainLack(plan *remote.ProjectPlan) error {
 	for line := range strings.Lines(r.file.Excerpt(plan.Lacking)) {
 		r.say(strings.TrimSuffix(line, "\n"))
 	}
-	return cmdutil.Usagef("nothing was deployed, because the config file of %s lacks %s; add those lines and reload, or restart for a new variable or database",
+	return cmdutil.Usagef("nothing was deployed, because the config file of %s lacks %s; add those lines and reload, or restart for a new variable or database, but give hosts no new source, which they would run at once",
 		plan.LackingHosts, strings.Join(slices.Compact(slices.Sorted(slices.Values(keys))), ", "))
 }
 

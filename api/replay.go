@@ -20,16 +20,16 @@ type Replay struct {
 
 	ResultBase64 []byte `json:"result_base64,omitempty"` // a result that is not UTF-8
 
-	WaitsFor string     `json:"waits_for,omitempty"` // of a test run's workflow
-	Calls    []SentCall `json:"calls,omitempty"`     // of a test run with live HTTP
+	WaitsFor string     `json:"waits_for,omitempty"`  // of a test run's workflow
+	Calls    []SentCall `json:"sent_calls,omitempty"` // of a test run with live HTTP
 }
 
 // SentCall is an HTTP call that a test run has made.
 type SentCall struct {
 	Method string `json:"method"`
 	Host   string `json:"host"`
-	Status int    `json:"status"`          // 0 without a response
-	Error  string `json:"error,omitempty"` // why there is none, such as timeout
+	Status int    `json:"status_code"`          // 0 without a response
+	Error  string `json:"error_type,omitempty"` // why there is none, such as timeout
 }
 
 // TryRequest runs a message through a stored version of a plugin, and commits nothing.

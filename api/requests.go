@@ -124,7 +124,7 @@ type EndDialogRequest struct {
 	Cleanup     bool   // drop this side without notifying the far side
 	Wait        time.Duration
 
-	KeepMessages bool // those that wait on this side become dead letters, and those that it has sent are still delivered
+	KeepMessages bool // those that wait on this side become dead letters, and those that it has sent still reach the far queue
 }
 
 // TimerRequest sets the timer of one side of a conversation. Without After and Cron it cancels the timer.

@@ -2,10 +2,7 @@ package api
 
 import "parley/broker"
 
-// IsStuck reports whether a side of the conversation is parked behind a dead letter, or on a queue that is OFF.
-func (j Dialog) IsStuck() bool {
-	isStuck := func(s *DialogSide) bool {
-		return s != nil && s.NextSend != nil && (len(s.ParkedBy) > 0 || s.QueueStatus == string(broker.QueueOff))
-	}
-	return isStuck(&j.DialogSide) || isStuck(j.FarSide)
+// IsStuck reports whether this side is parked behind a dead letter, or on a queue that is OFF. Ending the other side would not free it.
+func (s DialogSide) IsStuck() bool {
+	return s.NextSend != nil && (len(s.ParkedBy) > 0 || s.QueueStatus == string(broker.QueueOff))
 }

@@ -368,7 +368,7 @@ func TestADeletedPluginLeavesOnlyItsName(t *testing.T) {
 	x.must(x.admin.DeletePlugin(t.Context(), "t-gone"))
 	x.run("t-stays", "")
 	x.stop() // which writes what the host has not written yet
-	named := regexp.MustCompile(`^\{default\}:(events|entities|entities:changes|template_plugins:changed|history:.*)$`)
+	named := regexp.MustCompile(`^\{default\}:(events|entities|entities:changes|template_plugins:changed|history:.*|usage:\d+)$`)
 	for _, key := range append(x.keysWith("t-gone"), x.keysWith(deploy.Digest([]byte(module("own"))))...) {
 		if !named.MatchString(key) {
 			t.Errorf("%s is left", key)

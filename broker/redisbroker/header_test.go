@@ -90,7 +90,7 @@ var openEnded = []string{
 	"archive_move", "key_sizes", "job_checkpoint", "locked", "login", "suspect", "suspect_claim", "token", "unattempted_page", "claim_increases",
 	"adopt", "append", "apply_effects", "arrive", "bulk", "discard", "cancel", "configure", "define", "deploy", "plain", "publish", "rearm", "receive", "recall", "receipt", "repair", "resume", "schedule", "settle",
 	"activity", "drop", "end_backoffs", "job_find", "job_orphans", "job_poll", "job_read", "job_report", "job_rerun", "schedule_arm", "schedule_put", "trial", "turn", "txdone",
-	"upgrade_stamp", "usage_add",
+	"job_show", "upgrade_stamp", "usage_add",
 }
 
 func TestScriptsReadNoArgumentThatTheirHeaderDoesNotNumber(t *testing.T) {

@@ -19,8 +19,9 @@ import (
 
 // Runner runs cases with one module.
 type Runner struct {
-	// Project is what a config file gives the plugin. Of it, a case gets Config, Secrets, Args and Env, unless it has its own.
-	Project Setup
+	// Project is what a config file gives each plugin of this module. A case gets the Config, Secrets, Args and Env of the one on its queue,
+	// or else of the first, unless it has its own.
+	Project []Setup
 	// OpenDatabase, if set, is called for each case.
 	OpenDatabase func(context.Context) (Database, error)
 
@@ -74,10 +75,12 @@ func (r *Runner) Each(ctx context.Context, f *File, wanted func(name string) boo
 func (r *Runner) run(ctx context.Context, f *File, i int) (*Result, error) {
 	c := &f.Cases[i]
 	setup := f.setup(c)
-	setup.Config, setup.Env = joined(r.Project.Config, setup.Config), joined(r.Project.Env, setup.Env)
-	setup.Secrets = joined(r.Project.Secrets, setup.Secrets)
-	if setup.Args == nil {
-		setup.Args = r.Project.Args
+	if len(r.Project) > 0 {
+		project := r.Project[max(slices.IndexFunc(r.Project, func(s Setup) bool { return s.Queue == setup.Queue }), 0)]
+		setup.Config, setup.Env, setup.Secrets = joined(project.Config, setup.Config), joined(project.Env, setup.Env), joined(project.Secrets, setup.Secrets)
+		if setup.Args == nil {
+			setup.Args = project.Args
+		}
 	}
 	w := newWorld(c, &setup)
 	entry := &config.Plugin{

@@ -69,7 +69,7 @@ func (l *Layer) checkRepair(ctx context.Context, req *api.EndDialogRequest) erro
 	}
 	dialog, err := l.Dialog(ctx, req.Handle, 1)
 	if err == nil && (req.ErrorCode == 0 || !dialog.IsStuck()) {
-		return broker.ErrForbidden.With("the role operate may end a conversation only with an error, and only if it is parked or on a queue that is OFF; this needs send or manage")
+		return broker.ErrForbidden.With("the role operate may end only the side of a conversation that is parked or on a queue that is OFF, and only with an error; this needs send or manage")
 	}
 	return err
 }

@@ -43,7 +43,7 @@ func TestAPluginsPageHasItsPlanUsageAndTestRuns(t *testing.T) {
 	reader.get("plugin?name=t-a&tab=usage").want(200, "731")
 	manager.get("plugin?name=t-a").want(200, "Change to pro", "Test run")
 	manager.post("plugin/plan", url.Values{"name": {"t-a"}, "plan": {"pro"}}).want(200, "The plan is now pro", "Change to free")
-	manager.post("plugin/plan", url.Values{"name": {"t-deleted"}, "plan": {"pro"}}).want(404, "there is no plugin t-deleted")
+	manager.post("plugin/plan", url.Values{"name": {"t-deleted"}, "plan": {"pro"}}).want(404, "no plugin t-deleted")
 	form := manager.get("plugin/try?name=t-a").form("plugin/try")
 	form.Set("body", "my text")
 	manager.post("plugin/try", form).want(200, "outcome: committed", "my text")

@@ -49,7 +49,7 @@ func (v *visit) Typed(path, field, initial string, pairs ...string) string {
 		return initial
 	}
 	for pair := range slices.Chunk(pairs, 2) {
-		if v.form.values.Get(pair[0]) != pair[1] {
+		if v.form.values.Has(pair[0]) && v.form.values.Get(pair[0]) != pair[1] {
 			return initial
 		}
 	}

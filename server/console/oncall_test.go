@@ -57,6 +57,7 @@ func TestOperateEndsAParkedConversationWhoseRepliesStillArrive(t *testing.T) {
 	s.ok(err)
 
 	b := s.login(api.RoleOperate)
+	b.post("conversation/end", url.Values{"handle": {near.Handle}, "code": {"127"}, "description": {"x"}}).want(http.StatusForbidden, "only the side")
 	b.get("conversation?handle="+near.FarHandle).want(http.StatusOK, "Parked behind", "End this side")
 	b.post("conversation/end", url.Values{"handle": {near.FarHandle}, "code": {"127"}, "description": {"x"}}).want(http.StatusOK, "Front receives error 127")
 	s.ok(store.SetStatus(s.ctx, "front", broker.QueueActive))

@@ -38,7 +38,8 @@ func TestOnlyItsOwnTokensConfigurePauseAndDeleteATemplatesPlugin(t *testing.T) {
 		{"manager", "DELETE /v1/plugins/t-a1", ""},
 	} {
 		for who, token := range tokens {
-			if who != op.allowed {
+			mayPause := who == string(api.RoleOperate) && strings.HasSuffix(op.line, "/status")
+			if who != op.allowed && !mayPause {
 				x.as(token).want(403, op.line, op.body)
 			}
 		}

@@ -111,10 +111,10 @@ func TestCasesTakeTheirConfigFromTheProject(t *testing.T) {
 	t.Parallel()
 	const manifest = "name: p\nabi: 1\nconfig: {url: {required: true}}\ncapabilities: [secret:KEY]"
 	module := writeFile(t, "p.wasm", string(withManifest(t, handlerModule(1, "parley_handle"), manifest)))
-	test := []string{"plugin", "test", module, "--cases", writeFile(t, "a.yaml", "cases: [{name: a, steps: [{messages: [{body: a}]}]}]")}
+	test := []string{"plugin", "test", module, "--cases", writeFile(t, "a.yaml", "cases: [{name: a, queue: q, steps: [{messages: [{body: a}]}]}]")}
 	s := newCLI(t)
 	s.refused(2, test, "url")
-	const project = "queues: [{name: q}]\nplugins: [{name: p, source: ./p.wasm, queue: q, config: {url: a}, secrets: {KEY: \"env:NOT_SET\"}}]"
+	const project = "plugins: [{name: other, source: p.wasm, queue: r}, {name: p, source: ./p.wasm, queue: q, config: {url: a}, secrets: {KEY: \"env:NOT_SET\"}}]"
 	if err := os.WriteFile(filepath.Join(filepath.Dir(module), "parley.yaml"), []byte(project), 0o600); err != nil {
 		t.Fatal(err)
 	}

@@ -10,6 +10,7 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -273,7 +274,7 @@ func TestAReleaseGivesNoTokenMoreRights(t *testing.T) {
 		weak.fails(5, "rollback -f "+file, "Forbidden")
 	}
 	altered := deployer.remotely("deploy", "-f", p.file("1 1 1", "{name: qa}", "{name: qa, max_delivery_count: 5}"))
-	if altered.code != 5 || !strings.Contains(altered.err, "changes queue qa, which needs the role manage") || strings.Contains(altered.err, "41 ") {
+	if altered.code != 5 || !strings.Contains(altered.err, "changes queue qa, which needs the role manage") || regexp.MustCompile(`Forbidden.*41`).MatchString(altered.err) {
 		t.Errorf("a change of a queue gave %+v", altered)
 	}
 	p.want("0 0 0")

@@ -349,7 +349,7 @@ func TestTheAdvisedRepairOfAPoisonedRequestCompensates(t *testing.T) {
 	t.Parallel()
 	for policy, commands := range map[string]string{
 		"continue": "parley message dead-letter kids 2, then",
-		"park":     "parley message dead-letter kids 2 and parley message delete 'kids/$DeadLetterQueue' 2, then",
+		"park":     "parley message dead-letter kids 2 and, with the manage role, parley message delete 'kids/$DeadLetterQueue' 2, then",
 	} {
 		t.Run(policy, func(t *testing.T) {
 			x := newRig(t)

@@ -199,10 +199,11 @@ func (ds *Deployments) Announce(ctx context.Context, plugin string) {
 // sign sets the deployment time and client of each new version, and of a return to an earlier one.
 func (ds *Deployments) sign(ctx context.Context, was, d *broker.Deployment, now time.Time) {
 	d.History = slices.Clone(d.History)
+	_, isReplaced := d.Version(was.Digest) // and not withdrawn, which leaves no trace
 	for i := range d.History {
 		if v := &d.History[i]; v.Time.IsZero() {
 			v.Time, v.Switch = now.UTC(), nil
-		} else if v.Digest == d.Digest && was.Digest != d.Digest && was.Digest != "" {
+		} else if v.Digest == d.Digest && was.Digest != d.Digest && isReplaced {
 			v.Switch = &broker.Switch{Time: now.UTC(), Client: ds.conn.Actor(ctx)}
 		}
 		if v := &d.History[i]; v.Client == "" {

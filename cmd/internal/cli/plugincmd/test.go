@@ -81,7 +81,7 @@ func (t *pluginTest) run(cmd *cobra.Command, source string) error {
 		return nameFile(source, err)
 	}
 	defer r.Close()
-	if r.Project, err = t.projectSetup(source); err != nil {
+	if r.Project, err = projectSetups(source); err != nil {
 		return err
 	}
 	if t.database != "" {
@@ -104,30 +104,30 @@ func (t *pluginTest) run(cmd *cobra.Command, source string) error {
 	return term.WriteText(cmd.OutOrStdout(), english.Plural(t.held, "case")+" "+one(t.held, "holds", "hold")+"\n")
 }
 
-// projectSetup returns what the nearest parley.yaml gives its first plugin with that source. Secrets get made-up values, because a test
+// projectSetups returns what the nearest parley.yaml gives each plugin with that source. Secrets get made-up values, because a test
 // must not depend on the machine, and prints what it compares.
-func (t *pluginTest) projectSetup(source string) (cases.Setup, error) {
+func projectSetups(source string) (setups []cases.Setup, _ error) {
 	plugin, err := filepath.Abs(source)
 	folder := plugin
 	for ; err == nil && !isFile(filepath.Join(folder, builtConfig)); folder = filepath.Dir(folder) {
 		if folder == filepath.Dir(folder) {
-			return cases.Setup{}, nil
+			return nil, nil
 		}
 	}
 	f, loadErr := config.Load(filepath.Join(folder, builtConfig))
 	if err = cmp.Or(err, loadErr); err != nil {
-		return cases.Setup{}, err
+		return nil, err
 	}
 	for _, p := range f.Plugins {
 		if p.Source != "" && filepath.Clean(f.Path(p.Source)) == plugin {
-			setup := cases.Setup{Config: p.Config, Args: p.Args, Env: p.Env, Secrets: map[string]string{}}
+			setup := cases.Setup{Queue: p.Queue, Config: p.Config, Args: p.Args, Env: p.Env, Secrets: map[string]string{}}
 			for name := range p.Secrets {
 				setup.Secrets[name] = "test-" + name
 			}
-			return setup, nil
+			setups = append(setups, setup)
 		}
 	}
-	return cases.Setup{}, nil
+	return setups, nil
 }
 
 func isFile(path string) bool {

@@ -41,6 +41,7 @@ func TestSignalForceAndSteps(t *testing.T) {
 	for range 2 {
 		x.want(202, signals+"note", "", "Idempotency-Key: k")
 	}
+	redistest.Eventually(t, "the host to record the signal", func() bool { return strings.Contains(withSteps("signalled").text, `"unread"`) })
 	x.equal("signals sent twice with one key", fmt.Sprint(strings.Count(withSteps("signalled").text, `"unread"`)), "1")
 	sender.want(202, signals+"approved", `{"by":"finance"}`)
 	x.equal("the result", x.want(200, "GET"+reportJobs+"/signalled/wait?wait=1m", "").get("result", "by"), "finance")

@@ -59,7 +59,7 @@ var writes = []struct{ reach, api, body, console string }{
 
 const inside, across = "shop* shop*,bank*", "shop*,bank*"
 
-var operatorWrites = regexp.MustCompile(`/resubmit|/bulk|\{job\}/(cancel$|retry|rerun|signals)`)
+var operatorWrites = regexp.MustCompile(`/resubmit|/bulk|/status$|/schedules/|\{job\}/(cancel$|retry|rerun|signals)`)
 
 var placeholder = regexp.MustCompile(`\{[^}]+\}`)
 

@@ -51,8 +51,8 @@ func (c cli) wantExit(code int, text, line string, more ...string) {
 
 func (c cli) dump() string { return c.dumpOf("{" + c.namespace + "[/}]*") }
 
-// storedReply matches the key that answers a repeated call. It may expire between two dumps.
-var storedReply = regexp.MustCompile(`(?m)^string \S+:done:\S+ expires\n  .*\n`)
+// storedReply matches the key that answers a repeated call, or claims a sample of the history. It may expire between two dumps.
+var storedReply = regexp.MustCompile(`(?m)^string \S+:(?:done|history:claim):\S+ expires\n  .*\n`)
 
 func (c cli) dumpOf(pattern string) string {
 	return storedReply.ReplaceAllString(redistest.Dump(c.t, c.server.Client(c.t), pattern), "")

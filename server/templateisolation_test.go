@@ -90,7 +90,7 @@ func TestValuesChangeWithoutADeployAndSecretsStayHidden(t *testing.T) {
 	wantValues("t-a", "free eu 13")
 	wantValues("t-b", "free eu 0")
 	values, err := x.trySet("t-a", map[string]*string{"tier": new("paid")}, map[string]*string{"TOKEN": new("hunter2-rotated")})
-	if got := fmt.Sprint(values); err != nil || got != "{t-a map[tier:paid] [TOKEN]  []}" {
+	if got := fmt.Sprint(values); err != nil || got != "{t-a  [] [] map[tier:paid] [TOKEN]  []}" {
 		t.Errorf("got %s, %v", got, err)
 	}
 	wantValues("t-a", "paid eu 15")

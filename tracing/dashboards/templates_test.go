@@ -171,6 +171,7 @@ func wantedOf(labels []string, window time.Duration) map[string][]span {
 		"Arrived and handled": {rate(sum(func(f facts) float64 { return f.arrived })), rate(committed)},
 		"Deliveries a second": {rate(attempts)}, "Deliveries by outcome": {rate(attempts)}, "Deliveries by type": {rate(attempts)},
 		"Failures": {{0.85 * failed / max(attempts, 1), 1.15 * failed / max(attempts, 1)}}, "Failures by reason": {rate(failed)}, "Failures by type": {rate(failed)},
+		"Canary and stable: failures": {{0.85 * failed / max(attempts, 1), 1.15 * failed / max(attempts, 1)}}, "Canary and stable: duration, p95": {took}, // outside a trial
 		"95 % take at most": {took}, "How long the handler runs": {took, took, took}, "How long attempts take": {took, took, took},
 		"Where the time goes": {took, took}, "Duration by type, p95": {took}, "Time in the queue, p50": {took}, "Time in the queue, p95": {took},
 		"Attempts that failed for good": {someIf(deadLettered, 100)}, "Work of an attempt": {{0, 100}},

@@ -61,8 +61,9 @@ func showPlugin(v *visit) error {
 	}
 	if p.Tab == "usage" {
 		usage, err := v.admin.PluginUsage(v.ctx, api.UsageRequest{Plugin: name, From: v.Param("from"), To: v.Param("to")})
-		if p.Usage = usage.Days; err != nil {
-			return err
+		p.Usage = usage.Days
+		if err != nil {
+			v.reject(err) // the form keeps its days
 		}
 	}
 	if p.ShownVersions = p.History; v.Param("versions") != "all" {

@@ -136,7 +136,7 @@ func TestTypeScriptRuntime(t *testing.T) {
 	}
 
 	t.Run("each failure has its own reason", func(t *testing.T) {
-		stoppedAt := map[string]string{"loop": "config file\n    at loop\n    at <anonymous> (handler.ts:", "memory": "at memory (handler.ts:34)", "hangs": "at hangs (handler.ts:"}
+		stoppedAt := map[string]string{"loop": "ask the operator to\n    at loop\n    at <anonymous> (handler.ts:", "memory": "at memory (handler.ts:34)", "hangs": "at hangs (handler.ts:"}
 		for _, c := range []struct{ verb, reason, text string }{
 			{"throws", broker.ReasonHandlerError, "TypeError at handler.ts:16: no stock"},
 			{"recursion", broker.ReasonStackOverflow, "stack overflow"},

@@ -67,7 +67,8 @@ func (a *Admin) describePlugin(ctx context.Context, d *broker.Deployment, hosts 
 	}
 	if d.Own != nil {
 		template, _ := a.broker.TemplatePlugins().TemplateFor(d.Plugin)
-		if p.Template, p.Plan = template.Name, d.Own.Plan; len(hosts) == 0 {
+		p.Template, p.Plan = template.Name, d.Own.Plan
+		if len(hosts) == 0 {
 			p.Error = "no live host has its template, so its messages wait"
 		}
 	}

@@ -27,7 +27,8 @@ func (x *templateRig) usage() map[string]api.PluginUsage {
 				HandlerMS: sum.HandlerMS + u.HandlerMS, Fuel: sum.Fuel + u.Fuel, HTTPCalls: sum.HTTPCalls + u.HTTPCalls,
 			}
 		}
-		if req.After = page.Next; req.After == "" {
+		req.After = page.Next
+		if req.After == "" {
 			return all
 		}
 	}
@@ -57,7 +58,8 @@ func TestUsageIsCompleteAfterADeletionAndOnlyItsOwnerSeesIt(t *testing.T) {
 			for _, u := range page.Days {
 				names += u.Plugin + " "
 			}
-			if req.After = page.Next; req.After == "" {
+			req.After = page.Next
+			if req.After == "" {
 				return names, err
 			}
 		}

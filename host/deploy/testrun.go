@@ -35,7 +35,8 @@ func (mgr *Manager) ForTest(ctx context.Context, plugin, version string) (code [
 	digest := cmp.Or(d.OnTrial(), running)
 	if version != "" {
 		chosen, err := d.RollBack(version)
-		if digest = chosen.Digest; err != nil {
+		digest = chosen.Digest
+		if err != nil {
 			return nil, o, nil, err
 		}
 	}

@@ -21,7 +21,8 @@ func (s *memoryStore) AddUsage(ctx context.Context, _ string, number int64, batc
 			sum.HandlerTime, sum.Fuel, sum.HTTPCalls = sum.HandlerTime+u.HandlerTime, sum.Fuel+u.Fuel, sum.HTTPCalls+u.HTTPCalls
 		}
 	}
-	if s.lastBatch = number; s.losesReply {
+	s.lastBatch = number
+	if s.losesReply {
 		return errors.New("the reply was lost")
 	}
 	return nil

@@ -46,7 +46,8 @@ func (l local) PlanRelease(ctx context.Context, p Project) (plan ProjectPlan, er
 		})
 	}
 	hostsettings.Narrow(p.Settings, hosts, mayKnow)
-	if plan.Lacking, plan.LackingHosts = hostsettings.Lacking(p.Settings, hosts); err != nil || plan.Lacking != nil {
+	plan.Lacking, plan.LackingHosts = hostsettings.Lacking(p.Settings, hosts)
+	if err != nil || plan.Lacking != nil {
 		return plan, err
 	}
 	if i := slices.IndexFunc(plan.Release.Plugins, func(d api.Deployed) bool { return len(d.Hosts) == 0 }); i >= 0 {

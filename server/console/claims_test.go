@@ -49,7 +49,8 @@ func TestAFloodOfOneErrorHidesNoOtherCause(t *testing.T) {
 	s.ok(s.broker.PublishHost(s.ctx, broker.HostReport{Name: "h", Monitors: []broker.MonitorReport{{Queue: "orders", Plugin: "shop"}}}, time.Hour))
 	for i := range 31 {
 		f := api.PluginFailure{Time: api.Time(time.Unix(int64(i+1), 0)), Plugin: "shop", Reason: "Trap", Text: fmt.Sprint("no stock of part ", i)}
-		if f.Queue = "orders"; i == 0 {
+		f.Queue = "orders"
+		if i == 0 {
 			f.Text = "a rare bug"
 		}
 		s.ok(s.admin.RecordFailure(s.ctx, fmt.Sprint(i), f, 1<<20))

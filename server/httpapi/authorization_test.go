@@ -89,7 +89,8 @@ func (x *rig) operations() map[string]operation {
 	all := map[string]operation{}
 	for path, item := range spec.Paths {
 		for method, op := range item {
-			if op.line = strings.ToUpper(method) + " " + path; !strings.HasPrefix(path, "/hooks/") {
+			op.line = strings.ToUpper(method) + " " + path
+			if !strings.HasPrefix(path, "/hooks/") {
 				all[op.ID] = op
 			}
 		}

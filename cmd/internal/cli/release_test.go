@@ -418,7 +418,8 @@ func TestTwoReleasesDoNotMix(t *testing.T) {
 				p.refused(4, []string{"queue", "show", fmt.Sprint("of", 1-i)})
 			}
 		}
-		if p.want(want); want == "0 0 0" && pair[0] == "1 1 1" {
+		p.want(want)
+		if want == "0 0 0" && pair[0] == "1 1 1" {
 			t.Errorf("neither has succeeded: %+v", results)
 		}
 	}

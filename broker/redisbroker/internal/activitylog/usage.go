@@ -33,7 +33,8 @@ func (s *Store) Usage(ctx context.Context, on time.Time, plugin string, choose f
 		}
 		slices.Sort(names)
 	}
-	if names = choose(names); err != nil || len(names) == 0 {
+	names = choose(names)
+	if err != nil || len(names) == 0 {
 		return nil, s.conn.Fault("read the plugins' usage", err)
 	}
 	fields := make([]string, len(names))

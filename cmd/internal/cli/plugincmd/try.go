@@ -32,7 +32,8 @@ until it ends, waits or fails. See parley docs billing.`,
 		PreRunE: func(cmd *cobra.Command, args []string) (err error) {
 			for _, pair := range state {
 				key, value, ok := strings.Cut(pair, "=")
-				if req.State[key] = value; !ok {
+				req.State[key] = value
+				if !ok {
 					return cmdutil.Usagef("--state takes KEY=VALUE, got %q", pair)
 				}
 			}

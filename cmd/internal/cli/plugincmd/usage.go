@@ -16,7 +16,8 @@ func (g commands) usage() *cobra.Command {
 		Short: "List the attempts, messages, time, fuel and calls of each plugin and UTC day",
 		Args:  cmdutil.Between(0, "PLUGIN"),
 		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, args []string) error {
-			if req.Plugin = strings.Join(args, ""); len(args) > 0 && req.Plugin == "" {
+			req.Plugin = strings.Join(args, "")
+			if len(args) > 0 && req.Plugin == "" {
 				return cmdutil.Usagef("PLUGIN is blank; leave it out to list all plugins")
 			}
 			p := g.Out.Rows(cmd, "DAY", "PLUGIN", "ATTEMPTS", "FAILED", "MESSAGES", "HANDLER MS", "FUEL", "HTTP CALLS")
@@ -28,7 +29,8 @@ func (g commands) usage() *cobra.Command {
 				for _, u := range page.Days {
 					p.Row(u, u.Day, u.Plugin, u.Attempts, u.Failed, u.Messages, u.HandlerMS, u.Fuel, u.HTTPCalls)
 				}
-				if req.After = page.Next; req.After == "" {
+				req.After = page.Next
+				if req.After == "" {
 					return p.End("no usage on these days")
 				}
 			}

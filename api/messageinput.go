@@ -43,7 +43,7 @@ type timestampText = string
 
 // lineFields are the fields that a line may have. Those that a sender cannot set are ignored.
 var lineFields = func() map[string]bool {
-	names := map[string]bool{"service_name": true, "far_service_name": true} // the names in release 0.1
+	names := map[string]bool{"service_name": true, "far_service_name": true} // stored exports of dead letters have these names
 	names["delay"] = true                                                    // a stored message has only its scheduled_time
 	var add func(t reflect.Type)
 	add = func(t reflect.Type) {

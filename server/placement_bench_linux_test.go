@@ -21,7 +21,7 @@ import (
 )
 
 // These benchmarks have the figures of docs/operations/sizing.md. Run them with -benchtime 1x. "racing" hosts are hidden ones, which take no
-// part in placement, and so act on each wake-up as release 0.9 did.
+// part in placement, and so act on each wake-up.
 
 func eachKindOfFleet(b *testing.B, run func(b *testing.B, isRacing bool)) {
 	for _, kind := range []string{"placed", "racing"} {

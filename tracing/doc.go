@@ -2,11 +2,11 @@
 //
 // Span shapes. An attempt is a CONSUMER span "process <queue>". The first attempt is the child of its producer; a later one is the root
 // of a new trace with links to the producer and to the attempt before, and so is the first attempt of a resubmitted dead letter. Its
-// children are "guest <plugin>" with the guest's own spans, "settle <queue>", and one PRODUCER span "send <destination>" for each
-// message the handler staged, if it committed. A producer outside of a handler makes the same PRODUCER span through Telemetry.Produce.
+// children are the guest's own spans, and one PRODUCER span "send <destination>" for each message the handler staged, if it committed.
+// "spans: full" adds "guest <plugin>" and "settle <queue>". A producer outside of a handler makes the same PRODUCER span through Telemetry.Produce.
 // Status Error means that the outcome is final: dead-lettered, or the queue turned off. Every attempt carries parley.outcome.
 //
-// Sampling. A retry inherits the decision of its producer, and an attempt that fails for good is exported anyway; see sampling.go.
+// Sampling. A retry inherits the decision of its producer, and an attempt that fails is exported anyway; see sampling.go.
 //
 // Ids. The ids of an attempt's span are a hash of the namespace, the queue, the message and the attempt's number, so any host can link
 // to the attempt before without anything being stored. An attempt that was released uncounted, or whose reader lost its lease, has a

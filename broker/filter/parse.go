@@ -11,6 +11,9 @@ import (
 
 // parser is single-pass and never backtracks, so it runs in linear time.
 //
+// It uses no parser library, because users mostly need errors that say where the problem is and what was expected. Participle v2 does not report the
+// expected tokens, backtracks at each level of parentheses and can overflow the stack. Full SQL parsers know neither sys. nor bracketed names.
+//
 // Conditions and values share the parentheses: after "((" either may follow. So both are nodes, and each place that takes one of them checks what it
 // got.
 type parser struct {

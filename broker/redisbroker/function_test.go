@@ -98,7 +98,7 @@ func TestABusyClientCallsFunctionsWhileTheServerHasThem(t *testing.T) {
 
 	digest := x.b.conn.DigestOf("append")
 	x.do("FUNCTION", "LOAD", "REPLACE", fmt.Sprintf("#!lua name=parley_append_%[1]s\nredis.register_function('%[1]s', function() return {'OK', '1'} end)", digest))
-	upgraded := newSender(t, s, Options{URL: s.URL()}) // an earlier release had the same script, and linked it otherwise
+	upgraded := newSender(t, s, Options{URL: s.URL()}) // the loaded library has the same script, but is linked otherwise
 	upgraded.sent = x.sent
 	upgraded.sendUntilByFunction()
 	x.sent = upgraded.sent

@@ -121,7 +121,7 @@ func (s *Session) newCall(req *host.HTTPRequest, bodyToCome int) (*Call, error) 
 		return nil, err
 	case len(s.calls) >= limits.Calls:
 		return nil, tooLarge("http_calls", "an attempt may make %d calls (limits.http_calls); %s", limits.Calls, limittext.Raise("http_calls", 10*limits.Calls))
-	case s.open >= limits.Open: // modules built by 0.6 or older search this text for "limits.http_open"
+	case s.open >= limits.Open: // deployed modules that 0.6 or earlier built search this text for "limits.http_open"
 		return nil, tooLarge("http_open", "%d calls are open (limits.http_open); close one first, or %s", s.open, limittext.Raise("http_open", 2*s.open))
 	}
 	if err := s.CheckSize(requestSize(req) + bodyToCome); err != nil {

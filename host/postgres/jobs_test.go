@@ -65,7 +65,7 @@ func (r *rig) wantJob(id, uid, want string) broker.Job {
 	return job
 }
 
-// recoverFrom sets Redis back, lets between act before any host does, and sweeps. No fence stops between, as for a client of an older release.
+// recoverFrom sets Redis back, lets between act before any host does, and sweeps. No fence stops between, as after lift-fence.
 func (r *rig) recoverFrom(written int64, between func()) {
 	r.Helper()
 	r.loseWrites(written)

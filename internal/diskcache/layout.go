@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// Builds use only the default cache. Their folders are beside it, where earlier releases have them too.
+// Builds use only the default cache. Their folders are beside it.
 const buildsSuffix, toolchainsSuffix = "-build", "-typescript"
 
 // DefaultDir returns the cache in the user's cache folder, which may not exist yet, or "" if there is no such folder.

@@ -18,7 +18,7 @@ func TestPagesNameTheHostThatDiffers(t *testing.T) {
 		s.ok(s.broker.PublishHost(s.ctx, broker.HostReport{Name: host, Monitors: []broker.MonitorReport{{Queue: "q", Plugin: "p", Capabilities: grant}}}, time.Hour))
 	}
 	b := s.login(api.RoleRead)
-	b.get("plugin?name=p").want(200, "capability queue_peek is granted on one; absent on two") // older hosts publish no settings
+	b.get("plugin?name=p").want(200, "capability queue_peek is granted on one; absent on two") // the hosts have published no settings yet
 
 	for host, keys := range map[string]string{"one": "top: 2}]\nrevision: 8", "two": "top: 3}]\nrevision: 9"} {
 		f, err := config.Parse("f.yaml", []byte("plugins: [{name: p, queue: q, source: p, "+keys))

@@ -26,7 +26,7 @@ func (x *rig) failOnce(queue, id string) {
 func TestPluginLogsAreFilteredAndScoped(t *testing.T) {
 	t.Parallel()
 	x := newRig(t, httpapi.Options{})
-	// The report is that of an older host, which knows no limits.
+	// The report has no limits.
 	must(t, x.client.Broker().PublishHost(t.Context(), broker.HostReport{Name: "h", Monitors: []broker.MonitorReport{{Queue: "shop", Plugin: "p"}}}, time.Hour))
 	x.failOnce("bank", "b1") // the plugin read another queue before
 	x.failOnce("shop", "s1")

@@ -204,7 +204,7 @@ func fixtureDropsWhatIsAbandoned(s testedShop) {
 	s.want(s.URL, "SELECT datname FROM pg_database WHERE datdba = current_user::text::regrole ORDER BY 1", kept)
 }
 
-// restrictedRoleWorksInPlace is a test of release 0.6, with the roles that the manual recommends for production.
+// restrictedRoleWorksInPlace runs a fixture with the roles that the manual recommends for production.
 func restrictedRoleWorksInPlace(s testedShop) {
 	s.admin("REVOKE CREATE ON DATABASE " + s.Database.Name + " FROM " + s.Database.Name)
 	wantContains(s.T, startDevFixture(s.T, s.config(s.URL)).stderr.String(), "parley database migrate --owner-url")

@@ -9,7 +9,7 @@ import (
 )
 
 // StepResultLoss says what a result for the step of a parked job would leave undone, as the rest of a sentence that begins with "this".
-// It is "" if that is nothing. It is not certain for an older worker, which does not report the messages of a failed step.
+// It is "" if that is nothing. It is not certain if the worker did not report the messages of the failed step.
 func StepResultLoss(job *api.Job) (loss string, isCertain bool) {
 	isParked := job.Error != nil && job.Error.Code == broker.ReasonInvalidResult && job.Retryable && !job.Cancelling
 	if !isParked {

@@ -33,6 +33,9 @@ export function segmentsOf(memory, start, longestGap = LONGEST_GAP) {
 /**
  * Returns the address of the engine's seeds, which its API does not expose: 8 bytes of state for Math.random, and then 4 bytes for the
  * hashes of Map and Set. The engine derives both from the clock by one step of xorshift64*.
+ *
+ * Each instance replaces these seeds, so that none shares its random numbers or hashes with another. That keeps quickjs-wasi at 3.11:
+ * 3.12 draws them from a generator in libc, where this search cannot find them.
  * @param {Buffer} memory
  */
 function findSeeds(memory) {

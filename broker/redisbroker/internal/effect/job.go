@@ -61,7 +61,7 @@ func encodeResult(unit *broker.Unit, e *broker.Effect) []any {
 	return []any{"J", uid, e.Value}
 }
 
-// typeMark begins the uid of a job-result effect (J) that holds the preceding result's type. No job has such a uid, so release 0.4 ignores it in a receipt.
+// typeMark begins the uid of a job-result effect (J) that holds the preceding result's type. No job has such a uid.
 const typeMark = ":"
 
 // markText adds an effect that marks a result as text. It must follow result, the effect that encodeResult returned for unit number u.

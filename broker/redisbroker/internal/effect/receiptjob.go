@@ -10,8 +10,8 @@ import (
 	"parley/broker/redisbroker/internal/record"
 )
 
-// A receipt describes its job in a job-result effect (J) whose uid begins with descriptionMark. No job has such a uid, so hosts of release 0.4
-// ignore the effect. The job's uid and origin follow the mark, and the result is the rest of a workflow's first header.
+// A receipt describes its job in a job-result effect (J) whose uid begins with descriptionMark. No job has such a uid.
+// The job's uid and origin follow the mark, and the result is the rest of a workflow's first header.
 const descriptionMark = "*"
 
 // describeJob adds the description of the unit's job, unless the commit leaves a plain job's dead letter: only a delivery can restore that.

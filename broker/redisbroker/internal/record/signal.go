@@ -12,7 +12,7 @@ import (
 )
 
 // WithSignal marks the rest of a header as that of a signal, or of a cancel if name is empty. The uid must follow.
-// The property parley.awaited has the words with which JournalCommit.WaitsFor would name the signal, for the commits of older hosts.
+// The property parley.awaited has the words with which JournalCommit.WaitsFor would name the signal, for jobs that an earlier release last committed.
 func WithSignal(rest, name string) string {
 	if rest[len(rest)-1] != '|' {
 		rest += "&"
@@ -49,8 +49,8 @@ func WithCommitTime(rest string, at time.Time) string {
 // SignalKey is the uid of a signal with an idempotency key. It is short, and one key may serve several names.
 func SignalKey(signal *broker.JobSignal) string { return broker.DeriveUID(signal.Name, signal.Key) }
 
-// SignalWait is the time to live of a signal. A signal always has one: a host of release 0.4 then makes a transfer dead letter
-// of it, where it would otherwise start a job.
+// SignalWait is the time to live of a signal: how long it waits for its job to start.
+// A signal always has one.
 func SignalWait(m *broker.Outgoing) string { return Duration(cmp.Or(m.TTL, broker.DefaultSignalWait)) }
 
 // SignalProperties are those of a signal that was sent in that trace context.

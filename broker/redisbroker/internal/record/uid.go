@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// uidProperty holds the uid in a header. It is a system property because release 0.2 preserves those and rejects a further header field.
+// uidProperty holds the uid in a header. It is a system property, because stored headers have no field for it.
 const uidProperty = "parley.uid"
 
 // NewUID returns 96 random bits as 16 characters. size_of in scripts/lib/entry.lua has a fast path for this length.

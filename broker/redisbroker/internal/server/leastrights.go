@@ -9,7 +9,7 @@ import (
 )
 
 // Accelerators are commands that keep scripts fast on very long lists. Scripts fall back to others without them, so connecting does not require
-// them and the ACL of an earlier release keeps working.
+// them.
 var Accelerators = []string{"lset", "renamenx"}
 
 // BackupNeeds are the further commands of export and import. Connecting does not require them either.

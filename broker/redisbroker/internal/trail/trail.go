@@ -39,7 +39,7 @@ func isEnding(s *broker.Step) bool {
 	return s.Attempt > 1 || s.Resubmitted != 0 || slices.ContainsFunc(s.Batch, func(m broker.BatchedMessage) bool { return m.Resubmitted != 0 || m.Outcome != "" })
 }
 
-// streamsOf returns where a step is kept. Only a failure is in both streams, because readers of release 0.9 would show any other copy twice.
+// streamsOf returns where a step is kept. Only a failure is in both streams, and readers skip its second copy.
 func (t *Trail) streamsOf(queue string, s *broker.Step) []string {
 	switch {
 	case isFailure(s):
@@ -200,7 +200,7 @@ func (t *Trail) LatestSteps(ctx context.Context, queue string, count int) (steps
 			return nil, t.conn.Fault("read what happened to messages of "+queue, err)
 		}
 		for _, entry := range page {
-			// Older hosts make no copies, so the trail may have later failures.
+			// A failure that an earlier release stored is only in the trail.
 			if s, ok := seen.decode(entry); ok && (len(steps) < count || isFailure(&s)) {
 				steps = append(steps, s)
 			}

@@ -23,6 +23,9 @@ import (
 )
 
 // devPoll is the pause between two polls of the files. A change counts at the second poll that sees it.
+//
+// File notifications would not do: they differ between systems, stop when an editor or git replaces a directory, and are missing in many
+// containers and network drives.
 const devPoll = 100 * time.Millisecond
 
 // awaitPoll reports false when ctx ends.

@@ -123,18 +123,26 @@ func (ds *Deployments) ChangeDeployment(ctx context.Context, was, to broker.Depl
 	return to, nil
 }
 
+// maxTogetherBytes bounds the records that one script writes: 32 KiB for each plugin of the largest release.
+const maxTogetherBytes = 16 << 20
+
 // ChangeTogether replaces those of read that changed has, by plugin, in one step. If any of read is stale, even one that is to stay, it changes
 // nothing and returns ErrDeployedMeanwhile. Each plugin must be in read once.
 func (ds *Deployments) ChangeTogether(ctx context.Context, read []broker.Deployment, changed map[string]broker.Deployment) (err error) {
 	var all []any
+	var size int
 	for _, was := range read {
 		args := []any{record.Escape(was.Plugin), was.Revision, "", "", ""}
 		if to, isChanged := changed[was.Plugin]; isChanged {
 			if args, err = ds.ChangeArgs(ctx, &was, &to); err != nil {
 				return err
 			}
+			size += len(args[recordArg].([]byte))
 		}
 		all = append(append(all, args...), "")
+	}
+	if size > maxTogetherBytes {
+		return broker.ErrInvalid.With("the histories of these %d plugins exceed %d MiB, which is all that one release can change; split the config file", len(changed), maxTogetherBytes>>20)
 	}
 	return ds.change(ctx, all, slices.Sorted(maps.Keys(changed))...)
 }
@@ -143,6 +151,9 @@ func (ds *Deployments) ChangeTogether(ctx context.Context, read []broker.Deploym
 func (ds *Deployments) Delete(ctx context.Context, was broker.Deployment) error {
 	return ds.change(ctx, ds.DeleteArgs(ctx, &was), was.Plugin)
 }
+
+// recordArg is the index of the record among ChangeArgs.
+const recordArg = 4
 
 // ChangeArgs signs to, and returns the arguments of change_deployment in lib/deployment.lua.
 func (ds *Deployments) ChangeArgs(ctx context.Context, was, to *broker.Deployment) ([]any, error) {

@@ -9,6 +9,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/english"
 )
 
 // Bounds of a trace.
@@ -47,14 +48,7 @@ func (a *Admin) Trace(ctx context.Context, req api.TraceRequest, visible func(qu
 		if rows, err := t.jobRows(ctx); err != nil || len(rows) > 0 {
 			return rows, err
 		}
-	}
-	if len(t.steps) == 0 && len(t.stored) == 0 && t.partial != "" {
-		return nil, broker.ErrUnknownMessage.With("nothing is known of %s, but long queues such as %q were searched only at both ends; name a queue to search all of it",
-			req.ID, t.partial).WithHint(" (--queue)")
-	}
-	if len(t.steps) == 0 && len(t.stored) == 0 {
-		return nil, broker.ErrUnknownMessage.With("nothing is known of %s: it committed quickly and unsampled, or that was more than 24 hours ago", req.ID).
-			WithHint("; parley trace --help says what is kept")
+		return nil, t.notFound()
 	}
 	t.nameServices(ctx)
 	if err := t.findJobs(ctx); err != nil {
@@ -65,6 +59,19 @@ func (a *Admin) Trace(ctx context.Context, req api.TraceRequest, visible func(qu
 		return nil, err
 	}
 	return a.withSpans(ctx, rows)
+}
+
+func (t *trace) notFound() error {
+	if t.partial != "" {
+		return broker.ErrUnknownMessage.With("nothing is known of %s, but long queues such as %q were searched only at both ends; name a queue to search all of it",
+			t.id, t.partial).WithHint(" (--queue)")
+	}
+	if handle, _, isNumbered := strings.Cut(t.id, "/"); isNumbered && looksLikeHandle(handle) {
+		return broker.ErrUnknownMessage.With("nothing is known of %s. A message on a conversation has another id at its receiver than in its sender's receipt", t.id).
+			WithHint("; " + english.Command("dialog show %s", handle) + " lists those that wait")
+	}
+	return broker.ErrUnknownMessage.With("nothing is known of %s. A message leaves no record if it commits quickly and unsampled, and none for more than 24 hours", t.id).
+		WithHint("; parley trace --help says what is kept")
 }
 
 // trace collects what is known about causally related messages.

@@ -128,6 +128,9 @@ func (t *traceTree) run(depth int, key messageKey, r *run) {
 		switch job := t.jobs[key][at].Stored; {
 		case m == nil:
 			line.Outcome, line.Text = string(job.Status), stateOf(job)
+			if r.goesOn() { // its later steps were not sampled
+				line.Time = api.Time(job.FinishedAt)
+			}
 		case job.Status == broker.JobWaiting: // its message is only scheduled
 			line.Status, line.Text = string(job.Status), stateOf(job)
 		}

@@ -67,7 +67,7 @@ func CheckEnding(e Ending) error {
 	case e.Code == 0 && e.Text == "":
 		return nil
 	case e.Code <= 0 || e.Code > math.MaxInt32:
-		return ErrErrorCode.With("%d", e.Code)
+		return ErrErrorCode.With("%d; use 1 to %d", e.Code, math.MaxInt32)
 	case e.Text == "":
 		return ErrErrorText
 	case utf8.RuneCountInString(e.Text) > MaxErrorText:

@@ -114,7 +114,7 @@ func messagePairs(messages []broker.Message, all int64) []any {
 		}
 		facts := []string{term.ShortType(m.Type), string(m.Status)}
 		if waits := term.WaitsFor(m); waits != "" {
-			facts = append(facts, waits)
+			facts = append(facts, "waits for "+waits)
 		}
 		if m.DeliveryCount > 0 {
 			facts = append(facts, english.Plural(m.DeliveryCount, "failed attempt"))

@@ -26,7 +26,7 @@ type messagePage struct {
 	Group        string              // of a dead letter
 	Outputs      []api.PluginFailure // newest first
 
-	Resubmittable, Editable bool
+	Resubmittable, Editable, HasConversationEnded bool
 }
 
 type property struct{ Name, Value, Type string }
@@ -102,6 +102,15 @@ func showMessage(v *visit) error {
 	slices.Reverse(p.Outputs)
 	p.Group = broker.GroupOf(stored).ID
 	p.Resubmittable = stored.Dead != nil && stored.Dead.Raw == nil && stored.Dead.Reason != broker.ReasonEdited
+	if p.Resubmittable && stored.Conversation != "" && stored.Dead.Target == "" {
+		endpoint, err := v.admin.Endpoint(v.ctx, stored.Conversation)
+		if err != nil && broker.KindOf(err) != broker.ErrorNotFound {
+			return err
+		}
+		state := broker.State(endpoint.State)
+		p.HasConversationEnded = err != nil || state == broker.StateDisconnectedOutbound || state == broker.StateClosed
+		p.Resubmittable = !p.HasConversationEnded
+	}
 	p.Editable = whyNotEditable(stored) == ""
 	return v.render("message", section, title, p)
 }

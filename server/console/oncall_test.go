@@ -1,6 +1,7 @@
 package console
 
 import (
+	"fmt"
 	"net/http"
 	"net/url"
 	"testing"
@@ -30,6 +31,8 @@ func TestOperateRepairsOnlyWhatIsStuckAndDeletesNothing(t *testing.T) {
 	if len(got) > 0 || err != nil || string(dead.Bytes()) != "shop-" {
 		t.Errorf("received %v, and the dead letter is %+v, %v", got, dead, err)
 	}
+	page := b.get(fmt.Sprint("message?path=", url.QueryEscape(broker.FormatDeadLetterPath(shop.stock)), "&seq=", shop.poison))
+	page.want(http.StatusOK, "Its conversation has ended").lacks(">Resubmit</button>")
 
 	b.post("schedule/pause", shop.changes()["schedule/pause"]).want(http.StatusOK, "is paused")
 	b.post("schedule/run", shop.changes()["schedule/run"]).want(http.StatusOK, "to shop-orders")

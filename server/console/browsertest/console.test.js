@@ -388,8 +388,12 @@ test("a workflow is retried at its failed step, and gets a signal", async (t) =>
   await page.setViewportSize({ width: 390, height: 800 });
   const bar = await page.locator("#trace td.bars").last().boundingBox();
   assert.ok(bar.x + bar.width <= 390, `a bar ends at ${bar.x + bar.width} px`);
-  await page.setViewportSize({ width: 1280, height: 800 });
+  await page.setViewportSize({ width: 360, height: 800 });
   await page.goto(waiting);
+  const send = await button("Send signal").boundingBox();
+  assert.ok(send.x + send.width <= 348, `the button ends at ${send.x + send.width} px`);
+  if (process.env.SCREENSHOTS) await page.screenshot({ path: join(process.env.SCREENSHOTS, "signal-360.png"), fullPage: true });
+  await page.setViewportSize({ width: 1280, height: 800 });
   await body.fill('{"by": "finance"}');
   await button("Send signal").click();
   await page.locator("#result").getByText("finance").waitFor();

@@ -92,7 +92,7 @@ func build(t *testing.T, tree string) string {
 func documents(t *testing.T, tree string) []string {
 	t.Helper()
 	var all []string
-	for _, pattern := range []string{"*.md", "docs/*.md", "docs/*/*.md", "plugins/examples/*/README.md"} {
+	for _, pattern := range []string{"*.md", "docs/*.md", "docs/*/*.md", "plugins/examples/*/README.md", "sdk/c/README.md"} {
 		found, err := filepath.Glob(filepath.Join(tree, pattern))
 		if err != nil || len(found) == 0 {
 			t.Fatalf("no pages %s: %v", pattern, err)

@@ -244,8 +244,9 @@ func TestBothRulesHoldHoweverAMessageOfAWorkflowLeaves(t *testing.T) {
 			job := x.await("o", way.job)
 			x.equal(way.name+" has needed no poll", job.FinishedAt.Before(c.poll), true)
 			x.dialogsEnd(way.service)
+			// Only a reader turns the unread messages of an ended conversation into dead letters, and Ready does not count them.
+			x.eventually("no waiting message", func() bool { info, err := x.Queue(x.ctx, "kids"); return err == nil && info.Bytes == 0 })
 			stop()
-			x.eventually("no waiting message", func() bool { info, err := x.Queue(x.ctx, "kids"); return err == nil && info.Counts.Ready == 0 })
 			report, err := x.Audit(x.ctx)
 			x.equal("audit after "+way.name, fmt.Sprint(report.Differences, err), "[] <nil>")
 			c.purge(serviceDLQ)

@@ -68,7 +68,7 @@ func (t *trace) notFound() error {
 	}
 	if handle, _, isNumbered := strings.Cut(t.id, "/"); isNumbered && looksLikeHandle(handle) {
 		return broker.ErrUnknownMessage.With("nothing is known of %s. A message on a conversation has another id at its receiver than in its sender's receipt", t.id).
-			WithHint("; " + english.Command("dialog show %s", handle) + " lists those that wait")
+			WithHint("; %s lists those that wait", english.Command("dialog show %s", handle))
 	}
 	return broker.ErrUnknownMessage.With("nothing is known of %s. A message leaves no record if it commits quickly and unsampled, and none for more than 24 hours", t.id).
 		WithHint("; parley trace --help says what is kept")

@@ -399,6 +399,27 @@ test("a workflow is retried at its failed step, and gets a signal", async (t) =>
   await page.locator("#result").getByText("finance").waitFor();
 });
 
+// This comes before the next test's 100,000 jobs, all of which a preview would have to read.
+test("a text that may be a filter gets no bulk action until it is chosen, and the action takes only whole words", async () => {
+  stack.parley("job", "start", "reports", "--id", "note-1", "--delay", "1h", "--body", '{"note": "customer is null"}');
+  stack.parley("job", "start", "reports", "--id", "note-2", "--delay", "1h", "--body", '{"note": "customer is nullable"}');
+  await page.goto("/jobs/search?queue=reports&q=customer+is+null");
+  await shows("Read as a filter on properties");
+  assert.equal(await link("Cancel matches").count(), 0);
+  await checkPage("job-search-ambiguous");
+  await link("Search for these words").click();
+  await shows("Searched for these words");
+  assert.deepEqual(await page.locator("#jobs tbody a").allTextContents(), ["note-2", "note-1"]);
+  await link("Cancel matches").click();
+  await page.locator("#partial").getByText("nullable").waitFor();
+  await checkPage("job-bulk-partial");
+  await button("Cancel 1 job").click();
+  await shows("The action leaves 1 result");
+  await eventually("the cancel", () => stack.parley("job", "show", "reports", "note-1")[0].status === "cancelled");
+  assert.equal(stack.parley("job", "show", "reports", "note-2")[0].status, "scheduled");
+  stack.parley("job", "cancel", "reports", "note-2");
+});
+
 test("one customer's failed workflow is found among 100,000 jobs, read and rerun", async () => {
   stack.parley("job", "start", "checkouts", "--id", "o-2", "--prop", "customer=ada", "--body", '{"item": "piano"}');
   await eventually("the failure", () => stack.parley("job", "show", "checkouts", "o-2")[0].status === "failed");
@@ -439,26 +460,6 @@ test("one customer's failed workflow is found among 100,000 jobs, read and rerun
   await checkPage("job-bulk");
   await button("Rerun 1 job").click();
   await shows("Reran 1 of 1");
-});
-
-test("a text that may be a filter gets no bulk action until it is chosen, and the action takes only whole words", async () => {
-  stack.parley("job", "start", "reports", "--id", "note-1", "--delay", "1h", "--body", '{"note": "customer is null"}');
-  stack.parley("job", "start", "reports", "--id", "note-2", "--delay", "1h", "--body", '{"note": "customer is nullable"}');
-  await page.goto("/jobs/search?queue=reports&q=customer+is+null");
-  await shows("Read as a filter on properties");
-  assert.equal(await link("Cancel matches").count(), 0);
-  await checkPage("job-search-ambiguous");
-  await link("Search for these words").click();
-  await shows("Searched for these words");
-  assert.deepEqual(await page.locator("#jobs tbody a").allTextContents(), ["note-2", "note-1"]);
-  await link("Cancel matches").click();
-  await page.locator("#partial").getByText("nullable").waitFor();
-  await checkPage("job-bulk-partial");
-  await button("Cancel 1 job").click();
-  await shows("The action leaves 1 result");
-  await eventually("the cancel", () => stack.parley("job", "show", "reports", "note-1")[0].status === "cancelled");
-  assert.equal(stack.parley("job", "show", "reports", "note-2")[0].status, "scheduled");
-  stack.parley("job", "cancel", "reports", "note-2");
 });
 
 test("the error of one child among 200 is on the first screen, and a rerun names what they have committed", async () => {

@@ -21,9 +21,10 @@ import (
 
 // scenarios is the one list that every client runs. -short leaves out the long ones, which start further servers or wait out a long poll.
 var scenarios = []struct {
-	name string
-	run  func(*session)
-	long bool
+	name  string
+	run   func(*session)
+	long  bool
+	alone bool // it needs quick handlers, which the other scenarios would starve of CPU time and of Python's GIL
 }{
 	{name: "non-ASCII, binary and 64-bit values", run: values},
 	{name: "options of a send", run: sendOptions},
@@ -49,9 +50,9 @@ var scenarios = []struct {
 	{name: "kill -9 of the worker", run: killedWorker},
 	{name: "concurrent sends share a request", run: joinedSends},
 	{name: "a proxy rejects the shared request", run: joinedSendsBehindAStrictProxy},
-	{name: "only quick handlers prefetch", run: onlyQuickHandlersPrefetch},
-	{name: "a stuck handler gives up what is prefetched", run: stuckHandlerReleases},
-	{name: "a crash costs what is prefetched no attempt", run: crashWhilePrefetching},
+	{name: "only quick handlers prefetch", run: onlyQuickHandlersPrefetch, alone: true},
+	{name: "a stuck handler gives up what is prefetched", run: stuckHandlerReleases, alone: true},
+	{name: "a crash costs what is prefetched no attempt", run: crashWhilePrefetching, alone: true},
 	{name: "SIGTERM", run: terminatedWorker},
 	{name: "outbox", run: outbox},
 	{name: "push signatures", run: pushSignatures},

@@ -61,7 +61,9 @@ func TestClients(t *testing.T) {
 				continue
 			}
 			t.Run(language+"/"+scenario.name, func(t *testing.T) {
-				t.Parallel()
+				if !scenario.alone {
+					t.Parallel()
+				}
 				s := &session{t: t, queue: fmt.Sprint("shop/q", queueNumber.Add(1)), driver: shared, newDriver: newDriver}
 				s.use(namespace, host)
 				scenario.run(s)

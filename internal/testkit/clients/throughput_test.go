@@ -93,10 +93,15 @@ func onlyQuickHandlersPrefetch(s *session) {
 	s.work(1)
 	s.awaitEmpty()
 	s.equal("prefetches for a slow handler", prefetches.Load(), 0)
-	s.sendNumbered(500, nil)
-	s.awaitEmpty()
+	// On a busy machine even an empty handler can be slow for a while.
+	const perRound, rounds = 50, 20
+	sent := 0
+	for ; prefetches.Load() == 0 && sent < rounds*perRound; sent += perRound {
+		s.sendNumbered(perRound, nil)
+		s.awaitEmpty()
+	}
 	s.equal("a quick handler has prefetched", prefetches.Load() > 0, true)
-	s.equal("attempts", len(s.events("started")), len(slow)+500)
+	s.equal("attempts", len(s.events("started")), len(slow)+sent)
 }
 
 func stuckHandlerReleases(s *session) {

@@ -129,7 +129,7 @@ func TestATraceSearchesTheEndsOfALongQueue(t *testing.T) {
 		return api.Outgoing{MessageID: fmt.Sprint("m", i), Body: []byte(strings.Repeat("a", 200))}
 	})
 	ends := output(func() { x.rejects(404, "MessageNotFound", "only at both ends", "GET /v1/traces/m4500", "") })
-	if whole := output(func() { x.rejects(404, "MessageNotFound", "committed", "GET /v1/traces/none?queue=shop", "") }); ends > whole*2/3 {
+	if whole := output(func() { x.rejects(404, "MessageNotFound", "commits quickly", "GET /v1/traces/none?queue=shop", "") }); ends > whole*2/3 {
 		t.Errorf("a search took %d bytes, and the queue has %d", ends, whole)
 	}
 	for _, found := range []string{"m1", "m9000", "m4500?queue=shop", "m4500?queue=shop&sequence_number=4500"} {

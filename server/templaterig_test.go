@@ -95,10 +95,12 @@ func (x *templateRig) run(plugin, body string) {
 
 func (x *templateRig) awaitDrained(plugin string) {
 	x.t.Helper()
-	redistest.Eventually(x.t, plugin+" to drain", func() bool {
-		counts := x.info(plugin).Counts
-		return counts.Total == counts.DeadLetter
-	})
+	redistest.Eventually(x.t, plugin+" to drain", func() bool { return x.isDrained(plugin) })
+}
+
+func (x *templateRig) isDrained(plugin string) bool {
+	counts := x.info(plugin).Counts
+	return counts.Total == counts.DeadLetter
 }
 
 func (x *templateRig) list(path string) []broker.Message {

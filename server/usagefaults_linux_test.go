@@ -42,9 +42,15 @@ func (x *billedRig) sendRound(customers int) {
 	}
 }
 
-func (x *billedRig) drain() {
+// drain waits as long as any handler runs, because a queue's turn can come after a thousand other plugins have been loaded.
+func (x *billedRig) drain(t *testing.T) {
+	t.Helper()
 	for n := range x.customers {
-		x.awaitDrained(nthPlugin(n))
+		name := nthPlugin(n)
+		for !x.isDrained(name) {
+			before := x.ownCounts()
+			redistest.Eventually(t, name+" to drain, or any handler to run", func() bool { return x.isDrained(name) || !maps.Equal(x.ownCounts(), before) })
+		}
 	}
 }
 
@@ -94,7 +100,7 @@ func checkUsageThroughFaults(t *testing.T, customers int, handlersCount bool) {
 			return false
 		}
 	})
-	x.drain()
+	x.drain(t)
 	for _, h := range hosts {
 		h.stop()
 	}
@@ -108,7 +114,7 @@ func checkUsageThroughFaults(t *testing.T, customers int, handlersCount bool) {
 	busy := min(customers, 10)
 	killed := x.startProcess(x.yaml(61))
 	x.sendRound(busy)
-	x.drain()
+	x.drain(t)
 	beforeTheBound := x.ownCounts()
 	if handlersCount {
 		<-time.After(2 * time.Second) // the bound

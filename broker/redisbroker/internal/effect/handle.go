@@ -91,7 +91,11 @@ func (en *Encoder) checkSend(ctx context.Context, unit *broker.Unit, eff *broker
 	if en.endpoints.IsUnbegun(eff.Conversation) { // EncodeEffects checks its contract
 		return nil
 	}
-	info, err := en.endpoints.EndpointInfo(ctx, en.conn.Keys().Prefix(queue), []string{eff.Conversation}, server.LookTimeout)
+	limit := server.CallTimeout
+	if unit != nil { // the handler's own timeout is running
+		limit = server.LookTimeout
+	}
+	info, err := en.endpoints.EndpointInfo(ctx, en.conn.Keys().Prefix(queue), []string{eff.Conversation}, limit)
 	if err != nil {
 		return err
 	}

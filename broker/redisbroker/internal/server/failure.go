@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"net"
+	"os"
 	"strings"
 	"time"
 
@@ -123,9 +124,13 @@ func Patiently(ctx context.Context, limit time.Duration, again func(error) bool,
 	var p Pauses
 	for {
 		err := call(bounded)
-		if !again(err) || !p.Wait(bounded) {
-			return err
+		if again(err) && p.Wait(bounded) {
+			continue
 		}
+		if errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil {
+			return os.ErrDeadlineExceeded // as from a socket: the server was silent, and the caller has not given up
+		}
+		return err
 	}
 }
 

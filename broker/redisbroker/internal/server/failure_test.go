@@ -8,6 +8,7 @@ import (
 	"net"
 	"os"
 	"testing"
+	"time"
 
 	"github.com/redis/go-redis/v9"
 
@@ -79,5 +80,21 @@ func TestWhatIsKnownOfACallThatFailed(t *testing.T) {
 			MaybeDone(tc.err) != (tc.want == outcomeUnknown) || PassesBy(tc.err) != (tc.want == refusedWhole) {
 			t.Errorf("%v: its predicates differ from %v", tc.err, tc.want)
 		}
+	}
+}
+
+func TestALimitOfOursIsASilentServerAndNotACallerThatGaveUp(t *testing.T) {
+	s := &Server{opt: Options{URL: "redis://127.0.0.1:1"}}
+	waitsForAConnection := func(ctx context.Context) error {
+		<-ctx.Done()
+		return ctx.Err()
+	}
+	if err := s.Fault("read", Patiently(t.Context(), time.Millisecond, Infrastructure, waitsForAConnection)); !errors.Is(err, broker.ErrUnreachable) {
+		t.Errorf("after our limit: %v", err)
+	}
+	hurried, cancel := context.WithTimeout(t.Context(), time.Millisecond)
+	defer cancel()
+	if err := s.Fault("read", Patiently(hurried, time.Minute, Infrastructure, waitsForAConnection)); !errors.Is(err, context.DeadlineExceeded) {
+		t.Errorf("after the caller's deadline: %v", err)
 	}
 }

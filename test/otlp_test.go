@@ -181,7 +181,8 @@ func TestTheSpansOfExpiredMessagesOutlastAHost(t *testing.T) {
 	t.Parallel()
 	const queues, messages = "queues: [{name: in, dead_lettering_on_message_expiration: on}]", 20
 	x := newTracedHosts(t)
-	r := x.exportTo(map[string]string{"OTEL_METRICS_EXPORTER": "none", "OTEL_LOGS_EXPORTER": "none"})
+	onlySpans := map[string]string{"OTEL_METRICS_EXPORTER": "none", "OTEL_LOGS_EXPORTER": "none"}
+	r := x.exportTo(onlySpans)
 	r.isDown.Store(true)
 	b := x.start(queues).Client().Broker()
 	for i := range messages {
@@ -191,10 +192,14 @@ func TestTheSpansOfExpiredMessagesOutlastAHost(t *testing.T) {
 		return must(b.Queue(t.Context(), "in")).Counts.DeadLetter == messages && r.rejected.Load() > 1
 	})
 	x.stop()
-	r.isDown.Store(false)
+	// An export whose answer a stop cuts off is repeated. So the first receiver stays down, and the next hosts run until they have its answer.
+	r = x.exportTo(onlySpans)
 	x.start(queues)
 	x.start(queues)
-	redistest.Eventually(t, "the spans", func() bool { return r.count("dead-letter in") >= messages })
+	store := redistest.Shared(t).Client(t)
+	redistest.Eventually(t, "the spans to leave Redis", func() bool {
+		return len(must(store.Keys(t.Context(), "*"+x.redis.Namespace+"*unattempted").Result())) == 0
+	})
 	if x.stop(); r.count("dead-letter in") != messages {
 		t.Errorf("got %d spans, want %d", r.count("dead-letter in"), messages)
 	}

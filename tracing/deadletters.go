@@ -64,13 +64,6 @@ func (t *Telemetry) uploadDeadLetters(ctx context.Context, events []broker.Event
 	return temporary
 }
 
-// TraceDeadLetters is ExportDeadLetters for redisbroker.Broker.TakeUnattempted. What the host cannot export before it stops is lost.
-func (t *Telemetry) TraceDeadLetters(ctx context.Context, take func(context.Context, func(broker.Event))) {
-	if t.exportsFailures {
-		take(ctx, t.queueDeadLetter)
-	}
-}
-
 func isOverflow(e broker.Event) bool { return e.Fields["omitted"] != nil }
 
 func (t *Telemetry) queueDeadLetter(e broker.Event) {

@@ -13,16 +13,6 @@ func (b *Broker) ExportUnattempted(ctx context.Context, export func(context.Cont
 	b.events.ExportUnattempted(ctx, export)
 }
 
-// TakeUnattempted is ExportUnattempted for a receiver that cannot fail.
-func (b *Broker) TakeUnattempted(ctx context.Context, yield func(broker.Event)) {
-	b.ExportUnattempted(ctx, func(_ context.Context, events []broker.Event) error {
-		for _, e := range events {
-			yield(e)
-		}
-		return nil
-	})
-}
-
 // ClaimIncreases returns by how much each of a queue's totals has grown since any client of the namespace last claimed it, so that their claims add up
 // to the growth. The totals are those of the reading q, under names of the caller's choice. What had happened before the namespace's first claim is left out.
 // With a nil q it claims nothing, but can be that first claim.

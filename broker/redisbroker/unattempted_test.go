@@ -16,12 +16,15 @@ func (x *rig) unattempted() (notes []string) {
 	x.deadLetterAsOperator("last", "Last")
 	ctx, cancel := context.WithTimeout(x.t.Context(), time.Minute)
 	defer cancel()
-	x.b.TakeUnattempted(ctx, func(e broker.Event) {
-		if e.Fields["message_id"] == "last" {
-			cancel()
-		} else {
-			notes = append(notes, e.Fields["message_id"].(string)+" "+e.Fields["reason"].(string))
+	x.b.ExportUnattempted(ctx, func(_ context.Context, events []broker.Event) error {
+		for _, e := range events {
+			if e.Fields["message_id"] == "last" {
+				cancel()
+			} else {
+				notes = append(notes, e.Fields["message_id"].(string)+" "+e.Fields["reason"].(string))
+			}
 		}
+		return nil
 	})
 	return notes
 }

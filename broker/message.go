@@ -79,8 +79,6 @@ type Message struct {
 
 	// ParentVersion is the digest of the workflow that started this job on its own queue, if the job is to run that version. Only a delivery has it.
 	ParentVersion string
-	// ParentKeepsVersion says that ParentVersion was withdrawn, and that the parent cannot move to the deployed one.
-	ParentKeepsVersion bool
 
 	// WaitingSince is when a delivered message became deliverable: at its arrival, or at the end of its delay, its backoff or that of its group. Redis
 	// measures the wait, and this time is on the receiver's clock, so compare it with time.Now. It is zero in a peek, and for a deferred message.

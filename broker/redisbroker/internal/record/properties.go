@@ -129,7 +129,7 @@ func decodeProperties(m *broker.Message, list string) (originalSize string) {
 			continue
 		}
 		if k == layout.PropertyParent {
-			m.ParentVersion, m.ParentKeepsVersion = strings.CutSuffix(v, ",kept")
+			m.ParentVersion = v
 			continue
 		}
 		if k == layout.PropertyOrigin {

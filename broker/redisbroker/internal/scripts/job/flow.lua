@@ -4,8 +4,7 @@
 local VALUES = '^(%d*),(%a*),(%d),(%d),(%d+),(%d+),(%d+),(.*)'
 
 -- These parts of a position are for scripts. job/stepbackoff.lua explains the first four.
-local PARTS = {I = 'interrupt_at', S = 'store_slot', R = 'resume_slot', E = 'exempt_failures', T = 'traceparent', K = 'kept_version', L = 'attempt_limit',
-  F = 'flushes'}
+local PARTS = {I = 'interrupt_at', S = 'store_slot', R = 'resume_slot', E = 'exempt_failures', T = 'traceparent', L = 'attempt_limit', F = 'flushes'}
 
 -- flow_of returns the values of a job that has a flow. wake is nil if only mail or a cancel wakes the job.
 function flow_of(job)

@@ -9,7 +9,6 @@ local REQUESTS = {start = true, wait = true, cancel = true}
 local PERMANENT = {ForwardDestinationNotFound = true, NotAJobQueue = true}
 local SMALL_OUTCOME = 256 -- bytes that a full journal still takes, so that every child can end
 local ANSWER_AGAIN = 60000 -- ms after which an answer is repeated that was not heard
-local KEPT_DIGITS = 12 -- of a digest, as ShortDigest in package broker
 
 local function parse(rest)
   local what, queue, parent = string.match(rest, '[|&]' .. PATTERN.family .. '=(%a+),([^,]*),([^&]*)')
@@ -33,8 +32,7 @@ function parent_version_property(c, child)
   local queue, id = string.match(child.parent, ',([^,]*),(.*)$')
   local parent = queue == c.name and not has_field(child, FIELD.untied) and unfinished(job_with_id(c, id))
   if not (parent and parent.flow and parent.digest) or parent.digest == '' then return '' end
-  local is_kept = position_of(parent).kept_version == sub(parent.digest, 1, KEPT_DIGITS)
-  return '&' .. PROPERTY.parent .. '=' .. parent.digest .. (is_kept and ',kept' or '')
+  return '&' .. PROPERTY.parent .. '=' .. parent.digest
 end
 
 -- is_ending reports whether nothing is left for a job to run but undo steps.

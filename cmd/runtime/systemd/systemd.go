@@ -17,6 +17,9 @@ const (
 	alive    = "WATCHDOG=1"
 )
 
+// writeTimeout keeps a manager that has stopped reading from blocking a shutdown, once the queue of its socket is full.
+const writeTimeout = 5 * time.Second
+
 // Manager is the service manager that has started this process.
 type Manager struct {
 	socket string        // "": there is none, or it does not listen
@@ -42,6 +45,7 @@ func (m Manager) Tell(state string) error {
 	if err != nil {
 		return err
 	}
+	_ = c.SetWriteDeadline(time.Now().Add(writeTimeout)) // it fails only on a closed socket, and so does Write
 	_, err = c.Write([]byte(state))
 	if cerr := c.Close(); err == nil {
 		err = cerr

@@ -80,3 +80,21 @@ func TestNobodyListens(t *testing.T) {
 		t.Error("a manager that is gone is not told of")
 	}
 }
+
+func TestAManagerThatHasStoppedReadingBlocksNothing(t *testing.T) {
+	socket, _ := manager(t)
+	m := FromEnvironment(environment(map[string]string{"NOTIFY_SOCKET": socket}))
+	failed := make(chan error, 1)
+	go func() {
+		var err error
+		for err == nil {
+			err = m.Tell(alive)
+		}
+		failed <- err
+	}()
+	select {
+	case <-failed:
+	case <-time.After(time.Minute):
+		t.Fatal("Tell still waits for room in the socket's queue")
+	}
+}

@@ -84,13 +84,14 @@ func checkUsageThroughFaults(t *testing.T, customers int, handlersCount bool) {
 
 	retention := fmt.Sprint(((broker.UsageDays + 1) * 24 * time.Hour).Milliseconds())
 	isUsage := func(words []string) bool { return slices.Contains(words, retention) }
-	lostReply := proxy.CutReply(redistest.Nth(3, isUsage)) // the first calls may only load the script
 	x.sendRound(customers)
 	for _, h := range hosts { // it unloads every plugin
 		x.must(h.reloadWith(x.yaml(61)))
 	}
 	x.sendRound(customers)
 	proxy.CutAll()
+	// Only now, or CutAll could take the reply that the fault waits for. The first calls may only load the script.
+	lostReply := proxy.CutReply(redistest.Nth(3, isUsage))
 	redistest.Eventually(t, "a batch to lose its reply", func() bool {
 		x.sendRound(1)
 		select {

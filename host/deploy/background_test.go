@@ -93,3 +93,21 @@ func TestAHostStartsWithoutAPluginThatExceedsACompileLimit(t *testing.T) {
 		return monitors[0].Paused && !monitors[1].Paused
 	})
 }
+
+func TestASmallModuleThatTakesLongIsReportedAsCompiling(t *testing.T) {
+	t.Parallel()
+	var versions atomic.Int32 // of plugin a; the first is its source
+	finished := make(chan struct{})
+	finish := sync.OnceFunc(func() { close(finished) })
+	defer finish()
+	b := embedded(t)
+	mgr := manage(t, b, b, func(o *guest.Options) {
+		if o.Name == "a" && versions.Add(1) == 2 {
+			<-finished
+		}
+	})
+	deploy(t, b, "a")
+	redistest.Eventually(t, "the report", func() bool { return reportOf(mgr, "a").Compiling })
+	finish()
+	redistest.Eventually(t, "its end", func() bool { return !reportOf(mgr, "a").Compiling && mgr.running()["a"] == Digest(handlerModule("a")) })
+}

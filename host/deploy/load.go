@@ -14,7 +14,7 @@ import (
 )
 
 const (
-	largeModule      = life.LargeModule // a host reports the progress of its compilation
+	largeModule      = life.LargeModule // a host logs the progress of its compilation
 	progressInterval = 5 * time.Second
 )
 
@@ -147,20 +147,26 @@ func (l *backgroundLoad) start(ctx context.Context, version *guest.Plugin) loadR
 	return loadResult{runner: version}
 }
 
-// showProgress has the log and the heartbeat say that a large module compiles, until end is called.
+// showProgress has the heartbeat report a load that takes long, so that deploys wait for it, until end is called. On a busy machine, that
+// can be a small module's.
 func (mgr *Manager) showProgress(v *pluginState, digest string, size int) (end func()) {
-	if size <= largeModule {
-		return func() {}
-	}
 	began, ended := time.Now(), make(chan struct{})
-	v.compiling.Add(1)
+	goesOn := func() bool {
+		select {
+		case <-ended:
+			return false
+		case <-time.After(progressInterval):
+			return true
+		}
+	}
 	go func() {
+		if size <= largeModule && !goesOn() {
+			return
+		}
+		v.compiling.Add(1)
 		defer v.compiling.Add(-1)
-		for {
-			select {
-			case <-ended:
-				return
-			case <-time.After(progressInterval):
+		for goesOn() {
+			if size > largeModule {
 				mgr.Log.Info("compiling a large module", slog.String("plugin", v.name), slog.String("sha256", digest),
 					slog.Int("bytes", size), slog.Duration("elapsed", time.Since(began).Round(time.Second)))
 			}

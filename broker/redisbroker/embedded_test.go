@@ -27,6 +27,27 @@ func TestKeysExpireOnTheEmbeddedServer(t *testing.T) {
 	}
 }
 
+func TestAStallOfTheEmbeddedServerDoesNotExpireAFreshKey(t *testing.T) {
+	t.Parallel()
+	b, err := OpenEmbedded(t.Context(), Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer b.Close()
+	e := b.embedded
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	e.expiredAt = e.expiredAt.Add(-time.Minute)
+	if err := e.server.Set("heartbeat", "x"); err != nil {
+		t.Fatal(err)
+	}
+	e.server.SetTTL("heartbeat", 15*time.Second)
+	e.expireKeys(0)
+	if left := e.server.TTL("heartbeat"); left < 14*time.Second {
+		t.Errorf("a key that was just set for 15s has %v left", left)
+	}
+}
+
 func TestTheEstimateOfTheClockFollowsAJump(t *testing.T) {
 	t.Parallel()
 	b, err := OpenEmbedded(t.Context(), Options{})

@@ -65,8 +65,7 @@ end
 local s, waited = call('HGET', P .. 'txs', target), nil
 if s then
   local f = fields(s)
-  local is_older_hosts = find(s, '|no%20queue%20serves%20parley/workflow/', 1, true) -- it cannot reach a workflow, and could win each next try
-  if ahead(f[1]) and not is_older_hosts then return {'WAIT', f[1]} end
+  if ahead(f[1]) then return {'WAIT', f[1]} end
   waited = f[4]
 end
 call('HDEL', P .. 'meta', '_') -- a full Redis is drained through here

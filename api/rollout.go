@@ -77,7 +77,7 @@ type Rollout struct {
 // RolloutProgress says how many of a plugin's hosts have switched.
 type RolloutProgress struct {
 	Switched, Hosts int
-	Compiling       int // hosts that are compiling a large module
+	Compiling       int // hosts that are compiling a module that is large, or slow to load
 }
 
 // Statuses of Deployed, Trial and PluginVersion.

@@ -57,7 +57,7 @@ type MonitorReport struct {
 	Limits         AttemptLimits `json:"limits,omitzero"`
 	Breakers       string        `json:"breakers,omitempty"` // a JSON array of OpenBreakers, because a host compares thousands of reports a second with !=; "": none is open
 
-	Compiling bool `json:"compiling,omitempty"` // a large version of the plugin is being compiled
+	Compiling bool `json:"compiling,omitempty"` // a version of the plugin is being compiled that is large, or slow to load
 
 	WaitsFor string `json:"waits_for,omitempty"` // what the host lacks for more attempts, such as memory or connections
 	Warning  string `json:"warning,omitempty"`   // what costs the plugin much time, and the remedy

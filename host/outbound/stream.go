@@ -1,6 +1,7 @@
 package outbound
 
 import (
+	"cmp"
 	"errors"
 	"time"
 
@@ -10,6 +11,9 @@ import (
 // stallTime is how long a handler must have waited for a chunk before its giving up counts as an outage. A reader that is one chunk ahead
 // also waits when the handler has merely read enough.
 const stallTime = 100 * time.Millisecond
+
+// maxChunk keeps the memory that a streaming handler needs from depending on how far the host happens to have read ahead.
+const maxChunk = 1 << 20
 
 // errRestUnwanted is why a call is cancelled whose handler has its status and needs no more of its body. The destination did nothing wrong.
 var errRestUnwanted = errors.New("the handler needs no more of the body")
@@ -64,7 +68,7 @@ func (s *Session) Next(c *Call) (*host.HTTPResponse, error) {
 	return nil, nil
 }
 
-// Chunk makes c stream, and returns the unread bytes of its body. If they are more than room, the next call returns the same ones.
+// Chunk makes c stream, and returns the next unread bytes of its body. If they are more than room, the next call returns the same ones.
 func (s *Session) Chunk(c *Call, room int) []byte {
 	if !c.streams {
 		c.streams = true
@@ -76,9 +80,7 @@ func (s *Session) Chunk(c *Call, room int) []byte {
 		return nil
 	}
 	chunk := resp.Body[c.taken-resp.Offset:]
-	if c.offered > 0 {
-		chunk = chunk[:c.offered]
-	}
+	chunk = chunk[:cmp.Or(c.offered, min(len(chunk), maxChunk))]
 	switch {
 	case len(chunk) > room:
 		c.offered = len(chunk)

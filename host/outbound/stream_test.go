@@ -101,3 +101,23 @@ func TestAReplayOfACancelledStreamHasItsChunksAndNoEnd(t *testing.T) {
 		s.End()
 	}
 }
+
+func TestAHandlerThatIsFarBehindGetsSmallChunks(t *testing.T) {
+	url := serve(t, func(w writer, _ request) { _, _ = w.Write(make([]byte, 2*maxChunk+1)) }).URL
+	x := newTester(t, Options{}, url)
+	s := x.session()
+	c, err := x.start(s, url)
+	if err != nil {
+		t.Fatal(err)
+	}
+	s.Chunk(c, 0)
+	<-c.Done()
+	if _, err := s.Next(c); err != nil {
+		t.Fatal(err)
+	}
+	for _, want := range []int{maxChunk, maxChunk, 1, 0} {
+		if got := len(s.Chunk(c, 3*maxChunk)); got != want {
+			t.Errorf("a chunk has %d bytes, want %d", got, want)
+		}
+	}
+}

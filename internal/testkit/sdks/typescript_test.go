@@ -66,7 +66,7 @@ func wantSent(t testing.TB, r host.Result, want string) {
 		bodies = append(bodies, string(e.Message.Body))
 	}
 	if got := strings.Join(bodies, "|"); got != want {
-		t.Errorf("sent %q, want %q; failure: %s %v", got, want, r.Settlement.FailText, r.Logs)
+		t.Errorf("sent %q, want %q; verdict %v, failure: %s %v; usage: %+v", got, want, r.Settlement.Verdict, r.Settlement.FailText, r.Logs, r.Usage)
 	}
 }
 

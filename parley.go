@@ -71,7 +71,7 @@ import (
 
 	"parley/broker"
 	"parley/client"
-	"parley/host/native"
+	"parley/internal/runner/native"
 )
 
 type (

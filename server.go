@@ -13,10 +13,10 @@ import (
 	"go.opentelemetry.io/otel/trace"
 
 	"parley/broker"
-	"parley/host/config"
-	"parley/host/postgres"
-	"parley/internal/optionnames"
-	"parley/server"
+	"parley/internal/config"
+	"parley/internal/runner/postgres"
+	"parley/internal/server"
+	"parley/internal/text/optionnames"
 	"parley/tracing"
 )
 

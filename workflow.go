@@ -3,7 +3,7 @@ package parley
 import (
 	"context"
 
-	"parley/host/native"
+	"parley/internal/runner/native"
 	"parley/sdk/flow"
 )
 

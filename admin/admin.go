@@ -12,7 +12,7 @@ import (
 	"parley/broker"
 	"parley/broker/redisbroker"
 	"parley/client"
-	"parley/internal/stranded"
+	"parley/internal/diagnose/stranded"
 )
 
 // Admin operates one namespace. It is safe for concurrent use.

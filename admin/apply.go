@@ -7,7 +7,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
-	"parley/host/config"
+	"parley/internal/config"
 )
 
 // ResolveDefinitions returns the entities of a config file, with the defaults that suit the namespace, and checks what they refer to.

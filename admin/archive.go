@@ -6,7 +6,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
-	"parley/internal/dialogarchive"
+	"parley/internal/model/dialogarchive"
 )
 
 const maxArchivePage = 1000

@@ -9,7 +9,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
-	"parley/internal/activity"
+	"parley/internal/diagnose/activity"
 )
 
 // Bounds of a list of attempts.

@@ -6,7 +6,7 @@ import (
 
 	"parley/broker/redisbroker"
 	"parley/client"
-	"parley/internal/optionnames"
+	"parley/internal/text/optionnames"
 )
 
 // ExportSummary describes an exported namespace.

@@ -11,7 +11,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/host"
-	"parley/internal/activity"
+	"parley/internal/diagnose/activity"
 	"parley/internal/testkit/redistest"
 )
 

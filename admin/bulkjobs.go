@@ -11,8 +11,8 @@ import (
 
 	"parley/api"
 	"parley/broker"
-	"parley/internal/english"
-	"parley/internal/jobhistory"
+	"parley/internal/model/jobhistory"
+	"parley/internal/text/english"
 	"parley/internal/workflow/journal"
 )
 

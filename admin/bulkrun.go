@@ -12,7 +12,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
-	"parley/internal/english"
+	"parley/internal/text/english"
 )
 
 const (

@@ -9,7 +9,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/host/guest"
-	"parley/host/manifest"
+	"parley/internal/plugin/manifest"
 )
 
 // capabilityChange is what a version may do that the previous one may not, and the reverse.

@@ -9,7 +9,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/broker/redisbroker"
-	"parley/internal/jobview"
+	"parley/internal/diagnose/jobview"
 	"parley/internal/workflow/journal"
 )
 

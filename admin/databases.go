@@ -8,8 +8,8 @@ import (
 
 	"parley/api"
 	"parley/broker"
-	"parley/host/postgres"
-	"parley/internal/english"
+	"parley/internal/runner/postgres"
+	"parley/internal/text/english"
 )
 
 // Databases returns the databases that hosts have reported in the last five minutes, by name.

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"parley/api"
-	"parley/host/postgres"
+	"parley/internal/runner/postgres"
 )
 
 func TestDoctorComparesTheHostsConnectionsWithTheLimit(t *testing.T) {

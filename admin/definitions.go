@@ -6,7 +6,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
-	"parley/broker/near"
+	"parley/internal/text/near"
 )
 
 // AllDefinitions returns every definition of the namespace, each kind sorted by name.

@@ -14,7 +14,7 @@ import (
 	"parley/broker"
 	"parley/broker/redisbroker"
 	"parley/client"
-	"parley/internal/hostsettings"
+	"parley/internal/config/hostsettings"
 )
 
 // Doctor checks whether a Redis server is suitable, and leaves it as it was. It needs no open client, because Open rejects an unsuitable server.

@@ -5,7 +5,7 @@ import (
 
 	"parley/api"
 	"parley/broker/redisbroker"
-	"parley/internal/english"
+	"parley/internal/text/english"
 )
 
 // idleDialogFindings counts the dialogs that nothing will end, unless their services do.

@@ -6,9 +6,9 @@ import (
 
 	"parley/api"
 	"parley/broker/redisbroker"
-	"parley/internal/english"
-	"parley/internal/hostsettings"
-	"parley/internal/templates"
+	"parley/internal/config/hostsettings"
+	"parley/internal/plugin/templates"
+	"parley/internal/text/english"
 )
 
 // secretFindings compares the stored secrets of templates' plugins with the keys that the live hosts have published.

@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"parley/api"
-	"parley/broker/cronspec"
-	"parley/internal/hostsettings"
+	"parley/internal/config/hostsettings"
+	"parley/internal/model/cronspec"
 )
 
 // zoneFinding names the time zone rules of this process, and the hosts that have others. Both plan the runs of schedules and timers.

@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	"parley/api"
-	"parley/broker/cronspec"
-	"parley/internal/hostsettings"
+	"parley/internal/config/hostsettings"
+	"parley/internal/model/cronspec"
 )
 
 func TestDoctorNamesHostsWithOtherZoneRules(t *testing.T) {

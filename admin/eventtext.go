@@ -10,8 +10,8 @@ import (
 
 	"parley/api"
 	"parley/broker"
-	"parley/internal/bottleneck"
-	"parley/internal/english"
+	"parley/internal/diagnose/bottleneck"
+	"parley/internal/text/english"
 )
 
 // eventTexts says what happened, for each type of event. docs/reference/events.md has the

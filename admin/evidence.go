@@ -14,10 +14,10 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/broker/redisbroker"
-	"parley/internal/activity"
-	"parley/internal/bottleneck"
-	"parley/internal/english"
-	"parley/internal/stranded"
+	"parley/internal/diagnose/activity"
+	"parley/internal/diagnose/bottleneck"
+	"parley/internal/diagnose/stranded"
+	"parley/internal/text/english"
 )
 
 // evidence is what the diagnosis of a queue needs beyond its counts.

@@ -6,7 +6,7 @@ import (
 
 	"parley/api"
 	"parley/broker/redisbroker"
-	"parley/internal/english"
+	"parley/internal/text/english"
 )
 
 // fenceFindings lists, for each database, the queues that a restart of Redis would hold back.

@@ -9,7 +9,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
-	"parley/internal/english"
+	"parley/internal/text/english"
 )
 
 // ForgetDialog erases both sides of an ended conversation from the archives in Redis and PostgreSQL. handle is that of either side, or the

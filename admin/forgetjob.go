@@ -10,7 +10,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
-	"parley/internal/jobhistory"
+	"parley/internal/model/jobhistory"
 	"parley/internal/workflow/journal"
 )
 

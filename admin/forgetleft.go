@@ -6,7 +6,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
-	"parley/internal/english"
+	"parley/internal/text/english"
 )
 
 // A search for a forgotten job's signals reads dead letters with their bodies, so it is bounded.

@@ -5,8 +5,8 @@ import (
 
 	"parley/api"
 	"parley/broker"
-	"parley/internal/bottleneck"
-	"parley/internal/english"
+	"parley/internal/diagnose/bottleneck"
+	"parley/internal/text/english"
 )
 
 // fullness returns the incident of a queue that rejects sends. That of a subscription is its topic's too.

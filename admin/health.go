@@ -8,7 +8,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
-	"parley/internal/bottleneck"
+	"parley/internal/diagnose/bottleneck"
 )
 
 const (

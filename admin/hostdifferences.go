@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"parley/api"
-	"parley/internal/hostsettings"
+	"parley/internal/config/hostsettings"
 )
 
 // HostDifferences returns the revisions, grants and settings in which the config files of the running hosts differ.

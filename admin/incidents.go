@@ -8,9 +8,9 @@ import (
 
 	"parley/api"
 	"parley/broker"
-	"parley/internal/bottleneck"
-	"parley/internal/english"
-	"parley/internal/jobview"
+	"parley/internal/diagnose/bottleneck"
+	"parley/internal/diagnose/jobview"
+	"parley/internal/text/english"
 )
 
 // The headings of the runbook.

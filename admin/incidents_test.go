@@ -10,10 +10,10 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/broker/redisbroker"
-	"parley/host/config"
-	"parley/internal/bottleneck"
-	"parley/internal/hostsettings"
-	"parley/internal/stranded"
+	"parley/internal/config"
+	"parley/internal/config/hostsettings"
+	"parley/internal/diagnose/bottleneck"
+	"parley/internal/diagnose/stranded"
 	"parley/internal/testkit/redistest"
 )
 

@@ -10,11 +10,11 @@ import (
 
 	"parley/api"
 	"parley/broker"
-	"parley/host/cases"
-	"parley/host/config"
-	"parley/host/deploy"
 	"parley/host/guest"
-	"parley/internal/jobcase"
+	"parley/internal/config"
+	"parley/internal/plugin/cases"
+	"parley/internal/plugin/cases/jobcase"
+	"parley/internal/plugin/deploy"
 	"parley/internal/workflow/journal"
 )
 

@@ -8,8 +8,8 @@ import (
 
 	"parley/api"
 	"parley/broker"
-	"parley/internal/english"
-	"parley/internal/jobview"
+	"parley/internal/diagnose/jobview"
+	"parley/internal/text/english"
 )
 
 // explainedDialogs bounds the lookups for one job.

@@ -7,10 +7,10 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/broker/redisbroker"
-	"parley/host/postgres"
-	"parley/internal/dialogarchive"
-	"parley/internal/jobhistory"
-	"parley/internal/jobview"
+	"parley/internal/diagnose/jobview"
+	"parley/internal/model/dialogarchive"
+	"parley/internal/model/jobhistory"
+	"parley/internal/runner/postgres"
 	"parley/internal/workflow/journal"
 )
 

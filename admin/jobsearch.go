@@ -14,8 +14,8 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/broker/redisbroker"
-	"parley/internal/english"
-	"parley/internal/jobhistory"
+	"parley/internal/model/jobhistory"
+	"parley/internal/text/english"
 )
 
 // SearchJobs returns one page of the jobs that match, on one queue or on all in the principal's scope. It includes their history.

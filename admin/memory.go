@@ -10,7 +10,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
-	"parley/internal/activity"
+	"parley/internal/diagnose/activity"
 )
 
 // Shares of maxmemory.

@@ -12,8 +12,8 @@ import (
 
 	"parley/api"
 	"parley/broker"
-	"parley/internal/english"
-	"parley/internal/hostsettings"
+	"parley/internal/config/hostsettings"
+	"parley/internal/text/english"
 )
 
 // NamespaceIncidents returns the incidents of Redis, the databases and the hosts. Those of a queue are in its Incidents. A scoped principal gets none.

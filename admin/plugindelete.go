@@ -11,8 +11,8 @@ import (
 
 	"parley/api"
 	"parley/broker"
-	"parley/internal/activity"
-	"parley/internal/english"
+	"parley/internal/diagnose/activity"
+	"parley/internal/text/english"
 )
 
 // unloadWait is how long a deletion waits for the attempts of a template's plugin to end.

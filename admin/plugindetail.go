@@ -8,9 +8,9 @@ import (
 
 	"parley/api"
 	"parley/broker"
-	"parley/broker/near"
-	"parley/internal/activity"
-	"parley/internal/english"
+	"parley/internal/diagnose/activity"
+	"parley/internal/text/english"
+	"parley/internal/text/near"
 )
 
 // Plugin returns the statistics, hosts, limits, grants, HTTP destinations and recent failures of a plugin. It never contains a secret's value.

@@ -11,9 +11,9 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/host"
-	"parley/internal/bottleneck"
-	"parley/internal/english"
-	"parley/internal/hostsettings"
+	"parley/internal/config/hostsettings"
+	"parley/internal/diagnose/bottleneck"
+	"parley/internal/text/english"
 )
 
 // pluginEntry is a plugin of either kind as lists, history, memory and health show it. One that only runs its source has an empty deployment.

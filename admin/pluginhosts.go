@@ -10,10 +10,10 @@ import (
 
 	"parley/api"
 	"parley/broker"
-	"parley/internal/bottleneck"
-	"parley/internal/english"
-	"parley/internal/hostsettings"
-	"parley/internal/placement"
+	"parley/internal/config/hostsettings"
+	"parley/internal/diagnose/bottleneck"
+	"parley/internal/plugin/placement"
+	"parley/internal/text/english"
 )
 
 // hostPollInterval is how often a rollout checks whether hosts have switched.

@@ -11,7 +11,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
-	"parley/internal/activity"
+	"parley/internal/diagnose/activity"
 )
 
 // logPollInterval is how often a follower looks for new lines. Hosts write twice a second, whether or not there is one.

@@ -7,8 +7,8 @@ import (
 
 	"parley/api"
 	"parley/broker"
-	"parley/broker/near"
-	canary "parley/host/rollout"
+	canary "parley/internal/plugin/rollout"
+	"parley/internal/text/near"
 	"parley/internal/workflow"
 )
 

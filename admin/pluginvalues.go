@@ -12,12 +12,12 @@ import (
 
 	"parley/api"
 	"parley/broker"
-	"parley/host/config"
 	"parley/host/guest"
-	"parley/internal/caller"
-	"parley/internal/english"
-	"parley/internal/hostsettings"
-	"parley/internal/templates"
+	"parley/internal/config"
+	"parley/internal/config/hostsettings"
+	"parley/internal/model/caller"
+	"parley/internal/plugin/templates"
+	"parley/internal/text/english"
 )
 
 // Bounds of the config values and secrets of one plugin together.

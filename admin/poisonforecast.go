@@ -6,8 +6,8 @@ import (
 
 	"parley/api"
 	"parley/broker"
-	"parley/internal/english"
-	"parley/internal/jobview"
+	"parley/internal/diagnose/jobview"
+	"parley/internal/text/english"
 )
 
 // poisonMessage returns the message that turned a queue OFF, or nil once that is gone.

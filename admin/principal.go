@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"parley/api"
-	"parley/internal/caller"
+	"parley/internal/model/caller"
 )
 
 // WithPrincipal returns a context in which every use case is limited to p's role and scopes: it returns broker.ErrForbidden, or leaves out of

@@ -7,7 +7,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
-	"parley/internal/english"
+	"parley/internal/text/english"
 )
 
 // PlanPurge counts the messages that a purge would delete now.

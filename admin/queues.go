@@ -10,7 +10,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
-	"parley/internal/english"
+	"parley/internal/text/english"
 )
 
 // QueueNames returns the names of all queues, topics and subscriptions, sorted. It is much cheaper than Queues.

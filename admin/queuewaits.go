@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"parley/api"
-	"parley/internal/activity"
+	"parley/internal/diagnose/activity"
 )
 
 // QueueWaits returns how long the messages of a queue have waited in the last span of time: at most a day, and 0 for 15 minutes. It covers those of the given

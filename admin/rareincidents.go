@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"parley/api"
-	"parley/internal/english"
+	"parley/internal/text/english"
 )
 
 const runbookScheduleBlocked = "A schedule skips its runs"

@@ -5,7 +5,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
-	"parley/internal/stranded"
+	"parley/internal/diagnose/stranded"
 )
 
 // withdrawnVersions returns the digests of the withdrawn versions that workflows of a queue are pinned to.

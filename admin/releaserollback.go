@@ -7,7 +7,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
-	"parley/internal/english"
+	"parley/internal/text/english"
 )
 
 // RollBackRelease returns the plugins of the latest release to their versions before it, in one step, and waits for the hosts. If a later deploy

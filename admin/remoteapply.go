@@ -6,9 +6,9 @@ import (
 
 	"parley/api"
 	"parley/broker"
-	"parley/host/config"
-	"parley/internal/hostsettings"
-	"parley/internal/ineffective"
+	"parley/internal/config"
+	"parley/internal/config/hostsettings"
+	"parley/internal/config/ineffective"
 )
 
 // ParseDefinitions returns the entities of a YAML or JSON document that a remote caller sent, and warnings about it. The document is a

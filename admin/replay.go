@@ -10,11 +10,11 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/host"
-	"parley/host/cases"
-	"parley/host/config"
-	"parley/host/deploy"
 	"parley/host/guest"
-	"parley/host/manifest"
+	"parley/internal/config"
+	"parley/internal/plugin/cases"
+	"parley/internal/plugin/deploy"
+	"parley/internal/plugin/manifest"
 )
 
 // ReplayOptions is the part of a replay that only a local caller can supply.

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"parley/api"
-	"parley/internal/english"
+	"parley/internal/text/english"
 )
 
 // stepGroups collects the committed steps of children by name, since children mostly run the same code.

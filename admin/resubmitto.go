@@ -9,8 +9,8 @@ import (
 
 	"parley/api"
 	"parley/broker"
-	"parley/internal/numbering"
-	"parley/internal/origin"
+	"parley/internal/model/numbering"
+	"parley/internal/model/origin"
 	"parley/internal/workflow/journal"
 )
 

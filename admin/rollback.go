@@ -8,8 +8,8 @@ import (
 
 	"parley/api"
 	"parley/broker"
-	canary "parley/host/rollout"
-	"parley/internal/english"
+	canary "parley/internal/plugin/rollout"
+	"parley/internal/text/english"
 )
 
 // RollBackPlugin ends a trial or returns to an earlier version, and waits for the hosts. After a canary was aborted, it changes nothing unless

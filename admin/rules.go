@@ -7,8 +7,8 @@ import (
 
 	"parley/api"
 	"parley/broker"
-	"parley/broker/filter"
-	"parley/broker/near"
+	"parley/internal/model/filter"
+	"parley/internal/text/near"
 )
 
 // Rules returns the rules of a subscription, given as TOPIC/Subscriptions/NAME.

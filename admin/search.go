@@ -10,7 +10,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
-	"parley/internal/english"
+	"parley/internal/text/english"
 )
 
 // What a search keeps, however many dead letters there are.

@@ -8,8 +8,8 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/host/guest"
-	"parley/internal/english"
-	"parley/internal/stranded"
+	"parley/internal/diagnose/stranded"
+	"parley/internal/text/english"
 	"parley/internal/workflow"
 	"parley/internal/workflow/journal"
 )

@@ -10,9 +10,9 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/host"
-	"parley/host/cases"
 	"parley/host/guest"
-	"parley/internal/caller"
+	"parley/internal/model/caller"
+	"parley/internal/plugin/cases"
 )
 
 // TestVersion is a plugin version that a host has loaded for one test run.

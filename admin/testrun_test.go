@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"parley/host/cases"
 	"parley/host/guest"
+	"parley/internal/plugin/cases"
 )
 
 func TestATestRunRedactsKeysToo(t *testing.T) {

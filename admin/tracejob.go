@@ -8,7 +8,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
-	"parley/internal/english"
+	"parley/internal/text/english"
 )
 
 // jobRows returns a row for each job that has the id. A job's record outlasts its message, and its history outlasts that.

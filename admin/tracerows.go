@@ -9,8 +9,8 @@ import (
 
 	"parley/api"
 	"parley/broker"
-	"parley/broker/sbxml"
-	"parley/internal/english"
+	"parley/internal/model/sbxml"
+	"parley/internal/text/english"
 )
 
 // rows flattens the tree of sends, their messages, the attempts at these, and what those sent.

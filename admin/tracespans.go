@@ -10,8 +10,8 @@ import (
 
 	"parley/api"
 	"parley/broker"
-	"parley/internal/activity"
-	"parley/internal/english"
+	"parley/internal/diagnose/activity"
+	"parley/internal/text/english"
 )
 
 // findAttempts returns the recorded attempts of a queue that have a key.

@@ -9,8 +9,8 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/host/guest"
-	"parley/internal/english"
-	"parley/internal/stranded"
+	"parley/internal/diagnose/stranded"
+	"parley/internal/text/english"
 )
 
 // These warnings follow a change that has been made. So a read that fails leaves one out, and must not report the opposite.

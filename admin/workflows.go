@@ -11,7 +11,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/host/guest"
-	"parley/host/native"
+	"parley/internal/runner/native"
 	"parley/internal/workflow"
 	"parley/internal/workflow/journal"
 )

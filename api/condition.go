@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"parley/broker"
-	"parley/broker/filter"
-	"parley/internal/wordmatch"
+	"parley/internal/model/filter"
+	"parley/internal/text/wordmatch"
 )
 
 // Condition selects messages with the SQL filter language of subscription rules. The zero value selects all.

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"parley/broker"
-	"parley/broker/cronspec"
+	"parley/internal/model/cronspec"
 )
 
 // Change is one step of an apply.

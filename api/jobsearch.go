@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"parley/broker"
-	"parley/broker/filter"
+	"parley/internal/model/filter"
 )
 
 // JobFilter selects jobs. The zero value selects all.

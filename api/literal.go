@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"parley/broker"
-	"parley/broker/filter"
-	"parley/internal/timestamp"
+	"parley/internal/model/filter"
+	"parley/internal/text/timestamp"
 )
 
 // ParseLiteral returns the value of a JSON scalar, or of a timestamp after @.

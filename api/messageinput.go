@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"parley/broker"
-	"parley/broker/near"
-	"parley/internal/timestamp"
+	"parley/internal/text/near"
+	"parley/internal/text/timestamp"
 )
 
 // MessageInput is a message to send, in JSON: the fields of Message that a sender can set. An exported dead letter is valid input.

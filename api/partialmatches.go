@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"parley/internal/english"
+	"parley/internal/text/english"
 )
 
 const maxPartialExamples = 5

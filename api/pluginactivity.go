@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"parley/broker"
-	"parley/internal/english"
+	"parley/internal/text/english"
 )
 
 // PluginLogsRequest selects lines of a plugin's log.

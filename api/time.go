@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"parley/internal/timestamp"
+	"parley/internal/text/timestamp"
 )
 
 // Time is a timestamp. In JSON it is RFC 3339 in UTC with milliseconds, or null when it is zero.

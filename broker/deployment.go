@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"parley/internal/english"
+	"parley/internal/text/english"
 )
 
 // KeptVersions is how many versions of a plugin are kept, in addition to those that run and the one that a rollback returns to.

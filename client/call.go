@@ -7,8 +7,8 @@ import (
 
 	"parley/api"
 	"parley/broker"
-	"parley/broker/sbxml"
-	"parley/internal/english"
+	"parley/internal/model/sbxml"
+	"parley/internal/text/english"
 )
 
 // callLifetime bounds how long the target's side of a call stays if its caller has gone.

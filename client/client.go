@@ -15,8 +15,8 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker"
-	"parley/internal/buildinfo"
-	"parley/internal/optionnames"
+	"parley/internal/system/buildinfo"
+	"parley/internal/text/optionnames"
 )
 
 // Defaults of Options.

@@ -5,7 +5,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
-	"parley/internal/jobview"
+	"parley/internal/diagnose/jobview"
 )
 
 // BeginDialog starts a conversation and returns the initiator's side. Messages wait if the target service does not exist yet.

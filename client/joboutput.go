@@ -9,7 +9,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
-	"parley/internal/joboutput"
+	"parley/internal/model/joboutput"
 )
 
 // JobOutput returns one page of a job's output.

@@ -9,7 +9,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
-	"parley/internal/joboutput"
+	"parley/internal/model/joboutput"
 )
 
 // settleGrace is how long a settlement may take after its context has ended.

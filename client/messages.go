@@ -9,7 +9,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
-	"parley/internal/workernote"
+	"parley/internal/model/workernote"
 )
 
 // Timing of Messages: the length of one long poll, and the backoff while the queue cannot be read.

@@ -14,7 +14,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
-	"parley/internal/caller"
+	"parley/internal/model/caller"
 )
 
 // CheckNDJSON validates every line without sending anything, and returns the number of messages.

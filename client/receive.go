@@ -9,7 +9,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
-	"parley/internal/consume"
+	"parley/internal/model/consume"
 )
 
 // Receive locks up to req.Max messages and returns them. Settle each before its lock expires, or it is redelivered.

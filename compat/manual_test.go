@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"parley/internal/buildinfo"
+	"parley/internal/system/buildinfo"
 )
 
 // A breakage is something of the last release's manual that worked there, and does not on this build.

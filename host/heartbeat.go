@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"parley/broker"
-	"parley/internal/bottleneck"
+	"parley/internal/diagnose/bottleneck"
 )
 
 // HeartbeatInterval is how often a host with Config.Hosts publishes the monitors that changed.

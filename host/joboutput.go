@@ -7,7 +7,7 @@ import (
 	"fmt"
 
 	"parley/broker"
-	"parley/internal/joboutput"
+	"parley/internal/model/joboutput"
 	"parley/internal/workflow"
 )
 

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"parley/broker"
-	"parley/internal/bottleneck"
+	"parley/internal/diagnose/bottleneck"
 )
 
 // monitor is the queue monitor of one activated queue. It holds the parts that serve the queue, and the Host reaches them only through its methods. See wiring.go.

@@ -7,7 +7,7 @@ import (
 	"log/slog"
 
 	"parley/broker"
-	"parley/internal/workernote"
+	"parley/internal/model/workernote"
 )
 
 // reader holds one broker.Reader at a time. It opens one, runs a delivery on it, and opens the next after an error or a lost lease. It ends when the

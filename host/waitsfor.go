@@ -1,6 +1,6 @@
 package host
 
-import "parley/internal/bottleneck"
+import "parley/internal/diagnose/bottleneck"
 
 // memoryWaiter is a Runner whose attempts may wait for memory.
 type memoryWaiter interface{ WaitingForMemory() bool }

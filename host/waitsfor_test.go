@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"parley/broker"
-	"parley/internal/bottleneck"
+	"parley/internal/diagnose/bottleneck"
 )
 
 type fitsOnly struct {

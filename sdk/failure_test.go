@@ -4,7 +4,7 @@ import (
 	"errors"
 	"testing"
 
-	"parley/broker/sbxml"
+	"parley/internal/model/sbxml"
 	"parley/sdk"
 )
 

@@ -10,7 +10,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"parley/host/guest/projection"
+	"parley/internal/runner/projection"
 	"parley/sdk/abi"
 )
 

@@ -15,9 +15,9 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/host"
-	"parley/host/config"
+	"parley/internal/config"
+	"parley/internal/server"
 	"parley/internal/testkit/redistest"
-	"parley/server"
 )
 
 // spanRunner reports a span around a statement, with the message's body as the customer. It fails or is slow if the message's id says so.

@@ -15,7 +15,7 @@ import (
 	"parley"
 	"parley/admin"
 	"parley/broker"
-	"parley/host/config"
+	"parley/internal/config"
 	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"
 )

@@ -12,8 +12,8 @@ import (
 
 	"parley"
 	"parley/broker"
-	"parley/host/postgres"
-	"parley/internal/cputime"
+	"parley/internal/runner/postgres"
+	"parley/internal/testkit/cputime"
 	"parley/internal/testkit/pgtest"
 	"parley/internal/testkit/redistest"
 )

@@ -17,13 +17,13 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/host"
-	"parley/host/postgres"
-	"parley/host/rollout"
+	"parley/internal/plugin/rollout"
+	"parley/internal/runner/postgres"
+	"parley/internal/server"
 	"parley/internal/testkit/compiled"
 	"parley/internal/testkit/pgtest"
 	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"
-	"parley/server"
 )
 
 // batchLog records the bodies of each batch that a handler gets.

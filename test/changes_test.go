@@ -13,8 +13,8 @@ import (
 	"parley/admin"
 	"parley/api"
 	"parley/broker"
-	"parley/host/config"
-	"parley/internal/authorized"
+	"parley/internal/config"
+	"parley/internal/server/authorized"
 	"parley/internal/testkit/redistest"
 )
 

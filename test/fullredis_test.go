@@ -16,7 +16,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/broker/redisbroker"
-	"parley/host/config"
+	"parley/internal/config"
 	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"
 	"parley/sdk/flow"

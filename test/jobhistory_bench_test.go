@@ -13,7 +13,7 @@ import (
 	"parley"
 	"parley/api"
 	"parley/broker"
-	"parley/host/postgres"
+	"parley/internal/runner/postgres"
 	"parley/internal/testkit/pgtest"
 	"parley/internal/testkit/redistest"
 )

@@ -14,11 +14,11 @@ import (
 	"parley/admin"
 	"parley/api"
 	"parley/broker"
-	"parley/host/postgres"
+	"parley/internal/runner/postgres"
+	"parley/internal/server/httpapi"
 	"parley/internal/testkit/pgtest"
 	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"
-	"parley/server/httpapi"
 )
 
 func (d historyDesk) finish(ids ...string) (last api.JobRef) {

@@ -10,7 +10,7 @@ import (
 	"parley/admin"
 	"parley/api"
 	"parley/broker"
-	"parley/host/postgres"
+	"parley/internal/runner/postgres"
 	"parley/internal/testkit/pgtest"
 	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"

@@ -12,7 +12,7 @@ import (
 	"parley/admin"
 	"parley/api"
 	"parley/broker"
-	"parley/host/config"
+	"parley/internal/config"
 	"parley/internal/testkit/redistest"
 )
 

@@ -21,8 +21,8 @@ import (
 	"parley"
 	"parley/api"
 	"parley/broker"
+	"parley/internal/server"
 	"parley/internal/testkit/redistest"
-	"parley/server"
 	"parley/tracing"
 )
 

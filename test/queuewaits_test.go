@@ -7,8 +7,8 @@ import (
 	"parley"
 	"parley/admin"
 	"parley/api"
+	"parley/internal/server"
 	"parley/internal/testkit/redistest"
-	"parley/server"
 	"parley/tracing"
 )
 

@@ -15,10 +15,10 @@ import (
 	"parley"
 	"parley/api"
 	"parley/broker"
+	"parley/internal/server"
 	"parley/internal/testkit/compiled"
 	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"
-	"parley/server"
 )
 
 func TestADeadLettersTraceIDFindsItsExceptionAtAnyRatio(t *testing.T) {

@@ -16,9 +16,9 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/client"
-	"parley/host/config"
+	"parley/internal/config"
+	"parley/internal/server"
 	"parley/internal/testkit/redistest"
-	"parley/server"
 	"parley/tracing"
 )
 

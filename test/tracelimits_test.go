@@ -16,11 +16,11 @@ import (
 	"parley/admin"
 	"parley/api"
 	"parley/broker"
-	"parley/host/postgres"
+	"parley/internal/runner/postgres"
+	"parley/internal/server"
 	"parley/internal/testkit/pgtest"
 	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"
-	"parley/server"
 	"parley/tracing"
 )
 

@@ -8,7 +8,7 @@ import (
 
 	"parley"
 	"parley/api"
-	"parley/internal/jobhistory"
+	"parley/internal/model/jobhistory"
 	"parley/internal/testkit/pgtest"
 	"parley/internal/testkit/tier"
 )

@@ -17,10 +17,10 @@ import (
 	"parley/admin"
 	"parley/api"
 	"parley/broker"
+	"parley/internal/server"
 	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"
 	"parley/sdk/flow"
-	"parley/server"
 )
 
 func (x *tracedHosts) startWorkflow(function func(*flow.Workflow, int) (int, error)) *parley.Client {

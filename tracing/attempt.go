@@ -9,8 +9,8 @@ import (
 	"go.opentelemetry.io/otel/trace"
 
 	"parley/broker"
-	"parley/broker/sbxml"
 	"parley/host"
+	"parley/internal/model/sbxml"
 	"parley/internal/workflow"
 )
 

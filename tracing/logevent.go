@@ -8,7 +8,7 @@ import (
 	sdktrace "go.opentelemetry.io/otel/sdk/trace"
 
 	"parley/host"
-	"parley/internal/logline"
+	"parley/internal/text/logline"
 )
 
 // logEvent makes a span event of a guest's line. Its fields become attributes.

@@ -10,7 +10,7 @@ import (
 	"go.opentelemetry.io/otel/metric"
 
 	"parley/broker"
-	"parley/internal/bottleneck"
+	"parley/internal/diagnose/bottleneck"
 )
 
 // queueGauges are the per-queue gauges, which any host can report.

@@ -21,8 +21,8 @@ import (
 	"go.opentelemetry.io/otel/attribute"
 
 	"parley/broker"
-	"parley/broker/sbxml"
 	"parley/host"
+	"parley/internal/model/sbxml"
 	"parley/internal/workflow"
 )
 

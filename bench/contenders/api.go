@@ -15,7 +15,7 @@ import (
 	"parley/api"
 	"parley/bench/measure"
 	"parley/client"
-	"parley/server/httpapi"
+	"parley/internal/server/httpapi"
 )
 
 // Names of the workloads that enqueue over HTTP.

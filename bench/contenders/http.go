@@ -12,7 +12,7 @@ import (
 
 	"parley/bench/measure"
 	"parley/host/guest"
-	"parley/host/outbound"
+	"parley/internal/runner/outbound"
 )
 
 const (

@@ -9,7 +9,7 @@ import (
 	"parley/bench/measure"
 	"parley/broker"
 	"parley/host"
-	"parley/host/native"
+	"parley/internal/runner/native"
 )
 
 // The workloads of the row jobs.

@@ -14,7 +14,7 @@ import (
 	"parley/api"
 	"parley/bench/measure"
 	"parley/broker"
-	"parley/server/httpapi"
+	"parley/internal/server/httpapi"
 )
 
 // ParleyNode is the workload of the row node.

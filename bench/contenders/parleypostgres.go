@@ -11,7 +11,7 @@ import (
 	"parley/bench/measure"
 	"parley/broker"
 	"parley/host/guest"
-	"parley/host/postgres"
+	"parley/internal/runner/postgres"
 )
 
 // parleyDatabase is a host with a database.

@@ -11,7 +11,7 @@ import (
 	"strings"
 
 	"parley/bench/measure"
-	"parley/host/pluginbuild"
+	"parley/internal/plugin/pluginbuild"
 )
 
 // Names of the workloads that run the same handler as a TypeScript plugin and in BullMQ.

@@ -12,7 +12,7 @@ import (
 	"parley/bench/measure"
 	"parley/broker"
 	"parley/host"
-	"parley/host/native"
+	"parley/internal/runner/native"
 	"parley/sdk/flow"
 )
 

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"parley/broker"
-	"parley/internal/dialogarchive"
+	"parley/internal/model/dialogarchive"
 )
 
 func (x *rig) archiveOf(queue string, change func(*broker.QueueSettings)) {

@@ -12,7 +12,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"parley/broker"
-	"parley/broker/invariant"
+	"parley/broker/internal/invariant"
 	"parley/broker/redisbroker/internal/audit"
 	"parley/broker/redisbroker/internal/record"
 	"parley/internal/testkit/redistest"

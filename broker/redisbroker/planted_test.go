@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"parley/broker/brokertest"
+	"parley/broker/internal/brokertest"
 	"parley/broker/redisbroker/internal/scripts"
 	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"

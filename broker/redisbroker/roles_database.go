@@ -6,7 +6,7 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker/internal/recovery"
-	"parley/internal/fence"
+	"parley/internal/model/fence"
 )
 
 var _ broker.Receipts = (*Broker)(nil)

@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"parley/broker/redisbroker/internal/hosts"
-	"parley/internal/workernote"
+	"parley/internal/model/workernote"
 )
 
 // WorkerReport is what the hosts know of one external worker on one queue.

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"parley/broker"
-	"parley/broker/brokertest"
+	"parley/broker/internal/brokertest"
 	"parley/broker/redisbroker/internal/layout"
 	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"

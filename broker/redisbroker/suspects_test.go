@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"parley/broker"
-	"parley/internal/bottleneck"
-	"parley/internal/workernote"
+	"parley/internal/diagnose/bottleneck"
+	"parley/internal/model/workernote"
 )
 
 // receiveAs is a receive by a worker process.

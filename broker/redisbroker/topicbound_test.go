@@ -80,7 +80,7 @@ var notWaysIn = map[string]string{
 	"it defines the function that all others call": "lib/entry.lua",
 }
 
-// The outbox needs PostgreSQL, so its flood is TestOutboxRowsWaitForAFullTopic in host/postgres.
+// The outbox needs PostgreSQL, so its flood is TestOutboxRowsWaitForAFullTopic in internal/runner/postgres.
 func TestEveryWayIntoATopicIsListed(t *testing.T) {
 	t.Parallel()
 	listed := strings.Fields(strings.Join(slices.Collect(maps.Values(notWaysIn)), " "))

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"parley/broker"
-	"parley/broker/brokertest"
+	"parley/broker/internal/brokertest"
 	"parley/broker/redisbroker/internal/transmit"
 	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"

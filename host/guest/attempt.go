@@ -7,8 +7,8 @@ import (
 
 	"parley/broker"
 	"parley/host"
-	"parley/host/outbound"
-	"parley/host/redact"
+	"parley/internal/runner/outbound"
+	"parley/internal/runner/redact"
 	"parley/sdk/abi"
 )
 

@@ -10,7 +10,7 @@ import (
 
 	"github.com/tetratelabs/wazero/api"
 
-	"parley/host/guest/meter"
+	"parley/internal/runner/meter"
 )
 
 // A slice is how many work units a guest may use between two checkpoints. These bound its size and its duration, for which a host

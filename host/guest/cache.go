@@ -13,7 +13,7 @@ import (
 	"github.com/tetratelabs/wazero/api"
 	"github.com/tetratelabs/wazero/experimental"
 
-	"parley/internal/diskcache"
+	"parley/internal/system/diskcache"
 )
 
 // features is what package meter understands, no more.

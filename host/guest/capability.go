@@ -4,8 +4,8 @@ import (
 	"slices"
 	"strings"
 
-	"parley/host/guest/meter"
-	"parley/host/outbound"
+	"parley/internal/runner/meter"
+	"parley/internal/runner/outbound"
 	"parley/sdk/abi"
 )
 

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"parley/host/guest/meter"
+	"parley/internal/runner/meter"
 	"parley/sdk/abi"
 )
 

@@ -15,7 +15,7 @@ import (
 	"github.com/tetratelabs/wazero"
 	"github.com/tetratelabs/wazero/experimental"
 
-	"parley/host/guest/meter"
+	"parley/internal/runner/meter"
 )
 
 // sharedCode is the compiled code of all modules that differ only in their data and custom sections, as TypeScript plugins do. It dominates an

@@ -8,8 +8,8 @@ import (
 	"testing"
 
 	"parley/broker"
-	"parley/host/guest/meter"
-	"parley/host/internal/packed"
+	"parley/internal/runner/meter"
+	"parley/internal/runner/packed"
 	"parley/internal/testkit/tier"
 	"parley/sdk/abi"
 )

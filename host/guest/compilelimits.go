@@ -9,7 +9,7 @@ import (
 	"os"
 	"time"
 
-	"parley/internal/cgroup"
+	"parley/internal/system/cgroup"
 )
 
 // Defaults of Options.CompileMemory and CompileTime. They admit a Go module of the greatest size.

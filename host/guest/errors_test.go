@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"parley/broker"
-	"parley/broker/sbxml"
+	"parley/internal/model/sbxml"
 	"parley/internal/testkit/tier"
 )
 

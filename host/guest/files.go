@@ -10,8 +10,8 @@ import (
 
 	"parley/broker"
 	"parley/host/guest/internal/memfs"
-	"parley/host/internal/limittext"
-	"parley/host/internal/packed"
+	"parley/internal/runner/packed"
+	"parley/internal/text/limittext"
 )
 
 // fileOwner implements memfs.Owner.

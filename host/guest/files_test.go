@@ -7,7 +7,7 @@ import (
 
 	"parley/broker"
 	"parley/host/guest/internal/memfs"
-	"parley/host/internal/packed"
+	"parley/internal/runner/packed"
 	"parley/internal/testkit/compiled"
 	"parley/internal/testkit/tier"
 )

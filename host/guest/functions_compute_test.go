@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"parley/host/guest/meter"
+	"parley/internal/runner/meter"
 	"parley/sdk/abi"
 )
 

@@ -13,7 +13,7 @@ import (
 
 	"parley/broker"
 	"parley/host"
-	"parley/host/outbound"
+	"parley/internal/runner/outbound"
 	"parley/sdk/abi"
 )
 

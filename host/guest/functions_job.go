@@ -6,7 +6,7 @@ import (
 	"github.com/tetratelabs/wazero/api"
 
 	"parley/broker"
-	"parley/host/redact"
+	"parley/internal/runner/redact"
 	"parley/sdk/abi"
 )
 

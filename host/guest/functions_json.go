@@ -5,7 +5,7 @@ import (
 
 	"github.com/tetratelabs/wazero/api"
 
-	"parley/host/guest/projection"
+	"parley/internal/runner/projection"
 	"parley/sdk/abi"
 )
 

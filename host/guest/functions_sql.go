@@ -12,8 +12,8 @@ import (
 	"github.com/tetratelabs/wazero/api"
 
 	"parley/host"
-	"parley/host/internal/limittext"
-	"parley/host/outbound"
+	"parley/internal/runner/outbound"
+	"parley/internal/text/limittext"
 	"parley/sdk/abi"
 )
 

@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"time"
 
-	"parley/host/outbound"
+	"parley/internal/runner/outbound"
 	"parley/sdk/abi"
 )
 

@@ -16,7 +16,7 @@ import (
 
 	"parley/broker"
 	"parley/host"
-	"parley/host/outbound"
+	"parley/internal/runner/outbound"
 	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"
 )

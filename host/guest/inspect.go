@@ -10,8 +10,8 @@ import (
 	"github.com/tetratelabs/wazero"
 	"github.com/tetratelabs/wazero/api"
 
-	"parley/host/guest/meter"
-	"parley/host/internal/packed"
+	"parley/internal/runner/meter"
+	"parley/internal/runner/packed"
 )
 
 // Info describes a module and the limits it runs under.

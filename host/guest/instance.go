@@ -17,7 +17,7 @@ import (
 	"parley/broker"
 	"parley/host"
 	"parley/host/guest/internal/memfs"
-	"parley/host/guest/meter"
+	"parley/internal/runner/meter"
 	"parley/internal/workflow"
 	"parley/sdk/abi"
 )

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"parley/host/outbound"
+	"parley/internal/runner/outbound"
 )
 
 // Limits bounds one attempt of a plugin. Zero fields have the default; only Fuel has none. Reaching a limit causes a

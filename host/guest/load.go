@@ -13,8 +13,8 @@ import (
 
 	"parley/broker"
 	"parley/host"
-	"parley/host/guest/meter"
-	"parley/host/outbound"
+	"parley/internal/runner/meter"
+	"parley/internal/runner/outbound"
 	"parley/sdk/abi"
 )
 

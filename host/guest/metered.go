@@ -10,9 +10,9 @@ import (
 	"os"
 	"path/filepath"
 
-	"parley/host/guest/meter"
-	"parley/internal/buildinfo"
-	"parley/internal/diskcache"
+	"parley/internal/runner/meter"
+	"parley/internal/system/buildinfo"
+	"parley/internal/system/diskcache"
 )
 
 // meteredFile is the only file of a cache entry with the meter's output. It has a line of JSON, and then the module's outline.

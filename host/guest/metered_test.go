@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"parley/broker"
-	"parley/host/guest/meter"
+	"parley/internal/runner/meter"
 )
 
 // cachedStart is what a start from a cache did and gave.

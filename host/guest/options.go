@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"parley/broker"
-	"parley/host/outbound"
+	"parley/internal/runner/outbound"
 )
 
 // Instances says how long an instance lives.

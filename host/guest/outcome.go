@@ -10,9 +10,9 @@ import (
 
 	"parley/broker"
 	"parley/host"
-	"parley/host/guest/meter"
-	"parley/host/internal/limittext"
-	"parley/host/outbound"
+	"parley/internal/runner/meter"
+	"parley/internal/runner/outbound"
+	"parley/internal/text/limittext"
 	"parley/sdk/abi"
 )
 

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"parley/host"
-	"parley/internal/logline"
+	"parley/internal/text/logline"
 )
 
 // output captures what a guest prints. It streams lines to the host's log during the attempt, and keeps the last bytes for the result.

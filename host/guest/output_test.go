@@ -12,7 +12,7 @@ import (
 
 	"parley/broker"
 	"parley/host"
-	"parley/internal/cputime"
+	"parley/internal/testkit/cputime"
 	"parley/internal/testkit/tier"
 )
 

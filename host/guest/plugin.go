@@ -8,7 +8,7 @@ import (
 
 	"parley/broker"
 	"parley/host"
-	"parley/host/outbound"
+	"parley/internal/runner/outbound"
 	"parley/internal/workflow"
 )
 

@@ -14,8 +14,8 @@ import (
 
 	"parley/host"
 	"parley/host/guest/internal/memfs"
-	"parley/host/internal/packed"
-	"parley/internal/diskcache"
+	"parley/internal/runner/packed"
+	"parley/internal/system/diskcache"
 )
 
 // program is a module: its own data and files, and code that other modules may share. All plugins of a process that run the same module share one.

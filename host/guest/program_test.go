@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"parley/internal/cputime"
+	"parley/internal/testkit/cputime"
 )
 
 // TestPluginsOfOneModuleShareItsCode: it is compiled once, each plugin has its own configuration and limits, only the first keeps an

@@ -1,6 +1,6 @@
 package guest
 
-import "parley/internal/diskcache"
+import "parley/internal/system/diskcache"
 
 func init() { diskcache.Keep(entriesInUse) }
 

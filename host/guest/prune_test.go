@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"parley/internal/diskcache"
+	"parley/internal/system/diskcache"
 )
 
 func setAge(t *testing.T, path string, age time.Duration) {

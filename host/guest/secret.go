@@ -12,7 +12,7 @@ import (
 
 	"github.com/tetratelabs/wazero/api"
 
-	"parley/host/internal/secrettext"
+	"parley/internal/runner/redact/secrettext"
 	"parley/sdk/abi"
 )
 

@@ -5,7 +5,7 @@ import (
 	"math"
 	"os"
 
-	"parley/host/guest/meter"
+	"parley/internal/runner/meter"
 )
 
 const (

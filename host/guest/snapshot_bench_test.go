@@ -17,7 +17,7 @@ import (
 
 	"parley/broker"
 	"parley/host/guest"
-	"parley/host/outbound"
+	"parley/internal/runner/outbound"
 )
 
 func processCPU() time.Duration {

@@ -17,7 +17,7 @@ import (
 	"parley/broker"
 	"parley/host"
 	"parley/host/guest"
-	"parley/host/pluginbuild"
+	"parley/internal/plugin/pluginbuild"
 	"parley/internal/testkit/compiled"
 	"parley/internal/testkit/redistest"
 )

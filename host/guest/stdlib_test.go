@@ -17,7 +17,7 @@ import (
 	"github.com/tetratelabs/wazero"
 	"github.com/tetratelabs/wazero/imports/wasi_snapshot_preview1"
 
-	"parley/host/internal/packed"
+	"parley/internal/runner/packed"
 )
 
 var (

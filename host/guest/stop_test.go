@@ -9,7 +9,7 @@ import (
 
 	"parley/broker"
 	"parley/host"
-	"parley/internal/cputime"
+	"parley/internal/testkit/cputime"
 )
 
 // attemptOf runs one attempt of the plugin at a plain message with that body.

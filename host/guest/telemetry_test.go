@@ -16,7 +16,7 @@ import (
 
 	"parley/broker"
 	"parley/host"
-	"parley/host/guest/meter"
+	"parley/internal/runner/meter"
 	"parley/sdk/abi"
 )
 

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"parley/broker"
-	"parley/internal/buildinfo"
+	"parley/internal/system/buildinfo"
 )
 
 // An attempt that loops shows how much work fits in a time limit.

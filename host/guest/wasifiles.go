@@ -10,7 +10,7 @@ import (
 	"github.com/tetratelabs/wazero/imports/wasi_snapshot_preview1"
 
 	"parley/host/guest/internal/memfs"
-	"parley/host/internal/packed"
+	"parley/internal/runner/packed"
 )
 
 // Costs, as the number of bytes that could be copied in the same time.

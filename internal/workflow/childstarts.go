@@ -11,7 +11,7 @@ import (
 	"sync"
 
 	"parley/broker"
-	"parley/internal/english"
+	"parley/internal/text/english"
 	"parley/internal/workflow/journal"
 )
 

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"parley/broker"
-	"parley/internal/english"
+	"parley/internal/text/english"
 	"parley/internal/workflow/journal"
 	"parley/sdk/abi"
 )

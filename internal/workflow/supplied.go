@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"parley/broker"
-	"parley/internal/english"
+	"parley/internal/text/english"
 	"parley/internal/workflow/journal"
 )
 

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"parley/broker"
-	"parley/broker/sbxml"
+	"parley/internal/model/sbxml"
 	"parley/internal/workflow/journal"
 )
 

@@ -19,10 +19,10 @@ import (
 
 	"parley/broker"
 	"parley/host"
-	"parley/host/cases"
-	"parley/host/config"
 	"parley/host/guest"
-	"parley/host/outbound"
+	"parley/internal/config"
+	"parley/internal/plugin/cases"
+	"parley/internal/runner/outbound"
 	"parley/internal/testkit/compiled"
 	"parley/internal/testkit/spantext"
 	"parley/internal/testkit/tier"

@@ -10,8 +10,8 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/host"
-	"parley/host/config"
 	"parley/host/guest"
+	"parley/internal/config"
 )
 
 func TestAPluginsPageHasItsPlanUsageAndTestRuns(t *testing.T) {

@@ -8,7 +8,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
-	"parley/internal/english"
+	"parley/internal/text/english"
 )
 
 // bulkPatience is how long a request waits for its bulk action, so that a small one is shown finished.

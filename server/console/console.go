@@ -12,7 +12,7 @@ import (
 	"strings"
 
 	"parley/broker"
-	"parley/internal/authorized"
+	"parley/internal/server/authorized"
 )
 
 var validPrefix = regexp.MustCompile(`^(/[A-Za-z0-9_~-][A-Za-z0-9._~-]*)*$`)

@@ -7,7 +7,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
-	"parley/internal/jobview"
+	"parley/internal/diagnose/jobview"
 	"parley/server/console/internal/view"
 )
 

@@ -10,7 +10,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
-	"parley/host/config"
+	"parley/internal/config"
 )
 
 const smallestModule = "\x00asm\x01\x00\x00\x00\x01\x05\x01\x60\x00\x01\x7f\x03\x02\x01\x00\x05\x03\x01\x00\x01" +

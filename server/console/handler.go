@@ -11,7 +11,7 @@ import (
 	"parley/admin"
 	"parley/api"
 	"parley/broker"
-	"parley/internal/authorized"
+	"parley/internal/server/authorized"
 	"parley/server/console/internal/openid"
 )
 

@@ -7,8 +7,8 @@ import (
 
 	"parley/api"
 	"parley/broker"
-	"parley/host/config"
-	"parley/internal/hostsettings"
+	"parley/internal/config"
+	"parley/internal/config/hostsettings"
 )
 
 func TestPagesNameTheHostThatDiffers(t *testing.T) {

@@ -6,8 +6,8 @@ import (
 
 	"parley/api"
 	"parley/broker"
-	"parley/internal/english"
-	"parley/internal/jobview"
+	"parley/internal/diagnose/jobview"
+	"parley/internal/text/english"
 	"parley/server/console/internal/view"
 )
 

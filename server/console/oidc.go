@@ -13,8 +13,8 @@ import (
 	"parley/admin"
 	"parley/api"
 	"parley/broker"
-	"parley/internal/english"
-	"parley/internal/sso"
+	"parley/internal/config/sso"
+	"parley/internal/text/english"
 	"parley/server/console/internal/openid"
 )
 

@@ -12,8 +12,8 @@ import (
 
 	"parley/api"
 	"parley/broker"
-	"parley/host/config"
-	"parley/internal/hostsettings"
+	"parley/internal/config"
+	"parley/internal/config/hostsettings"
 )
 
 const wiredShop = `

@@ -19,7 +19,7 @@ import (
 	"parley/admin"
 	"parley/api"
 	"parley/broker"
-	"parley/internal/english"
+	"parley/internal/text/english"
 	"parley/server/console/internal/view"
 )
 

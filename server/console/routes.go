@@ -8,7 +8,7 @@ import (
 	"parley/admin"
 	"parley/api"
 	"parley/broker"
-	"parley/internal/sso"
+	"parley/internal/config/sso"
 )
 
 type route struct {

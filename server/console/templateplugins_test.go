@@ -7,7 +7,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
-	"parley/host/config"
+	"parley/internal/config"
 )
 
 func TestTemplatePluginsArePagedSearchedAndShownAsText(t *testing.T) {

@@ -5,7 +5,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
-	"parley/internal/jobview"
+	"parley/internal/diagnose/jobview"
 )
 
 const (

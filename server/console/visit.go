@@ -13,7 +13,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
-	"parley/internal/english"
+	"parley/internal/text/english"
 )
 
 // visit is one request. Templates call its exported methods.

@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"parley/host/postgres"
+	"parley/internal/runner/postgres"
 	"parley/internal/testkit/pgtest"
 	"parley/internal/testkit/redistest"
 	"parley/test/internal/rig"

@@ -11,8 +11,8 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/broker/redisbroker"
-	"parley/host/postgres"
-	"parley/internal/dialogarchive"
+	"parley/internal/model/dialogarchive"
+	"parley/internal/runner/postgres"
 )
 
 // audited is a queue and its service, whose client ends its conversations during the faults. Those of the drawn queues end only afterwards.

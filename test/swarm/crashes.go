@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"parley/broker"
-	"parley/internal/workernote"
+	"parley/internal/model/workernote"
 )
 
 // With the feature crashes, one worker process serves two queues of its own. It dies whenever it gets the message culprit, which to the

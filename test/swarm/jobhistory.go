@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"parley/broker"
-	"parley/host/postgres"
+	"parley/internal/runner/postgres"
 	"parley/test/swarm/internal/program"
 )
 

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"parley/host/config"
+	"parley/internal/config"
 )
 
 // undrawn are the settings that no seed sets, with the reasons.

@@ -22,11 +22,11 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/client"
-	"parley/host/config"
+	"parley/internal/config"
+	"parley/internal/server"
 	"parley/internal/testkit/compiled"
 	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"
-	"parley/server"
 )
 
 // ledger is what a handler has done, by its own count.

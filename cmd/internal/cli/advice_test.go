@@ -16,7 +16,7 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"parley/internal/english"
+	"parley/internal/text/english"
 )
 
 // handMade matches a string that ends in a command, so that a name is appended, or has a formatting verb in one.

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"parley/host/pluginbuild"
+	"parley/internal/plugin/pluginbuild"
 	"parley/internal/testkit/redistest"
 )
 

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"parley/host/manifest"
+	"parley/internal/plugin/manifest"
 	"parley/internal/testkit/redistest"
 )
 

@@ -14,7 +14,7 @@ import (
 	"testing"
 
 	"parley/cmd/internal/cli/hostcmd"
-	"parley/internal/buildinfo"
+	"parley/internal/system/buildinfo"
 	"parley/internal/testkit/redistest"
 )
 

@@ -18,8 +18,8 @@ import (
 	"parley/cmd/internal/cli/plugincmd"
 	"parley/cmd/internal/cli/term"
 	"parley/host/guest"
-	"parley/host/guest/meter"
-	"parley/host/manifest"
+	"parley/internal/plugin/manifest"
+	"parley/internal/runner/meter"
 )
 
 var update = flag.Bool("update", false, "write testdata/fields.golden anew")

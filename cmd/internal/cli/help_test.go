@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"parley/cmd/internal/cli/manual"
-	"parley/host/config"
+	"parley/internal/config"
 )
 
 // offline runs commands that need no broker.

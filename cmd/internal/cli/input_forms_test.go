@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"parley/cmd/internal/cli/cmdutil"
-	"parley/host/cases"
-	"parley/host/config"
-	"parley/host/deploy"
+	"parley/internal/config"
+	"parley/internal/plugin/cases"
+	"parley/internal/plugin/deploy"
 )
 
 func savedAs(t *testing.T, path, text string) string {

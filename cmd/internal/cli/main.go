@@ -8,8 +8,8 @@ import (
 	"syscall"
 
 	"parley/host/guest"
-	"parley/internal/buildinfo"
-	"parley/server"
+	"parley/internal/server"
+	"parley/internal/system/buildinfo"
 )
 
 // Main sets up the process, runs its command line and exits. version and commit are what the linker stamped, or empty.

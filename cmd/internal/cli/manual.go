@@ -10,11 +10,11 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"parley/broker/near"
 	"parley/cmd/internal/cli/cmdutil"
 	"parley/cmd/internal/cli/manual"
 	"parley/cmd/internal/cli/term"
-	"parley/host/config"
+	"parley/internal/config"
+	"parley/internal/text/near"
 )
 
 // sampleConfigCommand prints the commented sample file.

@@ -18,7 +18,7 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker"
-	"parley/host/pluginbuild"
+	"parley/internal/plugin/pluginbuild"
 	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"
 )

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"parley/host/cases"
+	"parley/internal/plugin/cases"
 )
 
 // deadOfSession leaves a dead letter of a session with state, and returns its number.

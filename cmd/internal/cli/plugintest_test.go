@@ -8,7 +8,7 @@ import (
 
 	"parley/api"
 	"parley/cmd/internal/cli/plugincmd"
-	"parley/host/cases"
+	"parley/internal/plugin/cases"
 	"parley/internal/testkit/tier"
 )
 

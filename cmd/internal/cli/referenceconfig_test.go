@@ -9,7 +9,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"parley/host/config"
+	"parley/internal/config"
 )
 
 // configReference lists the keys of config.File with their comments in sample.yaml. A key's comment stands on its line or directly

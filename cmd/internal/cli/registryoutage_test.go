@@ -12,7 +12,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"parley/host/deploy"
+	"parley/internal/plugin/deploy"
 
 	"github.com/google/go-containerregistry/pkg/registry"
 )

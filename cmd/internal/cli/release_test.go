@@ -20,7 +20,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/broker/redisbroker"
-	"parley/internal/remote"
+	"parley/internal/server/remote"
 	"parley/internal/testkit/compiled"
 	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"

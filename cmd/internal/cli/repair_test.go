@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"parley/server"
+	"parley/internal/server"
 
 	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"

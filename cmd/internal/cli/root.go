@@ -23,7 +23,7 @@ import (
 	"parley/cmd/internal/cli/sessioncmd"
 	"parley/cmd/internal/cli/tokencmd"
 	"parley/cmd/internal/cli/topiccmd"
-	"parley/internal/buildinfo"
+	"parley/internal/system/buildinfo"
 )
 
 // rootCommand is parley itself, with all commands below it.

@@ -7,7 +7,7 @@ import (
 	"syscall"
 	"testing"
 
-	"parley/host/manifest"
+	"parley/internal/plugin/manifest"
 	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"
 )

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"parley/host/cases"
-	"parley/internal/templates"
+	"parley/internal/plugin/cases"
+	"parley/internal/plugin/templates"
 	"parley/internal/testkit/redistest"
 )
 

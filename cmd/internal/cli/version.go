@@ -5,7 +5,7 @@ import (
 
 	"parley/cmd/internal/cli/cmdutil"
 	"parley/cmd/internal/cli/term"
-	"parley/internal/buildinfo"
+	"parley/internal/system/buildinfo"
 )
 
 func versionCommand(d cmdutil.Deps) *cobra.Command {

@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"parley/api"
-	"parley/internal/buildinfo"
+	"parley/internal/system/buildinfo"
 )
 
 func TestBuildOf(t *testing.T) {

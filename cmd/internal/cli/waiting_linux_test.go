@@ -16,7 +16,7 @@ import (
 	"testing"
 	"time"
 
-	"parley/host/pluginbuild"
+	"parley/internal/plugin/pluginbuild"
 	"parley/internal/testkit/redistest"
 )
 

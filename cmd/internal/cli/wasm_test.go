@@ -1,6 +1,6 @@
 package cli
 
-import "parley/host/deploy"
+import "parley/internal/plugin/deploy"
 
 var sha256Of = deploy.Digest
 

@@ -13,7 +13,7 @@ import (
 	"strings"
 
 	"parley/clients"
-	"parley/internal/buildinfo"
+	"parley/internal/system/buildinfo"
 )
 
 // TarballName is the file name of the Node client.

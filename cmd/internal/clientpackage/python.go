@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"parley/clients"
-	"parley/internal/buildinfo"
+	"parley/internal/system/buildinfo"
 )
 
 const distribution = "parley_client-" + buildinfo.Release

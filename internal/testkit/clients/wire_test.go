@@ -15,7 +15,7 @@ import (
 
 	"parley/admin"
 	"parley/client"
-	"parley/server/httpapi"
+	"parley/internal/server/httpapi"
 )
 
 var update = flag.Bool("update", false, "regenerate the clients' wire types")

@@ -10,7 +10,7 @@ import (
 
 	"parley/broker"
 	"parley/host/guest"
-	"parley/host/pluginbuild"
+	"parley/internal/plugin/pluginbuild"
 )
 
 // tolerant does what may leave behind that a refusal is tolerated.

@@ -17,7 +17,7 @@ import (
 	"parley/broker"
 	"parley/host"
 	"parley/host/guest"
-	"parley/host/pluginbuild"
+	"parley/internal/plugin/pluginbuild"
 )
 
 const newHandle = "00000001-0000-4000-8000-000000000001"

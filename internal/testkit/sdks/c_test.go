@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"parley/host/pluginbuild"
+	"parley/internal/plugin/pluginbuild"
 )
 
 // compileC makes a plugin of the SDK for C and a handler's text.

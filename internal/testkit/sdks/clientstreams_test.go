@@ -17,7 +17,7 @@ import (
 	"testing"
 
 	"parley/host/guest"
-	"parley/host/outbound"
+	"parley/internal/runner/outbound"
 )
 
 // writeObject answers as the key says. A key that ends in -checked has a checksum, which only the large object matches.

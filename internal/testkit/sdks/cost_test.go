@@ -19,7 +19,7 @@ import (
 	"parley/broker"
 	"parley/host"
 	"parley/host/guest"
-	"parley/host/pluginbuild"
+	"parley/internal/plugin/pluginbuild"
 	"parley/internal/testkit/sdks/testdata/cost/go/triage"
 )
 

@@ -14,8 +14,8 @@ import (
 	"github.com/tetratelabs/wazero/experimental"
 	"github.com/tetratelabs/wazero/imports/wasi_snapshot_preview1"
 
-	"parley/host/guest/meter"
-	"parley/internal/cputime"
+	"parley/internal/runner/meter"
+	"parley/internal/testkit/cputime"
 )
 
 // BenchmarkEngineMetering runs a loop in the engine of TypeScript plugins, metered and on plain wazero, one round of each per iteration.

@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"parley/host/guest"
-	"parley/host/pluginbuild"
+	"parley/internal/plugin/pluginbuild"
 )
 
 func TestTypeScriptImportsFiles(t *testing.T) {

@@ -14,7 +14,7 @@ import (
 	"testing"
 
 	"parley/host/guest"
-	"parley/host/pluginbuild"
+	"parley/internal/plugin/pluginbuild"
 	"parley/internal/testkit/compiled"
 	"parley/internal/testkit/s3test"
 	"parley/sdk/parleytest"

@@ -13,7 +13,7 @@ import (
 
 	"parley/broker"
 	"parley/host/guest"
-	"parley/host/outbound"
+	"parley/internal/runner/outbound"
 )
 
 // TestHTTP: a call, an outage, a rejection, a missing grant and a postponement have the same outcome in every language.

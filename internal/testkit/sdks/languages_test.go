@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"parley/host/guest"
-	"parley/host/pluginbuild"
+	"parley/internal/plugin/pluginbuild"
 	"parley/internal/testkit/compiled"
 )
 

@@ -24,8 +24,8 @@ import (
 	"parley/broker"
 	"parley/host"
 	"parley/host/guest"
-	"parley/host/postgres"
-	"parley/internal/cputime"
+	"parley/internal/runner/postgres"
+	"parley/internal/testkit/cputime"
 	"parley/internal/testkit/pgtest"
 )
 

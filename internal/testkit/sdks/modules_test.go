@@ -15,7 +15,7 @@ import (
 
 	"parley/host"
 	"parley/host/guest"
-	"parley/host/pluginbuild"
+	"parley/internal/plugin/pluginbuild"
 )
 
 func compileScript(t *testing.T, files map[string]string) ([]byte, error) {

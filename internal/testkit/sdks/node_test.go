@@ -17,8 +17,8 @@ import (
 
 	"parley/broker"
 	"parley/host/guest"
-	"parley/host/outbound"
-	"parley/host/pluginbuild"
+	"parley/internal/plugin/pluginbuild"
+	"parley/internal/runner/outbound"
 )
 
 func TestTypeScriptNodeHTTPCallsThroughTheHost(t *testing.T) {

@@ -23,8 +23,8 @@ import (
 	"time"
 
 	"parley/host/guest"
-	"parley/host/outbound"
-	"parley/host/pluginbuild"
+	"parley/internal/plugin/pluginbuild"
+	"parley/internal/runner/outbound"
 	"parley/internal/testkit/compiled"
 )
 

@@ -20,8 +20,8 @@ import (
 	"time"
 
 	"parley/host/guest"
-	"parley/host/outbound"
-	"parley/host/pluginbuild"
+	"parley/internal/plugin/pluginbuild"
+	"parley/internal/runner/outbound"
 )
 
 // runNode returns what a script prints.

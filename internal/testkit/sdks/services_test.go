@@ -17,7 +17,7 @@ import (
 	"time"
 
 	"parley/host/guest"
-	"parley/host/outbound"
+	"parley/internal/runner/outbound"
 )
 
 // serviceMock answers as the services of testdata/vendors/services do.

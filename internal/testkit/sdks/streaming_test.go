@@ -14,7 +14,7 @@ import (
 
 	"parley/broker"
 	"parley/host/guest"
-	"parley/host/outbound"
+	"parley/internal/runner/outbound"
 	"parley/internal/testkit/redistest"
 )
 

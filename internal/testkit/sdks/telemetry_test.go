@@ -12,11 +12,11 @@ import (
 
 	"parley/broker"
 	"parley/host"
-	"parley/host/cases"
-	"parley/host/config"
 	"parley/host/guest"
-	"parley/host/outbound"
-	"parley/host/pluginbuild"
+	"parley/internal/config"
+	"parley/internal/plugin/cases"
+	"parley/internal/plugin/pluginbuild"
+	"parley/internal/runner/outbound"
 	"parley/internal/testkit/compiled"
 	"parley/internal/testkit/spantext"
 )

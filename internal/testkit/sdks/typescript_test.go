@@ -20,9 +20,9 @@ import (
 	"parley/broker"
 	"parley/host"
 	"parley/host/guest"
-	"parley/host/outbound"
-	"parley/host/pluginbuild"
-	"parley/host/postgres"
+	"parley/internal/plugin/pluginbuild"
+	"parley/internal/runner/outbound"
+	"parley/internal/runner/postgres"
 	"parley/internal/testkit/pgtest"
 	"parley/tracing"
 )

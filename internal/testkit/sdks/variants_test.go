@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"parley/host/guest"
-	"parley/host/pluginbuild"
+	"parley/internal/plugin/pluginbuild"
 )
 
 func TestTypeScriptChoosesTheBuildForNodeWhereItRuns(t *testing.T) {

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"parley/host/guest"
-	"parley/host/pluginbuild"
+	"parley/internal/plugin/pluginbuild"
 )
 
 // TestErrorsOfAHandlerInZigHaveAName: those of the SDK are the same values, whoever returns them.

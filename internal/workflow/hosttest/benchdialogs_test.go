@@ -9,7 +9,7 @@ import (
 
 	"parley"
 	"parley/broker"
-	"parley/internal/cputime"
+	"parley/internal/testkit/cputime"
 	"parley/internal/testkit/redistest"
 	"parley/sdk/flow"
 )

@@ -20,7 +20,7 @@ import (
 
 	"parley"
 	"parley/broker"
-	"parley/host/pluginbuild"
+	"parley/internal/plugin/pluginbuild"
 	"parley/internal/testkit/compiled"
 )
 

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"parley/broker"
-	"parley/internal/english"
+	"parley/internal/text/english"
 )
 
 // Journal is the history of one run of a workflow, with indexes of what is still open. Entry 0 is its start, so the index 0 also stands for none.

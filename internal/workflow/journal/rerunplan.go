@@ -10,7 +10,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
-	"parley/internal/english"
+	"parley/internal/text/english"
 )
 
 // Rerun is a valid request to start a finished job again.

@@ -19,8 +19,8 @@ import (
 
 	"parley/broker"
 	"parley/host/guest"
-	"parley/host/outbound"
-	"parley/host/pluginbuild"
+	"parley/internal/plugin/pluginbuild"
+	"parley/internal/runner/outbound"
 	"parley/internal/testkit/compiled"
 	"parley/sdk/http/vendortest/internal/documents"
 )

@@ -15,8 +15,8 @@ import (
 	"parley/broker"
 	"parley/host"
 	"parley/host/guest"
-	"parley/host/outbound"
-	"parley/host/pluginbuild"
+	"parley/internal/plugin/pluginbuild"
+	"parley/internal/runner/outbound"
 	"parley/internal/testkit/compiled"
 )
 

@@ -18,8 +18,8 @@ import (
 
 	"parley/host"
 	"parley/host/guest"
-	"parley/host/outbound"
-	"parley/host/pluginbuild"
+	"parley/internal/plugin/pluginbuild"
+	"parley/internal/runner/outbound"
 	"parley/internal/testkit/compiled"
 	"parley/sdk/http/vendortest/internal/checkout"
 )

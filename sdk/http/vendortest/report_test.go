@@ -11,7 +11,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"parley/host/pluginbuild"
+	"parley/internal/plugin/pluginbuild"
 	"parley/internal/testkit/compiled"
 	"parley/internal/testkit/pgtest"
 	"parley/internal/testkit/s3test"

@@ -16,7 +16,7 @@ import (
 	"parley/broker"
 	"parley/host"
 	"parley/host/guest"
-	"parley/host/outbound"
+	"parley/internal/runner/outbound"
 )
 
 // anyEffect is a broker that accepts every effect.

@@ -128,7 +128,7 @@ func unwrap(err error) error {
 // isWrapper reports whether err adds only text, or an instruction to Parley, to another error.
 func isWrapper(err error) bool {
 	switch Indirect(reflect.TypeOf(err)).PkgPath() {
-	case "fmt", "errors", "parley/sdk", "parley/sdk/flow", "parley/host/native":
+	case "fmt", "errors", "parley/sdk", "parley/sdk/flow", "parley/internal/runner/native":
 		_, isCause := Recorded(err, nil)
 		return !isCause && unwrap(err) != nil
 	}

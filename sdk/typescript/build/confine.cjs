@@ -6,7 +6,7 @@ const { syncBuiltinESMExports } = require("node:module");
 const { join, resolve, sep } = require("node:path");
 const { setFlagsFromString } = require("node:v8");
 
-/** @type {{visible: string[], empty: string, memoryBytes: number}} See untrustedNode in host/pluginbuild. */
+/** @type {{visible: string[], empty: string, memoryBytes: number}} See untrustedNode in internal/plugin/pluginbuild. */
 const { visible, empty, memoryBytes } = JSON.parse(process.env.PARLEY_CONFINEMENT ?? "");
 
 /**

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"parley/broker"
-	"parley/internal/dialogarchive"
+	"parley/internal/model/dialogarchive"
 )
 
 // MovePage copies a page of due conversations to store. It then deletes a page from Redis that was copied at least a horizon ago, if store

@@ -11,7 +11,7 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker/internal/record"
-	"parley/internal/dialogarchive"
+	"parley/internal/model/dialogarchive"
 )
 
 // Every read asks Redis before the database, so that it cannot miss a row which moves meanwhile.

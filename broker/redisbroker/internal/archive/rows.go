@@ -9,8 +9,8 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"parley/broker/redisbroker/internal/record"
-	"parley/broker/sbxml"
-	"parley/internal/dialogarchive"
+	"parley/internal/model/dialogarchive"
+	"parley/internal/model/sbxml"
 )
 
 func decodeConversation(row *dialogarchive.Conversation) dialogarchive.Summary {

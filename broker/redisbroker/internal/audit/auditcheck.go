@@ -10,7 +10,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"parley/broker"
-	"parley/broker/invariant"
+	"parley/broker/internal/invariant"
 	"parley/broker/redisbroker/internal/record"
 )
 

@@ -3,7 +3,7 @@ package audit
 import (
 	"testing"
 
-	"parley/broker/invariant"
+	"parley/broker/internal/invariant"
 )
 
 // What audit can find, repair can mend, but for a queue of which nothing is left.

@@ -8,7 +8,7 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker/internal/record"
-	"parley/broker/validate"
+	"parley/internal/model/validate"
 )
 
 // checker validates bodies of one message type (MT-3).

@@ -12,7 +12,7 @@ import (
 	"parley/broker/redisbroker/internal/conn"
 	"parley/broker/redisbroker/internal/record"
 	"parley/broker/redisbroker/internal/server"
-	"parley/broker/validate"
+	"parley/internal/model/validate"
 )
 
 // Directory is a client's cache of its namespace's definitions: {ns}:entities, reloaded when {ns}:version changes. Lookups

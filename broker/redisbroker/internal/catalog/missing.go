@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"parley/broker"
-	"parley/broker/near"
+	"parley/internal/text/near"
 )
 
 // Names are the names of all definitions of a kind.

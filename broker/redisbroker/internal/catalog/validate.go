@@ -6,7 +6,7 @@ import (
 	"fmt"
 
 	"parley/broker"
-	"parley/broker/validate"
+	"parley/internal/model/validate"
 )
 
 // ValidatePlain checks the body of a message that is sent to q outside a dialog against its message type, if q or a queue that it

@@ -10,7 +10,7 @@ import (
 	"parley/broker"
 	"parley/broker/redisbroker/internal/record"
 	"parley/broker/redisbroker/internal/server"
-	"parley/internal/english"
+	"parley/internal/text/english"
 )
 
 const (

@@ -8,7 +8,7 @@ import (
 	"parley/broker"
 	"parley/broker/redisbroker/internal/publish"
 	"parley/broker/redisbroker/internal/record"
-	"parley/internal/origin"
+	"parley/internal/model/origin"
 )
 
 // idLength is the length of an edited message's id, the same as that of any generated id.

@@ -12,7 +12,7 @@ import (
 	"parley/broker/redisbroker/internal/inspect"
 	"parley/broker/redisbroker/internal/publish"
 	"parley/broker/redisbroker/internal/record"
-	"parley/internal/english"
+	"parley/internal/text/english"
 )
 
 // DeadLetters sends dead letters back to their queue, and purges queues.

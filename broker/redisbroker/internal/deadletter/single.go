@@ -8,7 +8,7 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker/internal/record"
-	"parley/internal/numbering"
+	"parley/internal/model/numbering"
 )
 
 // The actions of the takeout script on a message that it removes from its queue.

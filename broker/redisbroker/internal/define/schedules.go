@@ -8,12 +8,12 @@ import (
 	"strings"
 
 	"parley/broker"
-	"parley/broker/near"
 	"parley/broker/redisbroker/internal/catalog"
 	"parley/broker/redisbroker/internal/conn"
 	"parley/broker/redisbroker/internal/promote"
 	"parley/broker/redisbroker/internal/record"
 	"parley/broker/redisbroker/internal/schedule"
+	"parley/internal/text/near"
 )
 
 // Schedules stores schedules in their queues, and reports their run times.

@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"parley/broker"
-	"parley/broker/filter"
 	"parley/broker/redisbroker/internal/catalog"
+	"parley/internal/model/filter"
 )
 
 // checkRules rejects subscription rules that do not compile, with the position of the error.

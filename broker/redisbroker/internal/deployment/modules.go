@@ -13,7 +13,7 @@ import (
 	"parley/broker/redisbroker/internal/conn"
 	"parley/broker/redisbroker/internal/record"
 	"parley/broker/redisbroker/internal/server"
-	"parley/internal/english"
+	"parley/internal/text/english"
 )
 
 // chunkBytes is how much of a module one call carries: Redis does nothing else meanwhile.

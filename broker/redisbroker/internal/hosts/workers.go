@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"parley/broker/redisbroker/internal/record"
-	"parley/internal/workernote"
+	"parley/internal/model/workernote"
 )
 
 const (

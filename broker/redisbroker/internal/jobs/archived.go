@@ -12,7 +12,7 @@ import (
 	"parley/broker"
 	"parley/broker/redisbroker/internal/layout"
 	"parley/broker/redisbroker/internal/record"
-	"parley/internal/jobhistory"
+	"parley/internal/model/jobhistory"
 )
 
 // A row of the history has fields as a record has them, so that one decoder reads both stores. Its detail also has these.

@@ -14,7 +14,7 @@ import (
 	"parley/broker/redisbroker/internal/catalog"
 	"parley/broker/redisbroker/internal/layout"
 	"parley/broker/redisbroker/internal/record"
-	"parley/internal/jobhistory"
+	"parley/internal/model/jobhistory"
 )
 
 func numberOf(uid string) int64 {

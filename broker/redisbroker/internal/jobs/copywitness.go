@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"parley/broker"
-	"parley/internal/jobhistory"
+	"parley/internal/model/jobhistory"
 )
 
 // witnessOf names the last saved job of a page for job/jobcopies.lua, or returns "". It leaves out the id, which a forget must erase.

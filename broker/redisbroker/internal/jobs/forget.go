@@ -11,7 +11,7 @@ import (
 	"parley/broker/redisbroker/internal/catalog"
 	"parley/broker/redisbroker/internal/layout"
 	"parley/broker/redisbroker/internal/record"
-	"parley/internal/jobhistory"
+	"parley/internal/model/jobhistory"
 )
 
 // Forget deletes those of the jobs with these uids that are in Redis and have finished. Hosts repeat it, so a job that is gone costs no script.

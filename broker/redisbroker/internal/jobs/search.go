@@ -13,7 +13,7 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker/internal/record"
-	"parley/internal/jobhistory"
+	"parley/internal/model/jobhistory"
 )
 
 const (

@@ -10,7 +10,7 @@ import (
 	"parley/broker"
 	"parley/broker/redisbroker/internal/layout"
 	"parley/broker/redisbroker/internal/record"
-	"parley/internal/jobhistory"
+	"parley/internal/model/jobhistory"
 )
 
 // Search is a broker.JobSearch that can also match words and read the history.

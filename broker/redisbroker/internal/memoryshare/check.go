@@ -12,7 +12,7 @@ import (
 	"parley/broker/redisbroker/internal/inspect"
 	"parley/broker/redisbroker/internal/record"
 	"parley/broker/redisbroker/internal/server"
-	"parley/internal/english"
+	"parley/internal/text/english"
 )
 
 // A scan loads Redis, so each pause is at least a multiple of the last scan's duration.

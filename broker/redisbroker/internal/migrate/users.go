@@ -10,7 +10,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"parley/broker/redisbroker/internal/hosts"
-	"parley/internal/english"
+	"parley/internal/text/english"
 )
 
 // earlierUsers names the programs of earlier releases that use the namespace, or returns "". Each of its checks covers the other: a frozen host

@@ -10,10 +10,10 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"parley/broker"
-	"parley/broker/cronspec"
 	"parley/broker/redisbroker/internal/conn"
 	"parley/broker/redisbroker/internal/record"
 	"parley/broker/redisbroker/internal/server"
+	"parley/internal/model/cronspec"
 )
 
 // FirstInstant encodes a spec's first firing time for scripts/lazy/instant.lua. An interval is relative to the script's clock; a calendar

@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"parley/broker"
-	"parley/broker/filter"
 	"parley/broker/redisbroker/internal/record"
+	"parley/internal/model/filter"
 )
 
 // FailedInRule reports whether m became a dead letter of queue because one of that subscription's rules failed on it.

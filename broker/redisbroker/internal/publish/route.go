@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"parley/broker"
-	"parley/broker/filter"
 	"parley/broker/redisbroker/internal/record"
+	"parley/internal/model/filter"
 )
 
 // Message is a message on its way to the subscriptions of a topic.

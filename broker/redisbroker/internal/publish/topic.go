@@ -5,8 +5,8 @@ import (
 	"strings"
 
 	"parley/broker"
-	"parley/broker/filter"
 	"parley/broker/redisbroker/internal/catalog"
+	"parley/internal/model/filter"
 )
 
 // topic is a topic with its subscriptions' compiled rules. It is immutable.

@@ -16,7 +16,7 @@ import (
 	"parley/broker/redisbroker/internal/receipts"
 	"parley/broker/redisbroker/internal/record"
 	"parley/broker/redisbroker/internal/transmit"
-	"parley/internal/fence"
+	"parley/internal/model/fence"
 )
 
 // recheckInterval is how often all queues are checked although nothing seems to have changed. That renews the database's claims.

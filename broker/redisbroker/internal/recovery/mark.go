@@ -7,7 +7,7 @@ import (
 	"parley/broker/redisbroker/internal/conn"
 	"parley/broker/redisbroker/internal/receipts"
 	"parley/broker/redisbroker/internal/record"
-	"parley/internal/fence"
+	"parley/internal/model/fence"
 )
 
 // The verbs of the script recovery_mark.

@@ -7,7 +7,7 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker/internal/receipts"
-	"parley/internal/fence"
+	"parley/internal/model/fence"
 )
 
 // recovery implements broker.Recovery for the servers that ran when it began.

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"parley/broker/redisbroker/internal/catalog"
-	"parley/internal/fence"
+	"parley/internal/model/fence"
 )
 
 // heldBy returns the queues that wait for a database: those of its handlers, and the job queues that its sends can reach. To other queues a

@@ -6,7 +6,7 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker/internal/record"
-	"parley/internal/english"
+	"parley/internal/text/english"
 )
 
 // Run sends one run of s now, and returns its planned time.

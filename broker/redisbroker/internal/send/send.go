@@ -14,7 +14,7 @@ import (
 	"parley/broker/redisbroker/internal/effect"
 	"parley/broker/redisbroker/internal/publish"
 	"parley/broker/redisbroker/internal/record"
-	"parley/internal/origin"
+	"parley/internal/model/origin"
 )
 
 // Senders keeps one sender per queue, which batches concurrent sends.

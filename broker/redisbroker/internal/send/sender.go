@@ -13,7 +13,7 @@ import (
 	"parley/broker/redisbroker/internal/publish"
 	"parley/broker/redisbroker/internal/record"
 	"parley/broker/redisbroker/internal/server"
-	"parley/internal/origin"
+	"parley/internal/model/origin"
 )
 
 // sender batches one client's sends to one queue: while a call is in flight, later sends accumulate and go out together (group

@@ -5,7 +5,7 @@ import (
 	"crypto/x509"
 
 	"parley/broker"
-	"parley/internal/pemfile"
+	"parley/internal/text/pemfile"
 )
 
 // Credentials are a client's authentication and TLS trust settings, in addition to the URL. With the zero value, only the URL is used.

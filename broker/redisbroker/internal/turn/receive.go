@@ -15,7 +15,7 @@ import (
 	"parley/broker/redisbroker/internal/record"
 	"parley/broker/redisbroker/internal/server"
 	"parley/broker/redisbroker/internal/wake"
-	"parley/internal/workernote"
+	"parley/internal/model/workernote"
 )
 
 // Receiver delivers messages under lock tokens, and settles them.

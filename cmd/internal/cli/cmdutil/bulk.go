@@ -11,7 +11,7 @@ import (
 
 	"parley/api"
 	"parley/cmd/internal/cli/term"
-	"parley/internal/english"
+	"parley/internal/text/english"
 )
 
 // RunBulk starts or resumes an action, and runs it in the foreground. It fails unless the action finishes without errors.

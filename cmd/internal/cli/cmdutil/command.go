@@ -8,8 +8,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"parley/broker"
-	"parley/broker/near"
 	"parley/cmd/internal/cli/term"
+	"parley/internal/text/near"
 )
 
 // Deps are the parts that every command works with.

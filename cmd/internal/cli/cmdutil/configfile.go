@@ -3,8 +3,8 @@ package cmdutil
 import (
 	"fmt"
 
-	"parley/host/config"
-	"parley/internal/hostsettings"
+	"parley/internal/config"
+	"parley/internal/config/hostsettings"
 )
 
 // origin is who said which namespace or server is meant: a flag, its twin in

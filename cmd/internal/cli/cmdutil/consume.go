@@ -10,8 +10,8 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/cmd/internal/cli/term"
-	"parley/internal/consume"
-	"parley/internal/remote"
+	"parley/internal/model/consume"
+	"parley/internal/server/remote"
 )
 
 // PrintAndSettle receives messages, prints them, and then settles them with s. Nobody knows how much was seen of output that

@@ -9,10 +9,10 @@ import (
 	"github.com/spf13/pflag"
 
 	"parley/client"
-	"parley/host/config"
-	"parley/host/deploy"
-	"parley/host/postgres"
-	"parley/host/redact"
+	"parley/internal/config"
+	"parley/internal/plugin/deploy"
+	"parley/internal/runner/postgres"
+	"parley/internal/runner/redact"
 )
 
 // secretFlags may be given by a file that the environment names, as secrets are

@@ -8,9 +8,9 @@ import (
 
 	"parley/api"
 	"parley/broker"
-	"parley/host/config"
-	"parley/internal/remote"
-	"parley/internal/templates"
+	"parley/internal/config"
+	"parley/internal/plugin/templates"
+	"parley/internal/server/remote"
 )
 
 // FindPlugin finds a plugin in a configuration file: the one of that name, or without one the one for a queue. A template's plugin lacks its own values.

@@ -8,7 +8,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"parley/broker/near"
+	"parley/internal/text/near"
 )
 
 // BadFlag says once what is wrong with a flag: its name, what it wants and what

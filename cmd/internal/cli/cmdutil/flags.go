@@ -6,7 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"parley/host/config"
+	"parley/internal/config"
 )
 
 // DurationFlag is a flag that takes a duration in the notation of the config file, such as 7d.

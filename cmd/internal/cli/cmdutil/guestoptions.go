@@ -1,10 +1,10 @@
 package cmdutil
 
 import (
-	"parley/host/config"
-	"parley/host/deploy"
 	"parley/host/guest"
-	"parley/host/manifest"
+	"parley/internal/config"
+	"parley/internal/plugin/deploy"
+	"parley/internal/plugin/manifest"
 )
 
 // GuestOptions returns the grants, limits, config and variables that a host would give a module as plugin i of f, with its secrets.

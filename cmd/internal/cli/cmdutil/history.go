@@ -3,8 +3,8 @@ package cmdutil
 import (
 	"github.com/spf13/cobra"
 
-	"parley/host/config"
-	"parley/host/postgres"
+	"parley/internal/config"
+	"parley/internal/runner/postgres"
 )
 
 const historyAnnotation = "history"

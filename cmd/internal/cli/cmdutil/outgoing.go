@@ -10,7 +10,7 @@ import (
 
 	"parley/broker"
 	"parley/cmd/internal/cli/term"
-	"parley/internal/timestamp"
+	"parley/internal/text/timestamp"
 )
 
 // maxBodyBytes bounds reading a body. It is far above any queue's limit, so that the broker's error, which names that limit, comes first.

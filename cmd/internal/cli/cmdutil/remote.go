@@ -12,13 +12,13 @@ import (
 	"github.com/spf13/pflag"
 
 	"parley/cmd/internal/cli/term"
-	"parley/host/config"
-	"parley/host/deploy"
-	"parley/internal/authorized"
-	"parley/internal/caller"
-	"parley/internal/english"
-	"parley/internal/pemfile"
-	"parley/internal/remote"
+	"parley/internal/config"
+	"parley/internal/model/caller"
+	"parley/internal/plugin/deploy"
+	"parley/internal/server/authorized"
+	"parley/internal/server/remote"
+	"parley/internal/text/english"
+	"parley/internal/text/pemfile"
 )
 
 // Link is what a command has of a namespace if it works both on Redis and through a host.

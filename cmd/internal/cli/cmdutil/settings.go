@@ -16,8 +16,8 @@ import (
 	"parley/broker"
 	"parley/client"
 	"parley/cmd/internal/cli/term"
-	"parley/host/config"
-	"parley/host/registry"
+	"parley/internal/config"
+	"parley/internal/plugin/registry"
 )
 
 // Settings are what flags, environment and file say of one run.

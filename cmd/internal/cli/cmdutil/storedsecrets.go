@@ -6,9 +6,9 @@ import (
 	"strings"
 
 	"parley/broker"
-	"parley/host/config"
-	"parley/internal/remote"
-	"parley/internal/templates"
+	"parley/internal/config"
+	"parley/internal/plugin/templates"
+	"parley/internal/server/remote"
 )
 
 // UnreadableSecrets describes the stored secrets of templates' plugins that the keys of f cannot open, or returns "". It reads only the keys of

@@ -6,7 +6,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/cmd/internal/cli/term"
-	"parley/internal/english"
+	"parley/internal/text/english"
 )
 
 // SubscriptionsWithDeadLetters is for a hint, since a topic's own dead letters are not those of its subscriptions. It leaves out what it cannot read.

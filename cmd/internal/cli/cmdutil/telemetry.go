@@ -7,7 +7,7 @@ import (
 
 	"parley/admin"
 	"parley/cmd/internal/cli/term"
-	"parley/internal/buildinfo"
+	"parley/internal/system/buildinfo"
 	"parley/tracing"
 )
 

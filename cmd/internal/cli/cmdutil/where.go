@@ -4,7 +4,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"parley/api"
-	"parley/broker/filter"
+	"parley/internal/model/filter"
 )
 
 // ConditionFlags holds the flags --where and --param.

@@ -17,7 +17,7 @@ import (
 	"parley/client"
 	"parley/cmd/internal/cli/cmdutil"
 	"parley/cmd/internal/cli/term"
-	"parley/cmd/internal/livedemo"
+	"parley/cmd/internal/demo/livedemo"
 	"parley/server/console"
 )
 

@@ -16,8 +16,8 @@ import (
 	"parley/broker"
 	"parley/cmd/internal/cli/cmdutil"
 	"parley/cmd/internal/cli/term"
-	"parley/host/config"
-	"parley/host/postgres"
+	"parley/internal/config"
+	"parley/internal/runner/postgres"
 )
 
 type commands cmdutil.Deps

@@ -7,7 +7,7 @@ import (
 
 	"parley/api"
 	"parley/cmd/internal/cli/cmdutil"
-	"parley/internal/english"
+	"parley/internal/text/english"
 )
 
 // BulkCommand returns the command "bulk".

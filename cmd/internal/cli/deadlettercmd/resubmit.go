@@ -8,7 +8,7 @@ import (
 	"parley/api"
 	"parley/cmd/internal/cli/cmdutil"
 	"parley/cmd/internal/cli/term"
-	"parley/internal/english"
+	"parley/internal/text/english"
 )
 
 // resubmission is what deadletter resubmit was asked for.

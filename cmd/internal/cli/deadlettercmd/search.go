@@ -8,7 +8,7 @@ import (
 	"parley/api"
 	"parley/cmd/internal/cli/cmdutil"
 	"parley/cmd/internal/cli/term"
-	"parley/internal/english"
+	"parley/internal/text/english"
 )
 
 // searchFlags select dead letters in one queue or in all.

@@ -6,7 +6,7 @@ import (
 	"parley/broker"
 	"parley/cmd/internal/cli/cmdutil"
 	"parley/cmd/internal/cli/term"
-	"parley/host/cases"
+	"parley/internal/plugin/cases"
 )
 
 // printAsCase prints the file of a case that makes the last attempt at a dead letter again.

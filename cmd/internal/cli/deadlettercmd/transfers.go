@@ -7,7 +7,7 @@ import (
 
 	"parley/broker"
 	"parley/cmd/internal/cli/cmdutil"
-	"parley/internal/english"
+	"parley/internal/text/english"
 )
 
 // endList ends a list of the dead letters of path, and names its transfer dead letters and those of a topic's subscriptions, which the list leaves out.

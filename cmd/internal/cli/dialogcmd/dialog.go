@@ -9,10 +9,10 @@ import (
 
 	"parley/api"
 	"parley/broker"
-	"parley/broker/near"
 	"parley/cmd/internal/cli/cmdutil"
 	"parley/cmd/internal/cli/term"
-	"parley/host/config"
+	"parley/internal/config"
+	"parley/internal/text/near"
 )
 
 // command is the group: what a handler can do on a conversation, people can do here.

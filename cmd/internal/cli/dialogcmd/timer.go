@@ -8,7 +8,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/cmd/internal/cli/cmdutil"
-	"parley/host/config"
+	"parley/internal/config"
 )
 
 // timer is one run of dialog timer.

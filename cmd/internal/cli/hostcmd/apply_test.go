@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"parley/broker"
-	"parley/host/config"
-	"parley/host/deploy"
+	"parley/internal/config"
+	"parley/internal/plugin/deploy"
 )
 
 type unusedMethods = broker.Deployments

@@ -9,15 +9,15 @@ import (
 	"github.com/spf13/cobra"
 
 	"parley/broker"
-	"parley/broker/near"
 	"parley/client"
 	"parley/cmd/internal/cli/cmdutil"
 	"parley/cmd/internal/cli/term"
-	"parley/host/config"
-	"parley/host/deploy"
-	"parley/internal/english"
-	"parley/internal/templates"
-	"parley/server"
+	"parley/internal/config"
+	"parley/internal/plugin/deploy"
+	"parley/internal/plugin/templates"
+	"parley/internal/server"
+	"parley/internal/text/english"
+	"parley/internal/text/near"
 )
 
 func (p *applying) warn(text string, args ...any) {

@@ -8,10 +8,10 @@ import (
 
 	"parley/broker"
 	"parley/cmd/internal/cli/cmdutil"
-	"parley/host/config"
-	"parley/host/deploy"
-	"parley/internal/english"
-	"parley/internal/remote"
+	"parley/internal/config"
+	"parley/internal/plugin/deploy"
+	"parley/internal/server/remote"
+	"parley/internal/text/english"
 )
 
 // checkStoredModules covers what a host loads only later: the plugins of templates, and the versions of workflows and rollbacks.

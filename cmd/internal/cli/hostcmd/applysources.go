@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"parley/broker"
-	"parley/internal/remote"
+	"parley/internal/server/remote"
 )
 
 type otherMethods = broker.Deployments

@@ -5,8 +5,8 @@ import (
 
 	"parley/cmd/internal/cli/cmdutil"
 	"parley/cmd/internal/cli/consolecmd"
-	"parley/cmd/runtime/demo"
-	"parley/host/deploy"
+	"parley/cmd/internal/demo"
+	"parley/internal/plugin/deploy"
 )
 
 // demoCommand needs none of the parts of a run: the demo has a broker of its own.

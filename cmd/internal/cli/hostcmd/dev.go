@@ -12,8 +12,8 @@ import (
 	"parley/cmd/internal/cli/cmdutil"
 	"parley/cmd/internal/cli/devstore"
 	"parley/cmd/internal/cli/term"
-	"parley/host/config"
-	"parley/host/pluginbuild"
+	"parley/internal/config"
+	"parley/internal/plugin/pluginbuild"
 )
 
 // dev is serve for who writes a plugin.

@@ -14,12 +14,12 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/cmd/internal/cli/devstore"
-	"parley/cmd/runtime/watch"
+	"parley/cmd/internal/watch"
 	"parley/host"
-	"parley/host/config"
-	"parley/host/deploy"
 	"parley/host/guest"
-	"parley/host/pluginbuild"
+	"parley/internal/config"
+	"parley/internal/plugin/deploy"
+	"parley/internal/plugin/pluginbuild"
 )
 
 // devPoll is the pause between two polls of the files. A change counts at the second poll that sees it.

@@ -8,8 +8,8 @@ import (
 
 	"parley/broker"
 	"parley/cmd/internal/cli/cmdutil"
-	"parley/host/config"
-	"parley/internal/pending"
+	"parley/internal/config"
+	"parley/internal/model/pending"
 	"parley/internal/workflow"
 )
 

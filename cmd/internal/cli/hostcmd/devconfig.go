@@ -12,7 +12,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/cmd/internal/cli/cmdutil"
-	"parley/host/config"
+	"parley/internal/config"
 )
 
 // loadConfig reads the file of -f and the .env beside it, prints the warnings that are new, and watches the files that it names.

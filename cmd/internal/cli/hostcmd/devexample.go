@@ -8,9 +8,9 @@ import (
 	"unicode"
 
 	"parley/broker"
-	"parley/host/cases"
-	"parley/host/config"
-	"parley/internal/english"
+	"parley/internal/config"
+	"parley/internal/plugin/cases"
+	"parley/internal/text/english"
 )
 
 // devExample returns the arguments of a parley command and of curl, to try the first queue of f.

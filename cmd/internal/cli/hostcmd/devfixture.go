@@ -19,8 +19,8 @@ import (
 	"parley/broker"
 	"parley/cmd/internal/cli/cmdutil"
 	"parley/cmd/internal/cli/term"
-	"parley/host/config"
-	"parley/internal/pending"
+	"parley/internal/config"
+	"parley/internal/model/pending"
 )
 
 // advanceTimeout is how long one stop of the clock may last before the request fails.

@@ -4,8 +4,8 @@ import (
 	"time"
 
 	"parley/broker"
-	"parley/host/config"
-	"parley/internal/pending"
+	"parley/internal/config"
+	"parley/internal/model/pending"
 )
 
 const (

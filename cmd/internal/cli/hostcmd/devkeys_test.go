@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"parley/host/config"
+	"parley/internal/config"
 )
 
 // effectiveKeys work in dev as in serve. Definitions reach the broker whole, and limits and pushes their runner, so the keys below

@@ -12,8 +12,8 @@ import (
 	"parley/cmd/internal/cli/cmdutil"
 	"parley/cmd/internal/cli/term"
 	"parley/host"
-	"parley/host/config"
-	"parley/internal/english"
+	"parley/internal/config"
+	"parley/internal/text/english"
 	"parley/tracing"
 )
 

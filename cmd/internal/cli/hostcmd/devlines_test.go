@@ -9,7 +9,7 @@ import (
 	"parley/cmd/internal/cli/cmdutil"
 	"parley/cmd/internal/cli/term"
 	"parley/host"
-	"parley/host/config"
+	"parley/internal/config"
 )
 
 func TestDevPrintsACancelledAttemptAsCancelled(t *testing.T) {
@@ -48,7 +48,7 @@ func TestDevNamesTheKeyThatItsAddressReplaces(t *testing.T) {
 
 func TestDevTakesItsExampleFromTheCases(t *testing.T) {
 	t.Parallel()
-	const templates = "../../../runtime/plugintemplate/"
+	const templates = "../../plugintemplate/"
 	const order = `'{"email": "ada@example.com", "cents": 2500}'`
 	for file, want := range map[string]string{
 		"project/plugin/parley.yaml": "job start shop --type checkout --body " + order +

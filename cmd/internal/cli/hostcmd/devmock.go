@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"parley/cmd/internal/cli/cmdutil"
-	"parley/host/config"
+	"parley/internal/config"
 )
 
 // applyMocks replaces origins in the plugins' grants, config, variables and push URLs. The real origin is then denied, so code that has it

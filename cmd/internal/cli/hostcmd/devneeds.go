@@ -14,10 +14,10 @@ import (
 	"parley/broker"
 	"parley/cmd/internal/cli/cmdutil"
 	"parley/cmd/internal/cli/term"
-	"parley/host/config"
 	"parley/host/guest"
-	"parley/host/manifest"
-	"parley/host/pluginbuild"
+	"parley/internal/config"
+	"parley/internal/plugin/manifest"
+	"parley/internal/plugin/pluginbuild"
 )
 
 // devSubscription is the subscription that dev gives each topic it creates, so that the author can see what was published.

@@ -17,11 +17,11 @@ import (
 	"parley/client"
 	"parley/cmd/internal/cli/cmdutil"
 	"parley/cmd/internal/cli/devstore"
-	"parley/cmd/runtime/watch"
+	"parley/cmd/internal/watch"
 	"parley/host"
-	"parley/host/config"
-	"parley/host/postgres"
-	"parley/server"
+	"parley/internal/config"
+	"parley/internal/runner/postgres"
+	"parley/internal/server"
 )
 
 // developer is one run of dev. It keeps its broker, and replaces its server whenever the config changes, so that even keys that

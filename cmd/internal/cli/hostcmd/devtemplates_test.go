@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"parley/host/config"
+	"parley/internal/config"
 )
 
 func TestDevTakesAFileWithOnlyATemplate(t *testing.T) {

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"parley/host/config"
+	"parley/internal/config"
 )
 
 const (

@@ -55,7 +55,7 @@ func TestProjectsReadDotenvAsDevDoes(t *testing.T) {
 		"python": {"python3", "-B", "-c", pythonEnvScript},
 	} {
 		cmd := exec.CommandContext(t.Context(), command[0], append(command[1:], folders...)...)
-		cmd.Dir = "../../../runtime/plugintemplate/project/" + lang
+		cmd.Dir = "../../plugintemplate/project/" + lang
 		out, err := cmd.CombinedOutput()
 		var got []struct {
 			Warnings []string

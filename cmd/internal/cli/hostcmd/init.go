@@ -8,8 +8,8 @@ import (
 
 	"parley/cmd/internal/cli/cmdutil"
 	"parley/cmd/internal/cli/term"
-	"parley/cmd/runtime/plugintemplate"
-	"parley/internal/english"
+	"parley/cmd/internal/plugintemplate"
+	"parley/internal/text/english"
 )
 
 // InitJSON is the output of init.

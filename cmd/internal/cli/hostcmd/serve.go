@@ -12,10 +12,10 @@ import (
 
 	"parley/client"
 	"parley/cmd/internal/cli/cmdutil"
-	"parley/cmd/runtime/systemd"
-	"parley/host/config"
-	"parley/internal/hostsettings"
-	"parley/server"
+	"parley/cmd/internal/systemd"
+	"parley/internal/config"
+	"parley/internal/config/hostsettings"
+	"parley/internal/server"
 	"parley/tracing"
 )
 

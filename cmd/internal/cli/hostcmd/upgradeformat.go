@@ -10,8 +10,8 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/cmd/internal/cli/cmdutil"
-	"parley/host/postgres"
-	"parley/server"
+	"parley/internal/runner/postgres"
+	"parley/internal/server"
 )
 
 const migrationConsequence = "cannot be undone, and earlier releases of Parley can no longer open the namespace"

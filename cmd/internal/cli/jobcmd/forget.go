@@ -7,7 +7,7 @@ import (
 
 	"parley/api"
 	"parley/cmd/internal/cli/cmdutil"
-	"parley/internal/jobview"
+	"parley/internal/diagnose/jobview"
 )
 
 func (g commands) forget() *cobra.Command {

@@ -14,9 +14,9 @@ import (
 	"parley/broker"
 	"parley/cmd/internal/cli/cmdutil"
 	"parley/cmd/internal/cli/term"
-	"parley/host/native"
-	"parley/internal/jobview"
-	"parley/internal/remote"
+	"parley/internal/diagnose/jobview"
+	"parley/internal/runner/native"
+	"parley/internal/server/remote"
 )
 
 type commands cmdutil.Deps

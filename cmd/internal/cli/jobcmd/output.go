@@ -13,7 +13,7 @@ import (
 	"parley/broker"
 	"parley/cmd/internal/cli/cmdutil"
 	"parley/cmd/internal/cli/term"
-	"parley/internal/remote"
+	"parley/internal/server/remote"
 )
 
 func (g commands) output() *cobra.Command {

@@ -8,8 +8,8 @@ import (
 
 	"parley/api"
 	"parley/cmd/internal/cli/cmdutil"
-	"parley/internal/english"
-	"parley/internal/remote"
+	"parley/internal/server/remote"
+	"parley/internal/text/english"
 )
 
 // confirmRecovery shows the plan of job upgrade --recover, and asks. If no job would move, it asks nothing and makes req a dry run.

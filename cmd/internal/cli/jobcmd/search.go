@@ -11,7 +11,7 @@ import (
 	"parley/broker"
 	"parley/cmd/internal/cli/cmdutil"
 	"parley/cmd/internal/cli/term"
-	"parley/internal/english"
+	"parley/internal/text/english"
 )
 
 // searchFlags select jobs.

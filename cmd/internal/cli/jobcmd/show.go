@@ -10,8 +10,8 @@ import (
 	"parley/broker"
 	"parley/cmd/internal/cli/cmdutil"
 	"parley/cmd/internal/cli/term"
-	"parley/host/cases"
-	"parley/internal/remote"
+	"parley/internal/plugin/cases"
+	"parley/internal/server/remote"
 )
 
 func (g commands) show() *cobra.Command {

@@ -8,7 +8,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/cmd/internal/cli/term"
-	"parley/internal/remote"
+	"parley/internal/server/remote"
 )
 
 // printLastOutput prints the output and stack trace of a failing job's last attempt, for people.

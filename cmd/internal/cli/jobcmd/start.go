@@ -11,7 +11,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/cmd/internal/cli/cmdutil"
-	"parley/internal/remote"
+	"parley/internal/server/remote"
 )
 
 // How waiting for a job can end, other than with its completion. Each has its own exit code, so that a script can tell it from a failed command.

@@ -8,8 +8,8 @@ import (
 
 	"parley/api"
 	"parley/cmd/internal/cli/term"
-	"parley/internal/english"
-	"parley/internal/jobview"
+	"parley/internal/diagnose/jobview"
+	"parley/internal/text/english"
 )
 
 // How much of a timeline is printed as text.

@@ -14,9 +14,9 @@ import (
 	"parley/broker"
 	"parley/cmd/internal/cli/cmdutil"
 	"parley/cmd/internal/cli/term"
-	"parley/host/deploy"
-	"parley/internal/english"
-	"parley/internal/remote"
+	"parley/internal/plugin/deploy"
+	"parley/internal/server/remote"
+	"parley/internal/text/english"
 )
 
 func (g commands) cancel() *cobra.Command {

@@ -14,7 +14,7 @@ import (
 	"parley/broker"
 	"parley/cmd/internal/cli/cmdutil"
 	"parley/cmd/internal/cli/term"
-	"parley/internal/english"
+	"parley/internal/text/english"
 )
 
 // sentFile is the file of send --from-ndjson.

@@ -13,9 +13,9 @@ import (
 	"parley/client"
 	"parley/cmd/internal/cli/cmdutil"
 	"parley/cmd/internal/cli/term"
-	"parley/host/config"
-	"parley/host/postgres"
-	"parley/internal/templates"
+	"parley/internal/config"
+	"parley/internal/plugin/templates"
+	"parley/internal/runner/postgres"
 )
 
 // doctor opens no broker before Redis has passed, because a broker rejects a server that is not fit.

@@ -10,10 +10,10 @@ import (
 	"parley/admin"
 	"parley/api"
 	"parley/broker"
-	"parley/broker/near"
 	"parley/cmd/internal/cli/cmdutil"
 	"parley/cmd/internal/cli/term"
-	"parley/internal/english"
+	"parley/internal/text/english"
+	"parley/internal/text/near"
 )
 
 // events keeps the id of the last event, with which the next call can go on.

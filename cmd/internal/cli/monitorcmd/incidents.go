@@ -6,7 +6,7 @@ import (
 
 	"parley/api"
 	"parley/cmd/internal/cli/term"
-	"parley/internal/english"
+	"parley/internal/text/english"
 )
 
 // maxIncidents keeps the table on the screen.

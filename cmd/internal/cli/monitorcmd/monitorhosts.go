@@ -6,7 +6,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
-	"parley/host/native"
+	"parley/internal/runner/native"
 )
 
 // perHost shows every monitor of every host.

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"time"
 
-	"parley/host/config"
-	"parley/host/deploy"
 	"parley/host/guest"
+	"parley/internal/config"
+	"parley/internal/plugin/deploy"
 )
 
 // cachedModule is the source of a plugin of a config file, for parley build --cache.

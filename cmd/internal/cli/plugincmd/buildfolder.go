@@ -15,11 +15,11 @@ import (
 	"github.com/spf13/cobra"
 
 	"parley/cmd/internal/cli/cmdutil"
-	"parley/host/config"
-	"parley/host/deploy"
 	"parley/host/guest"
-	"parley/host/manifest"
-	"parley/internal/hostsettings"
+	"parley/internal/config"
+	"parley/internal/config/hostsettings"
+	"parley/internal/plugin/deploy"
+	"parley/internal/plugin/manifest"
 	"parley/sdk/build"
 )
 

@@ -14,9 +14,9 @@ import (
 	"parley/broker"
 	"parley/cmd/internal/cli/cmdutil"
 	"parley/cmd/internal/cli/term"
-	"parley/host/deploy"
-	"parley/host/rollout"
-	"parley/internal/english"
+	"parley/internal/plugin/deploy"
+	"parley/internal/plugin/rollout"
+	"parley/internal/text/english"
 )
 
 const (

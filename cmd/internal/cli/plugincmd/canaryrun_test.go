@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"parley/api"
-	"parley/host/rollout"
+	"parley/internal/plugin/rollout"
 )
 
 func TestWhichCountsJustifyAPromotion(t *testing.T) {

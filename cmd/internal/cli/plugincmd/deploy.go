@@ -18,10 +18,10 @@ import (
 	"parley/broker"
 	"parley/cmd/internal/cli/cmdutil"
 	"parley/cmd/internal/cli/term"
-	"parley/host/deploy"
-	"parley/host/manifest"
-	"parley/host/registry"
-	"parley/internal/english"
+	"parley/internal/plugin/deploy"
+	"parley/internal/plugin/manifest"
+	"parley/internal/plugin/registry"
+	"parley/internal/text/english"
 )
 
 const deployHelp = `Deploy a new version of a plugin to all hosts, from a module, a registry, or a folder that is built first.

@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"parley/host/config"
+	"parley/internal/config"
 )
 
 // fileSettings matches the settings of a repository that say how its files compare with its index. None of them names a command.

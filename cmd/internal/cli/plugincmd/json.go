@@ -2,9 +2,9 @@ package plugincmd
 
 import (
 	"parley/cmd/internal/cli/term"
-	"parley/host/cases"
-	"parley/host/deploy"
 	"parley/host/guest"
+	"parley/internal/plugin/cases"
+	"parley/internal/plugin/deploy"
 )
 
 // CaseJSON is one line of plugin test.

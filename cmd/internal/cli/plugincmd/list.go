@@ -9,7 +9,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/cmd/internal/cli/cmdutil"
-	"parley/internal/english"
+	"parley/internal/text/english"
 )
 
 // list shows the plugins that hosts serve, and those that were deployed.

@@ -7,7 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"parley/cmd/internal/cli/cmdutil"
-	"parley/cmd/runtime/plugintemplate"
+	"parley/cmd/internal/plugintemplate"
 )
 
 // create makes the folder of a new plugin.

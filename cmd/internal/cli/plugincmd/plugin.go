@@ -14,11 +14,11 @@ import (
 	"parley/broker"
 	"parley/cmd/internal/cli/cmdutil"
 	"parley/cmd/internal/cli/term"
-	"parley/host/config"
-	"parley/host/deploy"
 	"parley/host/guest"
-	"parley/host/manifest"
-	"parley/host/pluginbuild"
+	"parley/internal/config"
+	"parley/internal/plugin/deploy"
+	"parley/internal/plugin/manifest"
+	"parley/internal/plugin/pluginbuild"
 	"parley/sdk/build"
 )
 

@@ -10,8 +10,8 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/cmd/internal/cli/cmdutil"
-	"parley/host/deploy"
-	"parley/internal/remote"
+	"parley/internal/plugin/deploy"
+	"parley/internal/server/remote"
 )
 
 const rolloutPollInterval = 500 * time.Millisecond

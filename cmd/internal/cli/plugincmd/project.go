@@ -10,7 +10,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/cmd/internal/cli/cmdutil"
-	"parley/host/config"
+	"parley/internal/config"
 )
 
 // ProjectCommands returns parley deploy and parley rollback.

@@ -7,10 +7,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"parley/cmd/internal/cli/cmdutil"
-	"parley/host/deploy"
 	"parley/host/guest"
-	"parley/host/registry"
-	"parley/host/signature"
+	"parley/internal/plugin/deploy"
+	"parley/internal/plugin/registry"
+	"parley/internal/plugin/signature"
 	"parley/sdk/build"
 )
 

@@ -15,13 +15,13 @@ import (
 	"parley/broker"
 	"parley/cmd/internal/cli/cmdutil"
 	"parley/cmd/internal/cli/term"
-	"parley/host/config"
-	"parley/host/deploy"
-	"parley/host/manifest"
-	"parley/host/rollout"
-	"parley/internal/english"
-	"parley/internal/hostsettings"
-	"parley/internal/remote"
+	"parley/internal/config"
+	"parley/internal/config/hostsettings"
+	"parley/internal/plugin/deploy"
+	"parley/internal/plugin/manifest"
+	"parley/internal/plugin/rollout"
+	"parley/internal/server/remote"
+	"parley/internal/text/english"
 )
 
 // releaseRun is one run of parley deploy.

@@ -13,11 +13,11 @@ import (
 	"parley/cmd/internal/cli/cmdutil"
 	"parley/cmd/internal/cli/term"
 	"parley/host"
-	"parley/host/config"
-	"parley/host/deploy"
 	"parley/host/guest"
-	"parley/host/outbound"
-	"parley/host/postgres"
+	"parley/internal/config"
+	"parley/internal/plugin/deploy"
+	"parley/internal/runner/outbound"
+	"parley/internal/runner/postgres"
 )
 
 // replay is what plugin replay was asked for.

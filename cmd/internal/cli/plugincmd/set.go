@@ -15,7 +15,7 @@ import (
 	"parley/api"
 	"parley/cmd/internal/cli/cmdutil"
 	"parley/cmd/internal/cli/term"
-	"parley/host/config"
+	"parley/internal/config"
 )
 
 const setHelp = `Set or remove the plan, config values and secrets of a plugin that belongs to a template, without a deploy. Without a flag,

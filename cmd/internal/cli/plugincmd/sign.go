@@ -5,10 +5,10 @@ import (
 
 	"parley/broker"
 	"parley/cmd/internal/cli/cmdutil"
-	"parley/host/config"
-	"parley/host/deploy"
-	"parley/host/registry"
-	"parley/host/signature"
+	"parley/internal/config"
+	"parley/internal/plugin/deploy"
+	"parley/internal/plugin/registry"
+	"parley/internal/plugin/signature"
 )
 
 // sign vouches for a module.

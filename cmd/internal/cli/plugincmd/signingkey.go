@@ -8,9 +8,9 @@ import (
 
 	"parley/cmd/internal/cli/cmdutil"
 	"parley/cmd/internal/cli/term"
-	"parley/host/deploy"
 	"parley/host/guest"
-	"parley/host/push"
+	"parley/internal/plugin/deploy"
+	"parley/internal/runner/push"
 )
 
 // SigningKeysJSON is plugin signing-key.

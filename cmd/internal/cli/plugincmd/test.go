@@ -12,13 +12,13 @@ import (
 
 	"parley/cmd/internal/cli/cmdutil"
 	"parley/cmd/internal/cli/term"
-	"parley/host/cases"
-	"parley/host/config"
-	"parley/host/deploy"
 	"parley/host/guest"
-	"parley/host/manifest"
-	"parley/host/postgres"
-	"parley/internal/english"
+	"parley/internal/config"
+	"parley/internal/plugin/cases"
+	"parley/internal/plugin/deploy"
+	"parley/internal/plugin/manifest"
+	"parley/internal/runner/postgres"
+	"parley/internal/text/english"
 )
 
 // pluginTest is what plugin test was asked for.

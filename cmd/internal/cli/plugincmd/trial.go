@@ -8,7 +8,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/cmd/internal/cli/cmdutil"
-	"parley/internal/english"
+	"parley/internal/text/english"
 )
 
 // tryFlags say that a version is to be tried, not to run.

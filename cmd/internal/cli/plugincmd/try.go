@@ -10,7 +10,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/cmd/internal/cli/cmdutil"
-	"parley/host/cases"
+	"parley/internal/plugin/cases"
 )
 
 func (g commands) try() *cobra.Command {

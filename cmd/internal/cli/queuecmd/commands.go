@@ -5,7 +5,7 @@ import (
 
 	"parley/broker"
 	"parley/cmd/internal/cli/cmdutil"
-	"parley/internal/english"
+	"parley/internal/text/english"
 )
 
 type commands cmdutil.Deps

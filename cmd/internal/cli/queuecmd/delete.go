@@ -12,7 +12,7 @@ import (
 	"parley/broker"
 	"parley/cmd/internal/cli/cmdutil"
 	"parley/cmd/internal/cli/term"
-	"parley/internal/english"
+	"parley/internal/text/english"
 )
 
 // purge takes the path as it stands: a queue, or a sub-queue of one.

@@ -9,8 +9,8 @@ import (
 	"golang.org/x/term"
 
 	"parley/api"
-	"parley/host/redact"
-	"parley/internal/english"
+	"parley/internal/runner/redact"
+	"parley/internal/text/english"
 )
 
 // OutputOptions are the global flags and the environment, as far as they affect output.

@@ -2,7 +2,7 @@ package term
 
 import (
 	"parley/api"
-	"parley/host/manifest"
+	"parley/internal/plugin/manifest"
 )
 
 // InspectJSON is plugin inspect.

@@ -8,7 +8,7 @@ import (
 	"io"
 	"strconv"
 
-	"parley/host/internal/limittext"
+	"parley/internal/text/limittext"
 	"parley/sdk/abi"
 )
 

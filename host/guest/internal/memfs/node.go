@@ -10,7 +10,7 @@ import (
 
 	"github.com/tetratelabs/wazero/sys"
 
-	"parley/host/internal/packed"
+	"parley/internal/runner/packed"
 )
 
 // ChunkSize bounds the work between two calls of Owner.Pay. Chunks also let a file grow without being copied.

@@ -8,7 +8,7 @@ import (
 	wasi "github.com/tetratelabs/wazero/experimental/sys"
 	"github.com/tetratelabs/wazero/sys"
 
-	"parley/host/internal/packed"
+	"parley/internal/runner/packed"
 )
 
 // place is the result of resolving a path.

@@ -15,7 +15,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
-	"parley/internal/sso"
+	"parley/internal/config/sso"
 )
 
 // clockSkew is how long after its expiry an ID token is accepted. The library allows for a token from the future.

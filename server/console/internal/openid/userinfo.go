@@ -11,7 +11,7 @@ import (
 	"github.com/coreos/go-oidc/v3/oidc"
 	"golang.org/x/oauth2"
 
-	"parley/internal/sso"
+	"parley/internal/config/sso"
 )
 
 func (p *Provider) userInfo(ctx context.Context, d *discovery, tokens *oauth2.Token, idToken sso.Claims) (claims sso.Claims, err error) {

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"parley/internal/english"
-	"parley/internal/wordmatch"
+	"parley/internal/text/english"
+	"parley/internal/text/wordmatch"
 )
 
 // Limits of the body viewer. The download has none.

@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"parley/internal/english"
+	"parley/internal/text/english"
 )
 
 // Progress is what a job reported, as a page shows it.

@@ -1,0 +1,110 @@
+package livedemo
+
+import (
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"time"
+
+	"parley/broker"
+	"parley/internal/runner/native"
+	"parley/internal/server"
+)
+
+type order struct {
+	ID       int64  `json:"id"`
+	Email    string `json:"email"`
+	Amount   int    `json:"amount"`
+	Currency string `json:"currency"`
+	Card     string `json:"card"`
+}
+
+type withdrawal struct {
+	Part     string `json:"part"`
+	Quantity int    `json:"quantity"`
+}
+
+// obsoletePart makes a withdrawal a poison message.
+const obsoletePart = "shaft-2"
+
+func handlers() []server.Handler {
+	return []server.Handler{
+		{Name: "charge", Queue: "payments", Handler: native.HandlerFunc(charge)},
+		{Name: "mailer", Queue: "emails", Handler: native.HandlerFunc(mail)},
+		{Name: "shipper", Queue: "orders/Subscriptions/shipping", Handler: native.HandlerFunc(work)},
+		{Name: "reporter", Queue: "reports", Handler: native.HandlerFunc(work)},
+		{Name: "indexer", Queue: "triaged", Handler: native.HandlerFunc(work)},
+		{Name: "checkout", Queue: "checkouts", Handler: native.Workflow(fulfil)},
+		{Name: "courier", Queue: "parcels", Handler: native.Workflow(deliver)},
+		{Name: "stock", Queue: "inventory", Handler: native.HandlerFunc(withdraw)},
+		{Name: "workstation", Queue: "workstations", Handler: native.HandlerFunc(assemble)},
+	}
+}
+
+// work stands for a call to another service.
+func work(ctx context.Context, _ *native.Message) error {
+	select {
+	case <-time.After(20*time.Millisecond + rand.N(150*time.Millisecond)):
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+// gatewayIsDown is true for 20 seconds of every three minutes. Its dead letters succeed when they are resubmitted afterwards.
+func gatewayIsDown() bool { return time.Now().Unix()%180 < 20 }
+
+func charge(ctx context.Context, m *native.Message) error {
+	var o order
+	if err := m.JSON(&o); err != nil {
+		return native.DeadLetter("InvalidOrder", err.Error())
+	}
+	if err := work(ctx, m); err != nil {
+		return err
+	}
+	switch {
+	case o.Currency != "EUR" && o.Currency != "USD":
+		return fmt.Errorf("order %d: no exchange rate for %q", o.ID, o.Currency)
+	case o.Card == "0002":
+		return native.DeadLetter("CardDeclined", "the card ending in "+o.Card+" has insufficient funds")
+	case gatewayIsDown() && o.ID%2 == 0 || rand.N(25) == 0:
+		return fmt.Errorf("order %d: the payment gateway timed out after %d ms", o.ID, 3000+rand.N(50))
+	}
+	return m.Send("emails", native.Outgoing{Type: "Receipt", Body: m.Body})
+}
+
+func mail(ctx context.Context, m *native.Message) error {
+	var o order
+	if err := m.JSON(&o); err != nil {
+		return err
+	}
+	if o.Email == "" {
+		return fmt.Errorf("order %d has no recipient address", o.ID)
+	}
+	return work(ctx, m)
+}
+
+func withdraw(_ context.Context, m *native.Message) error {
+	var w withdrawal
+	if m.Kind != broker.KindApp {
+		return nil
+	}
+	if err := m.JSON(&w); err != nil {
+		return native.DeadLetter("InvalidRequest", err.Error())
+	}
+	if w.Part == obsoletePart {
+		return fmt.Errorf("part %s: an order change made it obsolete, so nothing can be withdrawn", w.Part)
+	}
+	return m.Reply(native.Outgoing{Body: fmt.Appendf(nil, `{"part":%q,"granted":true}`, w.Part)})
+}
+
+// assemble keeps each conversation open for a minute, so that there are some to look at.
+func assemble(_ context.Context, m *native.Message) error {
+	switch m.Kind {
+	case broker.KindApp:
+		return m.Conversation().Timer(time.Minute)
+	case broker.KindDialogTimer:
+		return m.Conversation().End()
+	}
+	return nil
+}
